@@ -13,7 +13,7 @@ use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use rustix::fs::{FallocateFlags, fallocate};
+use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate};
 use rustix::io::retry_on_intr;
 
 #[cfg(feature = "fault-injection")]
@@ -109,6 +109,10 @@ pub trait DiskFile: Send {
     fn reserve(&mut self, _len: u64) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
+
+    /// Tells the system that it can drop the synced content from its page cache, because the node
+    /// does not expect to read it. This changes no data, and may block.
+    fn drop_cache(&self) {}
 }
 
 /// The lock on a directory. Dropping it releases the directory.
@@ -321,6 +325,11 @@ impl DiskFile for RealFile {
 
     fn reserve(&mut self, len: u64) -> io::Result<()> {
         Ok(retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, len))?)
+    }
+
+    fn drop_cache(&self) {
+        // Without the advice, the file only takes more of the cache.
+        let _ignored = fadvise(&self.0, 0, None, Advice::DontNeed);
     }
 }
 

@@ -37,25 +37,32 @@ impl<S: StateMachine> SnapshotJob<S> {
             | Job::Build { .. }
             | Job::Load(_)
             | Job::Open { .. }
-            | Job::Forget { .. }
+            | Job::Forget(_)
             | Job::Discard(_) => 0,
         }
     }
 }
 
 pub(crate) enum Job<S: StateMachine> {
-    /// Writes a frozen state to a new snapshot.
-    Build { membership: Membership, image: Box<StateImage<S::Image>> },
+    /// Writes a frozen state to a new snapshot. With `retained`, the job may overwrite any other
+    /// snapshot.
+    Build { membership: Membership, image: Box<StateImage<S::Image>>, retained: Option<Retained> },
     /// Loads the state from a snapshot.
     Load(SnapshotMeta),
     /// Opens a snapshot for a backup.
     Open { meta: SnapshotMeta, token: Token, request: BackupRequest },
     /// Reads or stores a chunk of a snapshot for a transfer.
     Core(SnapshotCommand),
-    /// Removes all snapshots older than `newest`, except those in `needed`.
-    Forget { newest: SnapshotMeta, needed: Vec<LogId> },
+    /// Removes all other snapshots.
+    Forget(Retained),
     /// Frees the memory of an old state.
     Discard(Box<State<S>>),
+}
+
+/// The snapshots that a replica needs: `newest`, all later snapshots, and those in `needed`.
+pub(crate) struct Retained {
+    pub(crate) newest: SnapshotMeta,
+    pub(crate) needed: Vec<LogId>,
 }
 
 pub(crate) enum Done<S: StateMachine> {
@@ -82,9 +89,13 @@ impl SnapshotStore {
         job: SnapshotJob<S>,
     ) -> Result<SnapshotDone<S>, StorageError> {
         let done = match job.0 {
-            Job::Build { membership, image } => {
+            Job::Build { membership, image, retained } => {
                 let last = image.applied();
-                match self.write(last, &membership, |sink| image.write_to(sink)) {
+                let old = match retained {
+                    Some(Retained { newest, needed }) => self.superfluous(&newest, &needed)?,
+                    None => None,
+                };
+                match self.write_over(old, last, &membership, |sink| image.write_to(sink)) {
                     Ok(meta) => Done::Built(meta),
                     Err(StorageError::Disk(error)) if error.is_full() => {
                         self.give_up(last)?;
@@ -102,7 +113,7 @@ impl SnapshotStore {
                 Done::Opened(token)
             }
             Job::Core(command) => self.run_command(command)?,
-            Job::Forget { newest, needed } => {
+            Job::Forget(Retained { newest, needed }) => {
                 self.keep_only(&newest, &needed)?;
                 Done::Nothing
             }
@@ -225,7 +236,7 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
             Job::Load(meta) => f.debug_tuple("Load").field(&meta.last).finish(),
             Job::Open { meta, .. } => f.debug_tuple("Open").field(&meta.last).finish(),
             Job::Core(command) => command.fmt(f),
-            Job::Forget { newest, needed } => {
+            Job::Forget(Retained { newest, needed }) => {
                 f.debug_tuple("Forget").field(&newest.last).field(needed).finish()
             }
             Job::Discard(state) => f.debug_tuple("Discard").field(&state.applied).finish(),

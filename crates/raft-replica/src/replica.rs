@@ -31,7 +31,7 @@ use self::space::Space;
 use crate::backup::BackupRequest;
 use crate::check::{CheckPolicy, Checks, Divergence};
 use crate::envelope::{Content, Envelope};
-use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
+use crate::jobs::{Done, Job, Retained, SnapshotDone, SnapshotJob};
 use crate::log_time::LogTime;
 use crate::random::Random;
 use crate::recording::RecordSink;
@@ -255,23 +255,30 @@ impl<S: StateMachine> Replica<S> {
     /// Tells the replica that all persists up to `seq` are durable.
     pub fn persisted(&mut self, now: Instant, seq: u64) {
         if let Some((_, marked)) = self.marking.take_if(|(marker, _)| *marker <= seq) {
-            // The second newest snapshot stays for a transfer that may start now. Snapshots that
-            // are being sent stay, too. Otherwise a peer that needs more time than there is between
-            // two snapshots would never receive a whole snapshot.
+            // The second newest snapshot stays for a transfer that may start now, and as the file
+            // for the next snapshot.
             let previous = self.marked.replace(marked.clone()).map(|previous| previous.last);
-            let needed = previous.into_iter().chain(self.node.snapshots_being_sent());
-            let needed = needed.chain(self.backups.snapshots()).collect();
-            self.turn.snapshots.push(SnapshotJob(Job::Forget { newest: marked, needed }));
+            let mut retained = self.retained(marked);
+            retained.needed.extend(previous);
+            self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
         }
         self.node.step(now, Input::Persisted { seq });
+    }
+
+    /// The snapshots that must stay beside `newest`, whose marker is durable: those that are being
+    /// sent or copied. Otherwise a peer that needs more time than there is between two snapshots would
+    /// never receive a whole snapshot.
+    fn retained(&mut self, newest: SnapshotMeta) -> Retained {
+        let needed = self.node.snapshots_being_sent().chain(self.backups.snapshots()).collect();
+        Retained { newest, needed }
     }
 
     /// Removes all snapshots that are not needed, because the disk had no space for a new one. The
     /// replica usually keeps the second newest for the next transfer.
     fn make_space_for_snapshot(&mut self) {
         if let Some(newest) = self.marked.clone() {
-            let needed = self.node.snapshots_being_sent().chain(self.backups.snapshots()).collect();
-            self.turn.snapshots.push(SnapshotJob(Job::Forget { newest, needed }));
+            let retained = self.retained(newest);
+            self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
         }
     }
 
@@ -521,7 +528,8 @@ impl<S: StateMachine> Replica<S> {
             }
             self.freeze();
             let image = Box::new(self.state.image());
-            self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image }));
+            let retained = self.marked.clone().map(|newest| self.retained(newest));
+            self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image, retained }));
         }
     }
 }

@@ -122,17 +122,38 @@ impl SnapshotStore {
         membership: &Membership,
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<SnapshotMeta, StorageError> {
+        self.write_over(None, last, membership, write)
+    }
+
+    /// Like [`SnapshotStore::write`], but reuses the file of the snapshot `old` if that file is large.
+    /// The file system then neither allocates nor frees space. Some disks erase freed space at once,
+    /// and the log's syncs wait for that. The old snapshot is gone even after an error, so it must be
+    /// one that [`SnapshotStore::keep_only`] may remove.
+    pub fn write_over(
+        &mut self,
+        old: Option<LogId>,
+        last: LogId,
+        membership: &Membership,
+        write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<SnapshotMeta, StorageError> {
         let membership = membership.clone().into();
         let mut meta = SnapshotMeta { last, membership, size: 0, checksum: 0 };
         let path = self.path(last);
         let temporary = disk::temporary(&path);
         disk::remove_if_there(&*self.disk, &temporary)?;
-        let file = self.disk.create_new(&temporary).during("create", &temporary)?;
+        let reused = old.map(|old| self.retire(old, &temporary)).transpose()?.flatten();
+        let file = match reused {
+            Some(file) => file,
+            None => self.disk.create_new(&temporary).during("create", &temporary)?,
+        };
         let start = header::encode(self.cluster, &meta).len() as u64;
         let mut writer = SnapshotWriter::new(file, start, &mut self.pace);
         write(&mut writer).during("write", &temporary)?;
         let (mut file, size, checksum) = writer.finish().during("write", &temporary)?;
         (meta.size, meta.checksum) = (size, checksum);
+        if old.is_some() {
+            self.shorten(&mut *file, &temporary, start + size)?;
+        }
         file.write_at(0, &header::encode(self.cluster, &meta)).during("write", &temporary)?;
         file.sync_data().during("sync", &temporary)?;
         self.disk.rename(&temporary, &path).during("rename", &temporary)?;
@@ -232,7 +253,7 @@ impl SnapshotStore {
         newest: &SnapshotMeta,
         needed: &[LogId],
     ) -> Result<(), StorageError> {
-        let kept = |last: LogId| newest.last.index <= last.index || needed.contains(&last);
+        let kept = |last| is_kept(last, newest, needed);
         self.reading.retain(|(open, _)| kept(open.last));
         let arriving = staging::find(&*self.disk, &self.dir, self.cluster)?;
         let mut removed = arriving.is_some_and(|meta| meta.last.index <= newest.last.index);
@@ -252,25 +273,60 @@ impl SnapshotStore {
         Ok(())
     }
 
-    /// Removes a snapshot in steps, because freeing a gigabyte at once would block other writers.
-    /// First renames the file durably, so that a crash leaves no truncated snapshot under a valid
-    /// name.
+    /// Removes a snapshot, in steps if it is large.
     fn remove(&mut self, last: LogId) -> Result<(), StorageError> {
         let path = self.path(last);
-        let mut file = self.disk.open(&path).during("open", &path)?;
-        let mut len = file.len().during("read", &path)?;
-        if len <= REMOVED_AT_ONCE {
-            return Ok(self.disk.remove(&path).during("remove", &path)?);
-        }
         let temporary = disk::temporary(&path);
-        self.disk.rename(&path, &temporary).during("rename", &path)?;
+        let Some(mut file) = self.retire(last, &temporary)? else {
+            return Ok(self.disk.remove(&path).during("remove", &path)?);
+        };
+        self.shorten(&mut *file, &temporary, REMOVED_AT_ONCE)?;
+        Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
+    }
+
+    /// Renames a large snapshot durably to `temporary`, and returns its file. The caller can then
+    /// change the file, and a crash leaves no damaged snapshot under a valid name. Returns `None`, and
+    /// changes nothing, if the snapshot is small.
+    fn retire(
+        &mut self,
+        last: LogId,
+        temporary: &Path,
+    ) -> Result<Option<Box<dyn DiskFile>>, StorageError> {
+        let path = self.path(last);
+        let file = self.disk.open(&path).during("open", &path)?;
+        if file.len().during("read", &path)? <= REMOVED_AT_ONCE {
+            return Ok(None);
+        }
+        self.reading.retain(|(open, _)| open.last != last);
+        self.disk.rename(&path, temporary).during("rename", &path)?;
         self.disk.sync_dir(&self.dir).during("sync", &self.dir)?;
-        while REMOVED_AT_ONCE < len {
-            len -= REMOVED_AT_ONCE;
-            file.set_len(len).during("cut", &temporary)?;
+        Ok(Some(file))
+    }
+
+    /// Truncates a file to at most `wanted` bytes. It does so in steps, because freeing a gigabyte at
+    /// once would block other writers.
+    fn shorten(
+        &mut self,
+        file: &mut dyn DiskFile,
+        path: &Path,
+        wanted: u64,
+    ) -> Result<(), StorageError> {
+        let mut len = file.len().during("read", path)?;
+        while wanted < len {
+            len = wanted.max(len.saturating_sub(REMOVED_AT_ONCE));
+            file.set_len(len).during("cut", path)?;
             self.pace.step();
         }
-        Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
+        Ok(())
+    }
+
+    /// The newest snapshot that [`SnapshotStore::keep_only`] would remove.
+    pub(crate) fn superfluous(
+        &self,
+        newest: &SnapshotMeta,
+        needed: &[LogId],
+    ) -> Result<Option<LogId>, StorageError> {
+        Ok(self.list()?.into_iter().rfind(|last| !is_kept(*last, newest, needed)))
     }
 
     /// The snapshot that this process is receiving, and the number of received payload bytes.
@@ -387,6 +443,10 @@ impl Clone for SnapshotStore {
     fn clone(&self) -> Self {
         Self::new(Arc::clone(&self.disk), self.dir.clone(), self.cluster)
     }
+}
+
+fn is_kept(last: LogId, newest: &SnapshotMeta, needed: &[LogId]) -> bool {
+    newest.last.index <= last.index || needed.contains(&last)
 }
 
 /// Opens a copy of a snapshot file outside of a data directory, and verifies its payload. Returns

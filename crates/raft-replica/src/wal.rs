@@ -50,6 +50,9 @@ const RETIRED_KEPT: (u64, u64) = (2, 32);
 /// If the last frame has at least this length, the frames are large.
 const LARGE_FRAME: usize = 256 << 10;
 
+/// The size of a page in the system's cache.
+const PAGE: u64 = 4 << 10;
+
 /// The identity of a log, and the length of its segments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WalOptions {
@@ -138,6 +141,8 @@ pub struct Wal {
     sealed: VecDeque<SegmentInfo>,
     /// Segments that are no longer needed, with the oldest first.
     retired: Vec<Retired>,
+    /// The last segment with large frames, until a [`PrepareJob`] drops it from the page cache.
+    cached: Option<PathBuf>,
     /// The number of segments begun between the last two times when segments became superfluous.
     rolls_between: u64,
     /// [`WalStats::rolls`] at the last of these times.
@@ -235,6 +240,7 @@ impl Wal {
             active: found.active,
             sealed: found.sealed,
             retired: Vec::new(),
+            cached: None,
             rolls_between: 0,
             rolls_before: 0,
             spare: None,
@@ -309,6 +315,7 @@ impl Wal {
         Some(PrepareJob {
             disk: Arc::clone(&self.disk),
             retired,
+            cached: self.cached.take(),
             spare,
             len: self.segment_bytes,
             len_max: self.segment_bytes,
@@ -394,8 +401,11 @@ impl Wal {
     fn append(&mut self, records: u32, written: &mut dyn FnMut()) -> Result<(), DiskError> {
         let Self { active, frame, .. } = self;
         active.seal(frame, records);
+        let len = frame.len();
+        frame.resize(active.write_len(len), 0);
         let path = &active.segment_info.path;
         active.file.write_at(active.end, frame).during("append to", path)?;
+        frame.truncate(len);
         written();
         active.file.sync_data().during("sync", path)?;
         active.end += frame.len() as u64;
@@ -421,6 +431,11 @@ impl Wal {
         };
         let new = begin_segment(&*self.disk, &self.dir, spare, &header, (&mut frame, records + 1))?;
         let old = std::mem::replace(&mut self.active, new);
+        // A node that writes hundreds of megabytes a second would otherwise fill the page cache, and
+        // then wait for the system to find free pages.
+        if old.is_long() && self.writes_large_frames() {
+            self.cached = Some(old.segment_info.path.clone());
+        }
         self.sealed.push_back(old.segment_info);
         self.frame = frame;
         self.stats.rolls += 1;
@@ -467,6 +482,23 @@ impl Active {
         self.check = FrameHeader::seal(frame, self.seed, self.next_frame, link);
         self.next_frame += 1;
         frame.resize(frame.len().next_multiple_of(SECTOR), 0);
+    }
+
+    /// Whether the segment is so long that it may not be in the page cache when the log reuses it.
+    fn is_long(&self) -> bool {
+        QUICK_SEGMENT_BYTES < self.segment_info.len
+    }
+
+    /// The number of bytes to write for the next frame, which has `len` bytes. If a write begins a
+    /// page but does not fill it, the system first reads the page from the disk, unless it is in the
+    /// cache. So zeros follow the frame up to the end of a new page.
+    fn write_len(&self, len: usize) -> usize {
+        let end = self.end + len as u64;
+        if !self.is_long() || end <= self.end.next_multiple_of(PAGE) {
+            return len;
+        }
+        let end = end.next_multiple_of(PAGE).min(self.segment_info.len);
+        usize::try_from(end - self.end).expect("a frame fits into memory")
     }
 }
 

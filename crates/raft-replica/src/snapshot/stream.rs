@@ -13,6 +13,10 @@ const BUFFER: usize = 256 << 10;
 /// never wait for a larger part, and the pause after each part lets them go first.
 const SYNC_EVERY: u64 = 1 << 20;
 
+/// A snapshot with more bytes than this does not stay in the page cache. It would displace the pages
+/// of the log, whose writer would then wait for free pages.
+const CACHED_MAX: u64 = 16 << 20;
+
 /// An optional function that pauses a long operation between two steps.
 #[derive(Default)]
 pub(super) struct Pace(pub(super) Option<Box<dyn FnMut() + Send>>);
@@ -23,7 +27,6 @@ pub(super) struct SnapshotWriter<'a> {
     buffer: Vec<u8>,
     /// Position in the file at which the buffer will be written.
     position: u64,
-    unsynced: u64,
     size: u64,
     checksum: u32,
     pace: &'a mut Pace,
@@ -50,7 +53,7 @@ impl Pace {
 impl<'a> SnapshotWriter<'a> {
     pub(super) fn new(file: Box<dyn DiskFile>, position: u64, pace: &'a mut Pace) -> Self {
         let buffer = Vec::with_capacity(BUFFER);
-        Self { file, buffer, position, unsynced: 0, size: 0, checksum: 0, pace }
+        Self { file, buffer, position, size: 0, checksum: 0, pace }
     }
 
     /// Writes the rest of the buffer. Returns the file, and the length and the checksum of the
@@ -60,6 +63,13 @@ impl<'a> SnapshotWriter<'a> {
         Ok((self.file, self.size, self.checksum))
     }
 
+    /// The number of bytes that the buffer can still take. Each write ends at a multiple of
+    /// [`BUFFER`] in the file, so that the system need not read the pages of a reused file.
+    fn room(&self) -> usize {
+        let begun = usize::try_from(self.position % BUFFER as u64).expect("less than the buffer");
+        BUFFER - begun - self.buffer.len()
+    }
+
     fn write_out(&mut self) -> io::Result<()> {
         let count = self.buffer.len() as u64;
         self.checksum = crc32c::crc32c_append(self.checksum, &self.buffer);
@@ -67,10 +77,11 @@ impl<'a> SnapshotWriter<'a> {
         self.buffer.clear();
         self.position += count;
         self.size += count;
-        self.unsynced += count;
-        if SYNC_EVERY <= self.unsynced {
+        if self.position.is_multiple_of(SYNC_EVERY) && count != 0 {
             self.file.sync_data()?;
-            self.unsynced = 0;
+            if CACHED_MAX < self.size {
+                self.file.drop_cache();
+            }
             self.pace.step();
         }
         Ok(())
@@ -79,9 +90,9 @@ impl<'a> SnapshotWriter<'a> {
 
 impl Write for SnapshotWriter<'_> {
     fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        let count = data.len().min(BUFFER - self.buffer.len());
+        let count = data.len().min(self.room());
         self.buffer.extend_from_slice(&data[..count]);
-        if self.buffer.len() == BUFFER {
+        if self.room() == 0 {
             self.write_out()?;
         }
         Ok(count)

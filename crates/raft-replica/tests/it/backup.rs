@@ -196,3 +196,19 @@ fn a_damaged_backup_is_refused() {
     assert_eq!(error.to_string(), expected);
     restore(&disk).unwrap();
 }
+
+/// Later snapshots overwrite the files of large old ones, but not the file of a running backup.
+#[test]
+fn a_large_backup_is_not_overwritten() {
+    let (disk, mut node) = started();
+    let line = "x".repeat(17 << 20);
+    node.write(&line);
+    let mut backup = opened(node.back_up());
+    for number in 0..3 {
+        node.write(&format!("later line {number}"));
+        opened(node.back_up());
+    }
+    assert_eq!(snapshots(&disk).len(), 3, "the two newest, and that of the backup");
+    disk.set_bytes(file(), read(&mut backup, 1 << 20));
+    assert_eq!(inspect_backup::<Lines>(&disk, file()).unwrap().items, 1);
+}

@@ -345,3 +345,60 @@ fn a_crash_leaves_no_snapshot_cut_short() {
         }
     }
 }
+
+/// The smallest snapshot whose file the store reuses.
+const REUSED: usize = 16 << 20;
+
+fn write_over(
+    store: &mut SnapshotStore,
+    old: &SnapshotMeta,
+    payload: &[u8],
+) -> Result<SnapshotMeta, StorageError> {
+    store.write_over(Some(old.last), id(7, 1), &old.membership, |out| out.write_all(payload))
+}
+
+/// A shorter or longer snapshot takes over the space of a large old one. A small one stays.
+#[test]
+fn a_snapshot_reuses_the_file_of_a_large_one() {
+    for (old_len, len, files) in [(REUSED, 1000, 1), (REUSED, REUSED + 5000, 1), (1000, 1000, 2)] {
+        let disk = MemDisk::new();
+        let mut store = store(&disk);
+        let old = write(&mut store, 5, old_len);
+        store.read(&old, 0, 10).unwrap();
+        disk.leave_space(Some(10_000));
+        let payload = vec![9; len];
+        let new = write_over(&mut store, &old, &payload).unwrap();
+        assert!(read(&store, &new).unwrap() == payload);
+        assert_eq!(names(&disk).len(), files);
+        assert_eq!(store.read(&old, 0, 10).is_ok(), files == 2, "no peer gets the new bytes");
+    }
+}
+
+/// The process exits at any call while it overwrites an old snapshot. Every file with the name of a
+/// snapshot is then complete.
+#[test]
+fn a_crash_leaves_no_snapshot_half_overwritten() {
+    let (old_payload, new_payload) = (vec![7; REUSED], vec![9; 300_000]);
+    for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
+        for call in 1.. {
+            let context = format!("{kind:?} survives a crash at call {call}");
+            let disk = MemDisk::new();
+            let mut first = store(&disk);
+            let newest = write(&mut first, 6, 10);
+            let old = first.write(id(5, 1), &newest.membership, |out| out.write_all(&old_payload));
+            disk.fail(Fault::DeadFrom(call));
+            let written = write_over(&mut first, &old.unwrap(), &new_payload);
+            disk.crash(kind, &mut Rng::new(call));
+            let second = store(&disk);
+            let found = [5, 6, 7].map(|index| second.newest_matching(|it| it.last == id(index, 1)));
+            let found: Vec<_> = found.into_iter().filter_map(Result::unwrap).collect();
+            assert_eq!(found.len(), names(&disk).len(), "{context}");
+            assert!(found.contains(&newest), "{context}");
+            assert!(found.iter().all(|meta| second.reader(meta).is_ok()), "{context}");
+            if let Ok(new) = written {
+                assert_eq!(found, [newest, new], "{context}");
+                break;
+            }
+        }
+    }
+}

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use raft_core::{Body, ClusterId, Compact, Incarnation, Index, Message, NodeId, Persist, Term};
 use raft_replica::{Disk, RealDisk, Recovered, Wal, WalOptions};
 
-use crate::mem_disk::MemDisk;
-use crate::support::{apply, create, entry, id, open, options, segment, snapshot, term};
+use crate::mem_disk::{Crash, Fault, MemDisk};
+use crate::support::{Rng, apply, create, entry, id, open, options, segment, snapshot, term};
 
 fn jobs() -> Vec<Persist> {
     let entries = |range: std::ops::RangeInclusive<u64>, term| {
@@ -177,6 +177,41 @@ fn large_frames_get_long_segments() {
         assert_eq!(wal.stats().rolls_inline, 1);
         assert_eq!(disk.bytes(&segment(2)).len() as u64, len);
         assert_eq!(open().1.entries.len(), 5);
+    }
+}
+
+/// In a long segment, zeros follow a frame up to the end of a page. They destroy no frame, and after a
+/// crash the log has every durable entry.
+#[test]
+fn frames_in_long_segments_survive_a_crash() {
+    let options = WalOptions { segment_bytes: (4 << 20) + 512, ..options() };
+    for (call, kind) in (1..=12).zip([Crash::Something, Crash::Nothing].into_iter().cycle()) {
+        let disk = MemDisk::new();
+        Wal::create(&disk, Path::new("/data"), &options).unwrap();
+        let open = || Wal::open(Arc::new(disk.clone()), Path::new("/data"), &options).unwrap();
+        let (mut wal, ..) = open();
+        let mut jobs = Vec::new();
+        // The second entry begins the long segment. The last frames end at the end of that file.
+        let sizes = [(4 << 20) - 9000, (4 << 20) - 9000, 10, 3000, 10, 10, 2500, 10, 10];
+        for (index, size) in (1..).zip(sizes) {
+            if index == 3 {
+                disk.fail(Fault::DeadFrom(call));
+            }
+            let (hard_state, entries) = (Some(term(1)), vec![entry(index, 1, size)].into());
+            jobs.push(Persist { seq: index, hard_state, entries, ..Persist::default() });
+            if wal.run(jobs[jobs.len() - 1..].to_vec()).is_err() {
+                break;
+            }
+            if index == 1 {
+                let prepared = wal.prepare().unwrap().run().unwrap();
+                wal.prepared(prepared);
+            }
+        }
+        disk.crash(kind, &mut Rng::new(call));
+        assert_eq!(disk.bytes(&segment(2)).len() as u64, options.segment_bytes);
+        let found = open().1;
+        let durable = &jobs[..jobs.len() - 1];
+        assert!(found == amount(durable) || found == amount(&jobs), "crash at call {call}");
     }
 }
 
