@@ -218,19 +218,14 @@ impl Store {
     /// can keep it there.
     fn set(&mut self, key: &[u8], value: &[u8], memory: Option<&Bytes>) -> bool {
         self.bytes += (key.len() + value.len()) as u64;
+        let shared = memory.and_then(|memory| shared(value, memory));
         let Some(place) = self.pairs.get_mut(key) else {
-            self.pairs.insert(Key::from_slice(key), kept(value, memory));
+            let value = shared.unwrap_or_else(|| Bytes::copy_from_slice(value));
+            self.pairs.insert(Key::from_slice(key), value);
             return false;
         };
         self.bytes -= (key.len() + place.len()) as u64;
-        *place = match std::mem::take(place).try_into_mut() {
-            // No image and no answer shares the old value, so the new value takes over its memory.
-            Ok(mut old) if old.len() == value.len() => {
-                old.copy_from_slice(value);
-                old.freeze()
-            }
-            Ok(_) | Err(_) => kept(value, memory),
-        };
+        *place = shared.unwrap_or_else(|| copied_over(std::mem::take(place), value));
         true
     }
 
@@ -310,11 +305,19 @@ impl StoreImage {
     }
 }
 
-/// Returns a value that the store can keep. It shares the command's memory if it is most of it.
-fn kept(value: &[u8], memory: Option<&Bytes>) -> Bytes {
-    match memory {
-        Some(memory) if memory.len() < value.len() + value.len() / 4 => memory.slice_ref(value),
-        Some(_) | None => Bytes::copy_from_slice(value),
+/// Returns a value that shares the memory of its command, if it is most of the command.
+fn shared(value: &[u8], memory: &Bytes) -> Option<Bytes> {
+    (memory.len() < value.len() + value.len() / 4).then(|| memory.slice_ref(value))
+}
+
+/// Copies a value. If no image and no answer shares the old value, the copy takes over its memory.
+fn copied_over(old: Bytes, value: &[u8]) -> Bytes {
+    match old.try_into_mut() {
+        Ok(mut old) if old.len() == value.len() => {
+            old.copy_from_slice(value);
+            old.freeze()
+        }
+        Ok(_) | Err(_) => Bytes::copy_from_slice(value),
     }
 }
 
@@ -457,6 +460,7 @@ mod tests {
             let (key, value) = (Bytes::from_static(b"12345"), Bytes::from(vec![7; len]));
             let command = Command::Put { key: key.clone(), value }.encode();
             let mut store = Store::new();
+            store.apply_bytes(&command); // An old value of the same length changes nothing.
             if allowed {
                 store.apply_and_keep(&command)
             } else {
