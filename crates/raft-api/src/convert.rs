@@ -4,6 +4,8 @@
 //! the input has the form of a message; the core checks whether the message is valid in the
 //! protocol.
 
+mod outgoing;
+
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -13,6 +15,7 @@ use raft_core::{
     Term, VoteReply, VoteRequest, codec, pack::BytesArena,
 };
 
+pub use self::outgoing::OutgoingFrame;
 use crate::pb;
 use crate::pb::peer_message::Body as Wire;
 

@@ -48,6 +48,13 @@ const ENTRY_HEAD: usize = 17;
 ///
 /// If the entry is larger than 4 GiB, which the size limit on commands rules out.
 pub fn put_entry(out: &mut Vec<u8>, entry: &Entry) {
+    let command = put_entry_head(out, entry);
+    out.extend_from_slice(command);
+}
+
+/// Appends an entry without its command, and returns the command, which must follow. So a caller can
+/// copy the command directly to another buffer.
+pub fn put_entry_head<'a>(out: &mut Vec<u8>, entry: &'a Entry) -> &'a [u8] {
     let start = out.len();
     out.extend_from_slice(&[0; 4]);
     out.push(match &entry.payload {
@@ -56,16 +63,18 @@ pub fn put_entry(out: &mut Vec<u8>, entry: &Entry) {
         Payload::Config(_) => KIND_CONFIG,
     });
     put_log_id(out, entry.id);
+    let mut command: &[u8] = &[];
     match &entry.payload {
         Payload::Noop => (),
-        Payload::Data(data) => out.extend_from_slice(data),
+        Payload::Data(data) => command = data,
         Payload::Config(membership) => put_membership(out, membership),
     }
-    let len = out.len().saturating_sub(start).saturating_sub(4);
+    let len = out.len().saturating_sub(start).saturating_sub(4).saturating_add(command.len());
     let len = u32::try_from(len).expect("commands are bounded far below 4 GiB");
     if let Some(head) = out.get_mut(start..start.saturating_add(4)) {
         head.copy_from_slice(&len.to_le_bytes());
     }
+    command
 }
 
 /// Takes an entry off the front. Its data shares the input's memory.

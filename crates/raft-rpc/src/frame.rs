@@ -19,11 +19,17 @@ const OK: HeaderValue = HeaderValue::from_static("0");
 
 /// Appends a message with gRPC's prefix to a buffer.
 pub fn put(message: &impl Message, out: &mut BytesMut) {
-    let length = message.encoded_len();
+    put_with(message.encoded_len(), out, |out| message.encode(out).expect("there is room"));
+}
+
+/// Like [`put`], for a message of `length` bytes that `encode` appends.
+pub(crate) fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
+    let end = out.len() + PREFIX + length;
     out.reserve(PREFIX + length);
     out.put_u8(0);
     out.put_u32(u32::try_from(length).expect("a message has less than 4 GiB"));
-    message.encode(out).expect("there is room");
+    encode(out);
+    assert_eq!(out.len(), end, "a message has the announced length");
 }
 
 /// Assembles a body that must consist of a single message.

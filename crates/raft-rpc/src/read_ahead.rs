@@ -39,6 +39,9 @@ impl<T: AsyncRead + Unpin> AsyncRead for ReadAhead<T> {
             if !*more || CHUNK <= buffer.remaining() {
                 let read = Pin::new(stream).poll_read(context, buffer);
                 *more = read.is_ready() && buffer.remaining() == 0;
+                if !*more {
+                    *ahead = BytesMut::new();
+                }
                 return read;
             }
             ahead.reserve(CHUNK);
@@ -52,7 +55,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for ReadAhead<T> {
         let length = ahead.len().min(buffer.remaining());
         buffer.put_slice(&ahead[..length]);
         ahead.advance(length);
-        if ahead.is_empty() {
+        if ahead.is_empty() && !*more {
             *ahead = BytesMut::new();
         }
         Poll::Ready(Ok(()))

@@ -176,10 +176,23 @@ impl BidiStream {
 
     /// Adds a message to the buffer. The next flush sends it.
     pub fn put(&mut self, message: &impl Message) {
+        frame::put(message, self.buffer());
+    }
+
+    /// Like [`BidiStream::put`], for a message that `encode` appends to the buffer.
+    ///
+    /// # Panics
+    ///
+    /// If `encode` does not append exactly `length` bytes.
+    pub fn put_with(&mut self, length: usize, encode: impl FnOnce(&mut BytesMut)) {
+        frame::put_with(length, self.buffer(), encode);
+    }
+
+    fn buffer(&mut self) -> &mut BytesMut {
         if self.buffer.capacity() - self.buffer.len() < BUFFER_BYTES / 16 {
             self.buffer.reserve(BUFFER_BYTES);
         }
-        frame::put(message, &mut self.buffer);
+        &mut self.buffer
     }
 
     /// The number of bytes in the buffer that have not been sent yet, because the other end has not

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use proptest::prelude::*;
 use prost::Message as _;
-use raft_api::convert::{WireError, from_frame, to_frame};
+use raft_api::convert::{OutgoingFrame, WireError, from_frame, to_frame};
 use raft_api::pb;
 use raft_core::pack::BytesArena;
 use raft_core::{
@@ -175,6 +175,10 @@ proptest! {
             body,
         }).collect();
         let frame = over_the_wire(&to_frame(messages.clone()));
+        let (outgoing, mut bytes) = (OutgoingFrame::new(messages.clone()), Vec::new());
+        outgoing.encode(&mut bytes);
+        prop_assert_eq!(bytes.len(), outgoing.encoded_len());
+        prop_assert_eq!(&pb::PeerFrame::decode(bytes.as_slice()).unwrap(), &frame);
         prop_assert_eq!(from_frame(frame, &mut BytesArena::default()), Ok(messages));
     }
 

@@ -9,7 +9,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use raft_api::convert::to_frame;
+use raft_api::convert::OutgoingFrame;
 use raft_api::{NodeAddresses, pb};
 use raft_core::NodeId;
 use raft_rpc::tls::TlsError;
@@ -384,7 +384,8 @@ impl Sending {
                 if let Err(broken) = self.check() {
                     return Poll::Ready(broken);
                 }
-                self.talk.put(&to_frame(batch));
+                let frame = OutgoingFrame::new(batch);
+                self.talk.put_with(frame.encoded_len(), |out| frame.encode(out));
             }
             let full = UNSENT_MAX <= self.talk.unsent();
             match self.talk.poll_flush(context) {

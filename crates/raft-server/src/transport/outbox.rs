@@ -48,8 +48,9 @@ struct OutboxState {
 const MESSAGES_MAX: usize = 4096;
 const BYTES_MAX: usize = 64 << 20;
 
-/// The maximum size of a frame with several messages. A single message may be larger.
-const BATCH_BYTES_MAX: usize = 2 << 20;
+/// The maximum size of a frame with several messages. A single message may be larger. The frame fits
+/// into one frame of HTTP/2, so the peer need not copy it together.
+const BATCH_BYTES_MAX: usize = 768 << 10;
 
 /// The approximate size of a message without entries and snapshot chunks.
 const MESSAGE_OVERHEAD: usize = 64;
