@@ -119,7 +119,8 @@ impl Ask<'_> {
     async fn send_on(self, link: &Link) -> Result<Reply, AttemptError> {
         let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
         let answer = match self {
-            Self::OpenSession => open_session(connection.api()).await,
+            // Rare calls are boxed. Their futures would make that of every write several times larger.
+            Self::OpenSession => Box::pin(open_session(connection.api())).await,
             Self::Propose { command, ticket } => {
                 let request =
                     pb::ProposeRequest { data: command.clone(), session: Some(ticket.header()) };
@@ -136,9 +137,11 @@ impl Ask<'_> {
                 }
                 answer
             }
-            Self::SetConfiguration(request) => set_configuration(connection.api(), request).await,
-            Self::TransferLeadership(to) => transfer(connection.api(), to).await,
-            Self::Upgrade => upgrade(&connection.channel).await,
+            Self::SetConfiguration(request) => {
+                Box::pin(set_configuration(connection.api(), request)).await
+            }
+            Self::TransferLeadership(to) => Box::pin(transfer(connection.api(), to)).await,
+            Self::Upgrade => Box::pin(upgrade(&connection.channel)).await,
         };
         answer.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may

@@ -301,7 +301,7 @@ impl Client {
             return Ok(session);
         }
         // A repeated request may open a second session, which expires unused.
-        match self.ask_leader(Ask::OpenSession, tries).await {
+        match Box::pin(self.ask_leader(Ask::OpenSession, tries)).await {
             Ok(reply) => {
                 let session = Session::new(reply.session);
                 *self.current_session() = Some(Arc::clone(&session));

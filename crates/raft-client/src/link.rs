@@ -158,7 +158,7 @@ impl Link {
         if connection.trusted_for == Some(self.allegiance.cluster_id()) {
             return Ok(connection);
         }
-        self.trusted(connection).await
+        Box::pin(self.trusted(connection)).await
     }
 
     /// A connection to the node at this address, of any cluster. Opens a connection if there is
@@ -187,7 +187,7 @@ impl Link {
         if let Some((_, fault)) = connecting.failure.as_ref().filter(|(at, _)| since <= *at) {
             return Err(fault.clone());
         }
-        match self.connect(&mut connecting.unidentified).await {
+        match Box::pin(self.connect(&mut connecting.unidentified)).await {
             Ok((channel, identity)) => {
                 let identity = Arc::new(identity);
                 let mut current = self.lock(slot);
@@ -233,7 +233,7 @@ impl Link {
         }
         let security = (&self.greeting, self.allegiance.certificate());
         let connecting = channel(&self.addr, self.connect_timeout, security, KEEPALIVE);
-        let made = Box::pin(connecting).await?;
+        let made = connecting.await?;
         let channel = Arc::clone(unidentified.insert(Arc::new(made)));
         let identity = self.identify(&channel).await;
         *unidentified = None;

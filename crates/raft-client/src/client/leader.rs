@@ -30,7 +30,7 @@ impl Client {
             // The search ends shortly before the deadline, so that the error can contain its
             // results.
             let within = tries.attempt_timeout.min(tries.left().mul_f64(0.9));
-            match timeout_at(tries.deadline, directory.search(within)).await {
+            match timeout_at(tries.deadline, Box::pin(directory.search(within))).await {
                 Ok(Ok(())) => continue,
                 Ok(Err(reasons)) if reasons.are_final() => {
                     tries.reasons.renew(reasons);
@@ -204,7 +204,7 @@ impl Client {
         let mut watch = directory.watch();
         let watching = async {
             while Instant::now() < ends {
-                directory.look_around().await;
+                Box::pin(directory.look_around()).await;
                 let supersedes = watch.wait_for(|known| known.supersedes(leader));
                 // Do not keep the guard: the next search may have to write.
                 if timeout_at(ends.min(Instant::now() + SEARCH_AGAIN), supersedes).await.is_ok() {
