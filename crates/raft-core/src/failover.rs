@@ -38,7 +38,14 @@ impl Node {
         self.refuse_pending();
         self.follow(None);
         self.failed_leader = Some((leader, self.now));
-        let deadline = self.in_turn(self.now, leader);
+        let mut deadline = self.in_turn(self.now, leader);
+        // The random delay gives the other followers time to notice the exit, because their refusals
+        // would end the campaign. A single refusal does not end it, so the first of two remaining
+        // voters need not wait.
+        if self.members.active().voters.len() <= 3 && self.turn(leader) == 0 {
+            let delay = deadline.since(self.now).checked_div(HURRY).unwrap_or_default();
+            deadline = self.now.after(delay);
+        }
         self.role.postpone(deadline);
         let term = self.hard_state.term;
         self.effects.events.push(Event::LeaderLost { leader, term });
@@ -75,13 +82,19 @@ impl Node {
     /// ids, each with a small random delay. Usually the first voter has won before the second
     /// begins.
     pub(crate) fn in_turn(&mut self, from: Instant, lost: NodeId) -> Instant {
-        let (own, stagger) = (self.config.id, self.stagger());
-        let before = |id: &NodeId| *id < own && *id != lost;
-        let turn = self.members.active().voters.iter().filter(|&id| before(id)).count();
-        let turn = u32::try_from(turn).unwrap_or(u32::MAX);
+        let (turn, stagger) = (self.turn(lost), self.stagger());
         let jitter = micros(stagger.checked_div(JITTER).unwrap_or_default());
         let late = self.rng.up_to(jitter);
         Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
+    }
+
+    /// The number of voters that campaign before this node. Neither `lost` nor a leader whose process
+    /// has just exited has a turn.
+    fn turn(&self, lost: NodeId) -> u32 {
+        let exited = self.failed_leader.filter(|_| self.leader_is_lost()).map(|(id, _)| id);
+        let before = |id: &&NodeId| **id < self.config.id && **id != lost && Some(**id) != exited;
+        let turn = self.members.active().voters.iter().filter(before).count();
+        u32::try_from(turn).unwrap_or(u32::MAX)
     }
 }
 
@@ -93,6 +106,10 @@ const LATENCY_PARTS: u32 = 4;
 
 /// The maximum random delay is a turn divided by this number.
 const JITTER: u32 = 4;
+
+/// A node that need not wait divides its delay by this number, which leaves nothing with usual
+/// settings. With the very long turns of an exploration, other events can still come first.
+const HURRY: u32 = 10_000;
 
 fn micros(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)

@@ -78,6 +78,8 @@ pub(crate) struct Driver<S: StateMachine> {
     watchdog: Watchdog,
     /// Information from leaders about the end of the log.
     hearsay: Hearsay,
+    /// The last request for a pre-vote, and when it arrived. See [`Driver::on_gone`].
+    pre_vote: Option<(Instant, Message)>,
     /// When the first entries from a leader arrived in this turn, if there were any.
     followed: Option<StdInstant>,
     /// The commit index before this turn.
@@ -140,6 +142,9 @@ const BACKLOG_MAX: usize = 1024;
 /// The interval at which the driver looks whether the log has room for delayed writes and appends.
 const DELAYED_LOOK_AGAIN: Duration = Duration::from_millis(5);
 
+/// The followers notice the exit of their leader's process within this time of each other.
+const PRE_VOTE_FRESH: Duration = Duration::from_millis(50);
+
 /// Turns that take longer cause a warning. A normal turn takes microseconds, or milliseconds under
 /// high load.
 const TURN_LONG: Duration = Duration::from_millis(100);
@@ -178,6 +183,7 @@ impl<S: StateMachine> Driver<S> {
             inquirers: Vec::new(),
             watchdog: Watchdog::default(),
             hearsay: Hearsay::default(),
+            pre_vote: None,
             followed: None,
             committed: Index(0),
             stop,
@@ -424,6 +430,9 @@ impl<S: StateMachine> Driver<S> {
         let now = self.clock.now();
         for message in batch {
             self.hearsay.hear(&message);
+            if matches!(message.body, Body::PreVote(_)) {
+                self.pre_vote = Some((now, message.clone()));
+            }
             if matches!(&message.body, Body::Append(append) if !append.entries.is_empty()) {
                 self.followed.get_or_insert_with(StdInstant::now);
                 if self.must_hold() {
@@ -441,7 +450,17 @@ impl<S: StateMachine> Driver<S> {
         while let Ok(batch) = self.inbox.peers.try_recv() {
             self.on_messages(batch);
         }
-        self.replica.peer_down(self.clock.now(), peer);
+        let now = self.clock.now();
+        let was_leader = self.replica.node().leader() == Some(peer);
+        self.replica.peer_down(now, peer);
+        // Another follower may have noticed the exit a moment earlier, and this node has refused its
+        // pre-vote. Now it can agree. A repeated message is safe, because networks repeat messages too.
+        if was_leader
+            && let Some((at, request)) = self.pre_vote.take()
+            && now.since(at) < PRE_VOTE_FRESH
+        {
+            self.replica.receive(now, request);
+        }
     }
 
     /// Sets the timer, even without a deadline. A timer that has not fired is only moved to an

@@ -1,4 +1,4 @@
-//! Tests that a driver without work sleeps, and that it delays writes.
+//! Tests that a driver without work sleeps, that it delays writes, and that it repeats a pre-vote.
 
 use std::future::poll_fn;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::pin::pin;
 
 use bytes::Bytes;
 use raft_api::cluster::ClusterConfig;
-use raft_core::{Config, Incarnation, Membership};
+use raft_core::{Config, Heartbeat, Incarnation, LogId, Membership, Term, VoteRequest};
 use raft_replica::{Consistency, Disk, MemoryUse, Options, RealDisk, RequestKind};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -135,4 +135,42 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     send(&mut driver, write(b"c"));
     driver.submit_delayed();
     assert_eq!(proposed(&driver), ["a", "b", "c"]);
+}
+
+/// A follower refuses a pre-vote while it has a leader. If it then learns that the leader's process
+/// has exited, it answers a recent request again.
+#[tokio::test]
+async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
+    for (is_recent, expected) in [(true, &[false, true][..]), (false, &[false])] {
+        let dir = tempfile::tempdir().unwrap();
+        let mut driver = lonely(dir.path(), Membership::of_voters([1, 2, 3].map(NodeId)));
+        let cluster = ClusterConfig::load(&dir.path().join("cluster.yaml")).unwrap().cluster_id();
+        let message = |from, term, body| Message {
+            cluster,
+            from: NodeId(from),
+            incarnation: Incarnation(from),
+            to: NodeId(1),
+            term: Term(term),
+            body,
+        };
+        let met = std::collections::BTreeMap::new();
+        let heartbeat = Body::Heartbeat(Heartbeat { round: 1, commit: Index(0), met });
+        let [last, since, yours] = [LogId::ZERO; 3];
+        let request = VoteRequest { last, since, yours, handed_over: false };
+        driver.on_messages(vec![message(3, 1, heartbeat), message(2, 2, Body::PreVote(request))]);
+        if is_recent {
+            // The request stays recent, however slowly this test runs.
+            driver.pre_vote.as_mut().unwrap().0 = Instant(u64::MAX);
+        } else {
+            tokio::time::sleep(PRE_VOTE_FRESH).await;
+        }
+        driver.on_gone(NodeId(3));
+        let turn = driver.replica.take();
+        let later = turn.persist.into_iter().flat_map(|persist| persist.then_send);
+        let answers = turn.send.into_iter().chain(later).filter_map(|sent| match sent.body {
+            Body::PreVoteReply(reply) => Some(reply.granted),
+            _ => None,
+        });
+        assert_eq!(answers.collect::<Vec<_>>(), expected);
+    }
 }
