@@ -73,7 +73,11 @@ fn create_in<T, E: From<RescueError>>(
     clear(dir)?;
     refuse_other_files(dir)?;
     let unfinished = dir.join(UNFINISHED_RECOVERY);
-    let done = fill(&unfinished).and_then(|done| {
+    // `fill` may read for a long time before it writes. If the process ends meanwhile, this directory
+    // keeps a node from starting without data.
+    let marked = create_dir_all(&RealDisk, &unfinished);
+    let marked = marked.map_err(|error| during("create", &unfinished, error.source).into());
+    let done = marked.and_then(|()| fill(&unfinished)).and_then(|done| {
         publish(&unfinished, dir)?;
         Ok(done)
     });
@@ -254,6 +258,18 @@ mod tests {
 
     fn names(dir: &Path) -> Vec<String> {
         RealDisk.list(dir).unwrap()
+    }
+
+    #[test]
+    fn a_directory_is_marked_as_unfinished_from_the_start() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("n1");
+        let look_and_fill = |into: &Path| {
+            assert_eq!(names(&dir), [UNFINISHED_RECOVERY]);
+            fill(into)
+        };
+        create(&dir, None, look_and_fill).unwrap();
+        assert_eq!(names(&dir), [IDENTITY, "snapshots", "wal"]);
     }
 
     #[test]
