@@ -46,6 +46,8 @@ pub struct NodeIdentity {
     pub is_open: bool,
     /// A checksum of the rights that the node gives to clients. `None` if the node does not use TLS.
     pub rights_checksum: Option<u32>,
+    /// Why the node keeps its old certificates and rights, although their files have changed.
+    pub reload_error: Option<String>,
 }
 
 impl NodeIdentity {
@@ -100,6 +102,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             runs_on_copy: answer.runs_on_copy,
             is_open: answer.is_open,
             rights_checksum: answer.rights_checksum,
+            reload_error: Some(answer.reload_error).filter(|error| !error.is_empty()),
         }
     }
 }

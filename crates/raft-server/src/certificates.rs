@@ -209,6 +209,12 @@ impl Office<'_> {
 
     fn renew(&mut self) -> Result<(), IssueError> {
         let cluster = &self.wanted.cluster;
+        // The operator should learn of a damaged key now, and not when the certificates expire.
+        if self.path(CA_KEY).exists() {
+            let names = BTreeSet::from([of_client(cluster, "admin")]);
+            let usages = [ExtendedKeyUsagePurpose::ClientAuth];
+            self.leaf(("admin", names), &usages, self.now + LEAF_VALID)?;
+        }
         for (id, hosts) in self.nodes()? {
             let mut names = BTreeSet::from([of_node(cluster, id.0), of_any_node(cluster)]);
             names.extend(hosts);

@@ -77,6 +77,7 @@ fn only_known_clients_are_served() {
     );
     let status = plain(&["status"]);
     assert!(status.contains("refuses this client") && !status.contains("recover"), "{status}");
+    assert!(status.contains("DENIED") && !status.contains("DOWN"), "{status}");
 
     let other = Real::prepared();
     other.certs(&[]);
@@ -99,6 +100,15 @@ fn only_known_clients_are_served() {
     assert!(web(&["get", "other"]).status.success());
     assert_eq!(web(&["set-config", "--remove", "3"]).status.code(), Some(4));
     assert!(real.run(&["put", "other", "2"]).status.success(), "admin may do everything");
+
+    let key = real.dir.path().join("certs/n2.key");
+    let intact = fs::read(&key).unwrap();
+    fs::write(&key, "damaged").unwrap();
+    let keeps = "n2 keeps its old certificates and rights: ";
+    let status = real.until(&["status"], |output| text(output).contains(keeps));
+    assert_eq!(status.status.code(), Some(8), "{}", text(&status));
+    fs::write(&key, intact).unwrap();
+    real.until(&["status"], |output| output.status.success());
 }
 
 /// A node cannot speak as another node, and clients cannot use the port for peers.
@@ -122,6 +132,7 @@ fn a_node_needs_its_own_certificate() {
         told.contains("n2.real.raft-node.internal") && told.contains("and not for n3"),
         "{told}"
     );
+    assert!(told.contains("error: cannot use TLS: "), "{told}");
 
     (1..=2).for_each(|id| real.start_node(id));
     assert!(real.run(&["put", "a", "1"]).status.success());

@@ -126,3 +126,12 @@ fn only_the_owner_can_read_a_key() {
         assert_eq!(6 <= mode.trailing_zeros(), is_secret, "{name}: {mode:o}");
     }
 }
+
+#[test]
+fn a_damaged_key_is_noticed_before_a_certificate_is_due() {
+    let dir = tempfile::tempdir().unwrap();
+    issue(&wanted(dir.path()), Change::Renew).unwrap();
+    fs::write(dir.path().join(CA_KEY), "damaged").unwrap();
+    let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
+    assert!(matches!(error, IssueError::WrongKey { .. }), "{error}");
+}

@@ -56,6 +56,7 @@ impl ClusterRpc for Management {
             runs_on_copy: node.identity.is_copy(),
             is_open: node.identity.is_open(),
             rights_checksum: node.security.tls().map(|tls| tls.rights_checksum()),
+            reload_error: node.security.tls().map(|tls| tls.reload_error()).unwrap_or_default(),
             unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
         }))
     }

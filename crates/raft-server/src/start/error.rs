@@ -58,8 +58,8 @@ pub enum StartError {
         /// if the node is the only member.
         way_back: String,
     },
-    /// The node cannot listen at one of its addresses.
-    #[error("cannot listen for {whom} on {address}: {error}")]
+    /// The node cannot listen at one of its addresses, or cannot use its certificates there.
+    #[error("{}: {error}", failed_step(whom, address, error))]
     Listen {
         /// The clients of this port.
         whom: &'static str,
@@ -96,6 +96,26 @@ pub enum StartError {
 pub(super) struct Unfit {
     pub(super) why: String,
     pub(super) hint: String,
+    pub(super) cause: UnfitPart,
+}
+
+/// The settings that an operator must correct.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum UnfitPart {
+    Address,
+    Tls,
+}
+
+fn unfit_in(error: &io::Error) -> Option<&Unfit> {
+    error.get_ref()?.downcast_ref()
+}
+
+/// The beginning of the message of a [`StartError::Listen`].
+fn failed_step(whom: &str, address: &str, error: &io::Error) -> String {
+    if unfit_in(error).is_some_and(|unfit| unfit.cause == UnfitPart::Tls) {
+        return "cannot use TLS".to_owned();
+    }
+    format!("cannot listen for {whom} on {address}")
 }
 
 impl Unfit {
@@ -169,9 +189,8 @@ impl StartError {
                 Some("another process uses this port. The node may already run".to_owned())
             }
             Self::Listen { error, .. } => {
-                let unfit = error.get_ref().and_then(|error| error.downcast_ref::<Unfit>());
                 let usual = "check the address of this node in the cluster file";
-                Some(unfit.map_or_else(|| usual.to_owned(), |unfit| unfit.hint.clone()))
+                Some(unfit_in(error).map_or_else(|| usual.to_owned(), |unfit| unfit.hint.clone()))
             }
             Self::Record { .. } => Some("use a writable directory for --record".to_owned()),
             Self::Laboratory { .. } => {

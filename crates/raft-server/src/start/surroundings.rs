@@ -12,7 +12,7 @@ use raft_replica::{LockError, OpenError, ReadOnlyDisk};
 use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::error::Unfit;
+use super::error::{Unfit, UnfitPart};
 use super::{StartError, addresses};
 use crate::cluster_identity::ClusterIdentity;
 use crate::transport::security::Security;
@@ -65,6 +65,7 @@ pub(super) async fn check_address(
             remote.peer
         ),
         hint: "set the address of this node with --addr HOST:PORT".to_owned(),
+        cause: UnfitPart::Address,
     };
     Err(unfit.for_peers(&node.peer))
 }
@@ -80,8 +81,11 @@ pub(super) async fn check_alone(
         return Ok(());
     }
     let Some(address) = copies::find_original(me, &in_log).await else { return Ok(()) };
-    let unfit =
-        Unfit { why: copies::runs_elsewhere(me, address), hint: copies::way_out().to_owned() };
+    let unfit = Unfit {
+        why: copies::runs_elsewhere(me, address),
+        hint: copies::way_out().to_owned(),
+        cause: UnfitPart::Address,
+    };
     Err(unfit.for_peers(&node.peer))
 }
 
@@ -146,8 +150,9 @@ async fn warn_if_unreachable(config: &ClusterConfig, node: &NodeConfig, bound: &
 
 /// Reads the certificates of this node if the cluster uses TLS.
 pub(super) fn security(config: &ClusterConfig, node: &NodeConfig) -> Result<Security, StartError> {
-    let unfit =
-        |why: String, hint: &str| Unfit { why, hint: hint.to_owned() }.for_peers(&node.peer);
+    let unfit = |why: String, hint: &str| {
+        Unfit { why, hint: hint.to_owned(), cause: UnfitPart::Tls }.for_peers(&node.peer)
+    };
     // A configuration that comes from a program has no file.
     let settings = if config.path.exists() {
         let read = config.tls().and_then(|mode| Ok((mode, config.access()?)));

@@ -39,6 +39,8 @@ pub(crate) struct NodeTls {
     rules: RwLock<Option<AccessRules>>,
     /// Changes with every new set of certificates or rights.
     generation: watch::Sender<u64>,
+    /// Why the node could not use the files when it read them last. Empty if it could.
+    reload_error: Mutex<String>,
 }
 
 /// The content of the files: the certificate, the key and the authorities.
@@ -88,6 +90,7 @@ impl Security {
             content: Mutex::new(content),
             rules: RwLock::new(rules),
             generation: watch::Sender::new(0),
+            reload_error: Mutex::default(),
         }))))
     }
 
@@ -108,7 +111,6 @@ impl Security {
     /// Reads the files again and again, until the node stops.
     pub(crate) async fn follow_files(self, cluster_file: PathBuf) {
         let Some(tls) = self.0 else { return };
-        let mut last_error = String::new();
         let mut warned: Option<Instant> = None;
         loop {
             if warned.is_none_or(|warned| REMINDER < warned.elapsed())
@@ -118,10 +120,11 @@ impl Security {
                 tracing::warn!(node = %tls.id, days, "a certificate expires soon: run `raft-server certs`");
             }
             sleep(REREAD).await;
-            let (tls, file) = (Arc::clone(&tls), cluster_file.clone());
+            let (reader, file) = (Arc::clone(&tls), cluster_file.clone());
             let id = tls.id;
             // The files may be on a network disk that does not answer, so another thread reads them.
-            let read = spawn_blocking(move || tls.reread(&file)).await;
+            let read = spawn_blocking(move || reader.reread(&file)).await;
+            let mut last_error = tls.reload_error.lock().unwrap_or_else(PoisonError::into_inner);
             match read {
                 Ok(Ok(false)) => last_error.clear(),
                 Ok(Ok(true)) => {
@@ -129,10 +132,10 @@ impl Security {
                     tracing::info!(node = %id, "uses new certificates or rights of clients");
                 }
                 Ok(Err(error)) => {
-                    if last_error != error {
+                    if *last_error != error {
                         tracing::warn!(node = %id, error, "keeps the old certificates and rights");
                     }
-                    last_error = error;
+                    *last_error = error;
                 }
                 Err(_stopping) => return,
             }
@@ -262,6 +265,11 @@ impl NodeTls {
     /// A checksum of the rights of the clients, to compare them with those of other nodes.
     pub(crate) fn rights_checksum(&self) -> u32 {
         checksum_of(self.rules.read().unwrap_or_else(PoisonError::into_inner).as_ref())
+    }
+
+    /// Why the node keeps its old certificates and rights. Empty if it uses the present files.
+    pub(crate) fn reload_error(&self) -> String {
+        self.reload_error.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// The certificates that new connections use.

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
-use raft_client::NodeStatus;
 use raft_client::numbers::tenths_of_millis;
+use raft_client::{FaultKind, NodeStatus};
 
 use super::super::survey::name;
 use super::super::terminal::{Colour, Terminal};
@@ -27,10 +27,12 @@ const GAP: &str = "  ";
 /// A row of the table.
 enum Row {
     Report([String; COLUMNS.len()]),
-    /// The node does not answer. The reason takes the place of the other columns.
+    /// The node does not answer, or refuses this client. The reason takes the place of the other columns.
     Down {
         node: String,
         addr: String,
+        /// Stands in the place of the role.
+        word: &'static str,
         reason: String,
     },
 }
@@ -56,7 +58,7 @@ pub(super) fn table(nodes: &[(Option<u64>, &NodeStatus)], terminal: Option<Termi
     let header = layout.line(&COLUMNS.map(str::to_owned));
     let rows = rows.iter().map(|row| match row {
         Row::Report(cells) => layout.line(cells),
-        Row::Down { node, addr, reason } => layout.down(node, addr, reason),
+        Row::Down { node, addr, word, reason } => layout.down([node, addr, word], reason),
     });
     std::iter::once(header).chain(rows).map(|line| line + "\n").collect()
 }
@@ -77,7 +79,9 @@ impl Row {
                 uptime(report),
             ]),
             Err(fault) => {
-                Self::Down { node: name(id), addr: node.addr.clone(), reason: fault.to_string() }
+                let word = if fault.kind == FaultKind::Rejected { "DENIED" } else { "DOWN" };
+                let (addr, reason) = (node.addr.clone(), fault.to_string());
+                Self::Down { node: name(id), addr, word, reason }
             }
         }
     }
@@ -86,7 +90,7 @@ impl Row {
     fn widen(&self, mut widths: [usize; COLUMNS.len()]) -> [usize; COLUMNS.len()] {
         let cells: &[&str] = match self {
             Self::Report(cells) => &cells.each_ref().map(String::as_str),
-            Self::Down { node, addr, .. } => &[node, addr, DOWN],
+            Self::Down { node, addr, word, .. } => &[node, addr, word],
         };
         for (width, cell) in widths.iter_mut().zip(cells) {
             *width = (*width).max(cell.chars().count());
@@ -94,8 +98,6 @@ impl Row {
         widths
     }
 }
-
-const DOWN: &str = "DOWN";
 
 struct Layout {
     widths: [usize; COLUMNS.len()],
@@ -110,12 +112,12 @@ impl Layout {
         cells.join(GAP).trim_end().to_owned()
     }
 
-    fn down(&self, node: &str, addr: &str, reason: &str) -> String {
-        let cells = [self.cell(0, node), self.cell(1, addr), self.cell(ROLE, DOWN)].join(GAP) + GAP;
+    fn down(&self, [node, addr, word]: [&str; 3], reason: &str) -> String {
+        let cells = [self.cell(0, node), self.cell(1, addr), self.cell(ROLE, word)].join(GAP) + GAP;
         let line = format!("{cells}{reason}");
         let Some(terminal) = self.terminal else { return line };
         let folded = terminal.fold(&line, cells.len());
-        folded.replacen(DOWN, &terminal.paint(Colour::Red, DOWN), 1)
+        folded.replacen(word, &terminal.paint(Colour::Red, word), 1)
     }
 
     fn cell(&self, at: usize, text: &str) -> String {

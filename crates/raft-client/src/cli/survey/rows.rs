@@ -109,6 +109,13 @@ impl Identities {
         })
     }
 
+    /// The problem of a node that cannot use its changed certificates or rights.
+    pub(super) fn failed_reload(&self, node: &NodeStatus) -> Option<String> {
+        let identity = self.at(&node.addr)?;
+        let (id, error) = (identity.node, identity.reload_error.as_ref()?);
+        Some(format!("n{id} keeps its old certificates and rights: {error}"))
+    }
+
     /// Whether a node belongs to another cluster with the same name as the cluster of these
     /// members.
     pub(super) fn is_of_namesake(&self, node: &NodeStatus, members: &[NodeStatus]) -> bool {

@@ -129,7 +129,7 @@ impl ClusterVerdict {
         problems.extend(no_leader.map(Into::into));
         problems.extend(foreign);
         let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
-        problems.extend(survey.identities.different_rights(ours).map(|text| about(None, text)));
+        problems.extend(security_problems(survey, &ours.collect::<Vec<_>>()));
         let needs_space = |report: &StatusResponse| {
             let node = nodes.iter().find(|node| {
                 node.status.as_ref().is_ok_and(|status| status.node_id == report.node_id)
@@ -169,6 +169,15 @@ impl ClusterVerdict {
     pub(in super::super) fn all_problems(&self) -> impl Iterator<Item = &ProblemText> {
         self.problems.iter().chain(&self.shown_above)
     }
+}
+
+/// The problems of these nodes with their certificates and the rights of clients.
+fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText> {
+    let different = survey.identities.different_rights(nodes.iter().copied());
+    let reloads = nodes.iter().filter_map(|node| {
+        Some(ProblemText { node: survey.id(node), text: survey.identities.failed_reload(node)? })
+    });
+    different.map(|text| ProblemText { node: None, text }).into_iter().chain(reloads).collect()
 }
 
 /// The problems that people see in the table and the summary. `different` contains the indexes at

@@ -94,6 +94,7 @@ impl ClusterRpc for Node {
             runs_on_copy: world.copied.contains(&self.id),
             is_open: world.open.contains(&self.id),
             rights_checksum: world.rights.get(&self.id).copied(),
+            reload_error: String::new(),
             ..pb::GetIdentityResponse::default()
         }))
     }
