@@ -228,6 +228,8 @@ def long_run(args, servers):
             "peak": servers.memory("VmHWM"),
             "per_s": report["ops_per_s"],
             "not_done": report["failed"] + report["unknown"],
+            "outages": report["writes"]["outages"],
+            "longest_pause_ms": report["writes"]["longest_gap_us"] / 1000,
             "longest_gap_ms": (report["latency_us"]["max"] or 0) / 1000,
         }
 
@@ -425,9 +427,11 @@ def memory(results):
 
 def long_lines(run):
     lines = table(f"{figure(run['minutes'])} minutes of 64 KiB by {LARGE_CLIENTS} clients", "per s", "slowest write, ms", "failed or unknown",
+                  "outages", "longest time without a write, ms",
                   "peak memory of a server, MiB", "keys and values, MiB")
+    pauses = [run["outages"], figure(run["longest_pause_ms"])]
     sizes = [figure(run[key] / (1 << 20)) for key in ("peak", "state")]
-    return [*lines, row("raft", figure(run["per_s"]), figure(run["longest_gap_ms"]), run["not_done"], *sizes)]
+    return [*lines, row("raft", figure(run["per_s"]), figure(run["longest_gap_ms"]), run["not_done"], *pauses, *sizes)]
 
 
 def kill_lines(kills):
