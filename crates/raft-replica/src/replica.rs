@@ -10,6 +10,7 @@ mod backups;
 mod leading;
 mod memory;
 mod results;
+mod snapshots;
 mod space;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -31,12 +32,11 @@ use self::space::Space;
 use crate::backup::BackupRequest;
 use crate::check::{CheckPolicy, Checks, Divergence};
 use crate::envelope::{Content, Envelope};
-use crate::jobs::{Done, Job, Retained, SnapshotDone, SnapshotJob};
+use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
 use crate::log_time::LogTime;
 use crate::random::Random;
 use crate::recording::RecordSink;
 use crate::request::{Answer, Consistency, Outcome, Refused, Request, RequestKind};
-use crate::snapshot_schedule;
 use crate::state::{LEVEL_OF_RULES, State};
 use crate::state_machine::{Invalid, StateMachine};
 use crate::status::Status;
@@ -265,23 +265,6 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::Persisted { seq });
     }
 
-    /// The snapshots that must stay beside `newest`, whose marker is durable: those that are being
-    /// sent or copied. Otherwise a peer that needs more time than there is between two snapshots would
-    /// never receive a whole snapshot.
-    fn retained(&mut self, newest: SnapshotMeta) -> Retained {
-        let needed = self.node.snapshots_being_sent().chain(self.backups.snapshots()).collect();
-        Retained { newest, needed }
-    }
-
-    /// Removes all snapshots that are not needed, because the disk had no space for a new one. The
-    /// replica usually keeps the second newest for the next transfer.
-    fn make_space_for_snapshot(&mut self) {
-        if let Some(newest) = self.marked.clone() {
-            let retained = self.retained(newest);
-            self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
-        }
-    }
-
     /// Tells the node that a write or a sync failed. After this, the replica does nothing.
     pub fn persist_failed(&mut self, now: Instant) {
         self.node.step(now, Input::PersistFailed);
@@ -475,61 +458,6 @@ impl<S: StateMachine> Replica<S> {
             } else if self.queries.remove(&token).is_some() {
                 self.answer(token, Outcome::Refused(Refused::NotLeader { leader: None }));
             }
-        }
-    }
-
-    fn note_marker(&mut self, persist: &Persist) {
-        let compacted = persist.compact.as_ref().map(|compact| &compact.snapshot);
-        if let Some(meta) = compacted.or(persist.install.as_ref()) {
-            self.marking = Some((persist.seq, meta.clone()));
-        }
-    }
-
-    /// The distance from the last snapshot to the next snapshot, in entries and in bytes of
-    /// entries. `last` and `size` describe the last snapshot.
-    fn distance_of_snapshots(&self, last: Index, size: u64) -> (u64, u64) {
-        let voters = &self.node.membership().voters;
-        let rank = voters.iter().take_while(|&&voter| voter < self.node.id()).count();
-        let place = (rank as u64, voters.len() as u64);
-        let entries = snapshot_schedule::distance(self.policy.snapshot_entries, last, place);
-        let bytes = self.log_bytes_between_snapshots(size);
-        (
-            entries,
-            snapshot_schedule::distance_in_bytes(bytes, entries, self.policy.snapshot_entries),
-        )
-    }
-
-    /// Builds a snapshot if enough entries were applied since the last snapshot. Every turn checks
-    /// this again, so a snapshot that is not possible now is built later.
-    fn build_snapshot_if_due(&mut self) {
-        let applied = self.state.applied;
-        let (last, size) =
-            self.node.snapshot().map_or((Index(0), 0), |meta| (meta.last.index, meta.size));
-        let entries = applied.index.0.saturating_sub(last.0);
-        let (distance, bytes) = self.distance_of_snapshots(last, size);
-        // Reading and sending a snapshot competes with writing the next one. The peer also needs the
-        // log since its snapshot, so a new snapshot would not make the log shorter yet.
-        let patience = if self.node.sends_snapshot() { 2 } else { 1 };
-        let (distance, bytes) = (distance.saturating_mul(patience), bytes.saturating_mul(patience));
-        let due = distance <= entries
-            || bytes <= self.node.log_bytes_after(last)
-            || self.backups.need_snapshot();
-        // A snapshot must not contain entries that are not durable in the log, because the log
-        // continues after it.
-        let possible = 0 < entries
-            && self.no_snapshot_before <= self.node.now()
-            && !self.is_frozen()
-            && self.loading.is_none()
-            && applied.index <= self.node.durable_index();
-        if possible && (due || self.must_shorten_log()) {
-            let membership = self.node.membership_at(applied.index).clone();
-            if membership.is_empty() {
-                return; // This new member has not applied a configuration yet.
-            }
-            self.freeze();
-            let image = Box::new(self.state.image());
-            let retained = self.marked.clone().map(|newest| self.retained(newest));
-            self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image, retained }));
         }
     }
 }

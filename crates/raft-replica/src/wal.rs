@@ -10,6 +10,7 @@
 //! After a failed write or sync, the log refuses all further work, because the contents of the disk
 //! are unknown. Only a new process that reads the log again can determine which data is durable.
 
+mod active;
 mod checksums;
 mod format;
 pub(crate) mod inspection;
@@ -28,11 +29,10 @@ use std::sync::Arc;
 use raft_core::{ClusterId, Entry, HardState, Incarnation, Index, LogId, Message, NodeId};
 use raft_core::{Persist, SnapshotMeta};
 
-use crate::disk::{
-    Disk, DiskFile, create_dir_all, is_temporary, list_ours, remove_if_there, sync_parent,
-};
+use crate::disk::{Disk, create_dir_all, is_temporary, list_ours, remove_if_there};
 use crate::error::{DiskError, During as _, StorageError};
-use format::{FIRST_FRAME, FRAME_HEADER, FrameHeader, Owner, SECTOR, SegmentHeader, padded};
+use active::{Active, begin_segment};
+use format::{FIRST_FRAME, FRAME_HEADER, Owner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub use spare::{PrepareJob, Prepared};
 use spare::{Retired, Spare, segment_len};
@@ -49,9 +49,6 @@ const RETIRED_KEPT: (u64, u64) = (2, 32);
 
 /// If the last frame has at least this length, the frames are large.
 const LARGE_FRAME: usize = 256 << 10;
-
-/// The size of a page in the system's cache.
-const PAGE: u64 = 4 << 10;
 
 /// The identity of a log, and the length of its segments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -171,18 +168,6 @@ struct SegmentInfo {
     len: u64,
     /// The highest index of an entry in this segment that is still valid. 0 if there is none.
     last: Index,
-}
-
-/// The segment to which the log writes.
-struct Active {
-    segment_info: SegmentInfo,
-    file: Box<dyn DiskFile>,
-    seed: u32,
-    /// Offset of the next frame.
-    end: u64,
-    next_frame: u64,
-    /// Checksum of the last frame.
-    check: u32,
 }
 
 impl Wal {
@@ -475,33 +460,6 @@ impl Wal {
     }
 }
 
-impl Active {
-    /// Completes the frame and counts it as written.
-    fn seal(&mut self, frame: &mut Vec<u8>, records: u32) {
-        let link = (self.check, records);
-        self.check = FrameHeader::seal(frame, self.seed, self.next_frame, link);
-        self.next_frame += 1;
-        frame.resize(frame.len().next_multiple_of(SECTOR), 0);
-    }
-
-    /// Whether the segment is so long that it may not be in the page cache when the log reuses it.
-    fn is_long(&self) -> bool {
-        QUICK_SEGMENT_BYTES < self.segment_info.len
-    }
-
-    /// The number of bytes to write for the next frame, which has `len` bytes. If a write begins a
-    /// page but does not fill it, the system first reads the page from the disk, unless it is in the
-    /// cache. So zeros follow the frame up to the end of a new page.
-    fn write_len(&self, len: usize) -> usize {
-        let end = self.end + len as u64;
-        if !self.is_long() || end <= self.end.next_multiple_of(PAGE) {
-            return len;
-        }
-        let end = end.next_multiple_of(PAGE).min(self.segment_info.len);
-        usize::try_from(end - self.end).expect("a frame fits into memory")
-    }
-}
-
 impl SegmentInfo {
     /// Marks the entry `from` and all later entries as no longer valid.
     fn truncate_from(&mut self, from: Index) {
@@ -513,37 +471,6 @@ impl WalOptions {
     fn owner(&self) -> Owner {
         Owner { cluster: self.cluster, node: self.node, incarnation: self.incarnation }
     }
-}
-
-/// Makes a spare a segment. Its header and its first frame are durable before the file gets its
-/// name, so every named segment begins with a complete frame. `first` contains this frame and its
-/// number of records.
-fn begin_segment(
-    disk: &dyn Disk,
-    dir: &Path,
-    spare: Spare,
-    header: &SegmentHeader,
-    first: (&mut Vec<u8>, u32),
-) -> Result<Active, DiskError> {
-    let (frame, records) = first;
-    let path = segment_path(dir, header.number);
-    let segment_info = SegmentInfo { number: header.number, path, len: spare.len, last: Index(0) };
-    let mut active = Active {
-        segment_info,
-        file: spare.file,
-        seed: header.seed(),
-        end: FIRST_FRAME,
-        next_frame: header.first_frame,
-        check: header.seed(),
-    };
-    active.seal(frame, records);
-    let bytes = [&header.encode(), frame.as_slice()].concat();
-    active.file.write_at(0, &bytes).during("write", &spare.path)?;
-    active.file.sync_data().during("sync", &spare.path)?;
-    disk.rename(&spare.path, &active.segment_info.path).during("rename", &spare.path)?;
-    sync_parent(disk, &active.segment_info.path)?;
-    active.end = bytes.len() as u64;
-    Ok(active)
 }
 
 /// The name of a file that shows that the log in the data directory `root` has been used:

@@ -55,7 +55,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica.rs
+    - file: crates/raft-replica/src/replica/snapshots.rs
       find: let image = Box::new(self.state.image());
       replace: |
         let mut image = Box::new(self.state.image());
@@ -148,7 +148,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/wal.rs
+    - file: crates/raft-replica/src/wal/active.rs
       find: sync_parent(disk, &active.segment_info.path)?;
       replace: ''
 
