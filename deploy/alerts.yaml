@@ -95,6 +95,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the nodes run different versions"
           runbook: docs/monitoring.md#raftversionsdiffer
+      - alert: RaftTlsFilesUnusable
+        expr: raft_tls_files_unusable == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: node {{ $labels.instance }} cannot use its changed certificates or rights"
+          runbook: docs/monitoring.md#rafttlsfilesunusable
       - alert: RaftCertificateExpires
         expr: (raft_certificate_expiry_seconds > 0) - time() < 30 * 24 * 3600
         labels: {severity: warning}

@@ -196,6 +196,21 @@ tests:
               summary: "raft: the nodes run different versions"
               runbook: docs/monitoring.md#raftversionsdiffer
 
+  - name: node a has unusable files for a moment, and node b for good
+    interval: 1m
+    input_series:
+      - {series: 'raft_tls_files_unusable{job="raft", instance="a"}', values: '1 0x20'}
+      - {series: 'raft_tls_files_unusable{job="raft", instance="b"}', values: '1x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftTlsFilesUnusable}
+      - eval_time: 11m
+        alertname: RaftTlsFilesUnusable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft, instance: b}
+            exp_annotations:
+              summary: "raft: node b cannot use its changed certificates or rights"
+              runbook: docs/monitoring.md#rafttlsfilesunusable
+
   - name: the certificate of node b expires after 32 days, and node c does not use TLS
     interval: 1h
     input_series:

@@ -14,6 +14,9 @@ pub const REQUIRE_TLS: &str = "when all nodes and clients use TLS, remove `optio
 /// because clients of every version know that code.
 pub const OVER_QUOTA: &str = "(`storage.quota`)";
 
+/// Begins the refusal of a client at the port for peers.
+pub const PEER_PORT: &str = "this port is for the nodes of the cluster";
+
 /// A refusal begins with these words if the client lacks the right. In a stream of writes, it has the
 /// code of an invalid command.
 pub const DENIED: &str = "access denied";

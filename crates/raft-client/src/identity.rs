@@ -46,8 +46,10 @@ pub struct NodeIdentity {
     pub is_open: bool,
     /// A checksum of the rights that the node gives to clients. `None` if the node does not use TLS.
     pub rights_checksum: Option<u32>,
-    /// Why the node keeps its old certificates and rights, although their files have changed.
+    /// Why the node keeps its old certificates or rights, although their files have changed.
     pub reload_error: Option<String>,
+    /// The days until the certificate of the node or of an authority expires, if they are few.
+    pub certificate_days_left: Option<i64>,
 }
 
 impl NodeIdentity {
@@ -103,6 +105,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             is_open: answer.is_open,
             rights_checksum: answer.rights_checksum,
             reload_error: Some(answer.reload_error).filter(|error| !error.is_empty()),
+            certificate_days_left: answer.certificate_days_left,
         }
     }
 }

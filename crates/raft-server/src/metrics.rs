@@ -280,7 +280,13 @@ impl Instruments {
             "The requests from clients without the necessary right.",
             access::denied_so_far(),
         );
-        let expiry = self.front.node.security.tls().map(|tls| tls.expiry()).unwrap_or_default();
+        let tls = self.front.node.security.tls();
+        text.gauge(
+            "raft_tls_files_unusable",
+            "1 if the node keeps old certificates or rights, because it cannot use their files.",
+            u64::from(tls.is_some_and(|tls| !tls.reload_error().is_empty())),
+        );
+        let expiry = tls.map(|tls| tls.expiry()).unwrap_or_default();
         text.gauges(
             (
                 "raft_certificate_expiry_seconds",

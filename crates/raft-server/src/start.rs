@@ -192,7 +192,7 @@ fn memory_budget(config: &ClusterConfig, node: &NodeConfig) -> MemoryBudget {
     let quota = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
     if bytes <= quota {
         let (node, memory, quota) = (node.id, ByteSize(bytes), ByteSize(quota));
-        tracing::warn!(%node, %memory, %quota, "storage.quota leaves no memory for the log: writes will be slow");
+        tracing::warn!(%node, %memory, %quota, "storage.quota leaves no memory for the log: writes will be slow, and the node can exceed storage.memory");
     }
     MemoryBudget::new(bytes, quota)
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
 use raft_api::ConfigError;
-use raft_api::trouble::{DENIED, OVER_QUOTA};
+use raft_api::trouble::{DENIED, OVER_QUOTA, PEER_PORT};
 use raft_client::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
 use serde_json::{Value, json};
 
@@ -298,9 +298,11 @@ fn is_over_quota(reasons: &Reasons) -> bool {
 /// The hint if the server refused the request.
 fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     if is_over_quota(reasons) {
-        "delete keys, or raise `storage.quota` in the cluster file and restart the nodes one at a time"
+        "delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
     } else if lacks_right(reasons) {
         "the section `access` of the cluster file lists the rights of each client"
+    } else if reasons.iter().any(|(_, fault)| fault.detail.contains(PEER_PORT)) {
+        "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
     } else if lacks_certificate(reasons) {
         "`raft-server certs NAME` creates the certificate of a client. If the client has one, copy its \
          newest version"

@@ -42,7 +42,7 @@ impl Memory {
         (NOTABLE <= used).then(|| {
             format!(
                 "all keys and values have {}, {used} % of the quota of {}. The cluster refuses writes that would exceed \
-                 the quota: delete keys, or raise `storage.quota` in the cluster file and restart the nodes\n",
+                 the quota: delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes\n",
                 binary_size(data),
                 binary_size(quota)
             )

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_api::address;
 use raft_api::cluster::{ClusterConfig, TlsMode};
 use raft_api::local::{self, Found};
-use raft_client::{Client, ClientCertificate, Options, Tracer};
+use raft_client::{CertificateError, Client, ClientCertificate, Options, Tracer};
 
 use super::failure::Failure;
 
@@ -186,7 +186,11 @@ impl ClusterTarget {
         };
         let read = ClientCertificate::read(&path).map_err(|error| {
             let hint = "name your certificate with --cert or RAFT_CERT; `raft-server certs NAME` creates it";
-            Failure::usage(error.to_string(), Some(hint))
+            let text = match error {
+                CertificateError::Unreadable { .. } => error.to_string(),
+                _ => format!("{}: {error}", path.display()),
+            };
+            Failure::usage(text, Some(hint))
         })?;
         Ok(Some(if is_optional { read.or_without_tls() } else { read }))
     }

@@ -169,6 +169,15 @@ fn open_nodes_are_named() {
     );
 }
 
+#[test]
+fn status_names_certificates_that_expire_soon() {
+    let fakes = started();
+    fakes.world().certificate_days_left = [(1, 20), (3, 9)].into();
+    let (code, said) = status(&fakes);
+    assert_eq!(code, 0, "{said}");
+    assert!(said.contains("certificates of n1, n3 expire, the first in 9 days"), "{said}");
+}
+
 /// A client whose rights were taken away on some nodes only can still use the others.
 #[test]
 fn nodes_with_different_rights_are_a_problem() {

@@ -104,9 +104,14 @@ fn only_known_clients_are_served() {
     let key = real.dir.path().join("certs/n2.key");
     let intact = fs::read(&key).unwrap();
     fs::write(&key, "damaged").unwrap();
-    let keeps = "n2 keeps its old certificates and rights: ";
+    let keeps = "n2 keeps its old certificates or rights: ";
     let status = real.until(&["status"], |output| text(output).contains(keeps));
     assert_eq!(status.status.code(), Some(8), "{}", text(&status));
+    fs::write(&file, fs::read_to_string(&file).unwrap().replace("[web/, other]", "[web/]"))
+        .unwrap();
+    let second = real.client_address(2);
+    let get = ["--cert", "certs/web.pem", "--endpoints", &second, "get", "--stale", "other"];
+    real.until(&get, |output| text(output).contains("web may not read"));
     fs::write(&key, intact).unwrap();
     real.until(&["status"], |output| output.status.success());
 }
@@ -140,7 +145,12 @@ fn a_node_needs_its_own_certificate() {
     let peer_port = &config.nodes[0].peer;
     let client = real.run(&["--endpoints", peer_port, "get", "a"]);
     assert!(text(&client).contains("this port is for the nodes"), "{}", text(&client));
+    assert!(text(&client).contains("use the address for clients"), "{}", text(&client));
     assert!(real.log(1).contains("refused a connection to the port for peers"));
+
+    fs::write(certs.join("admin.pem"), "damaged").unwrap();
+    let damaged = text(&real.run(&["status"]));
+    assert!(damaged.contains("admin.pem: the certificate is not valid"), "{damaged}");
 }
 
 /// A running cluster changes to TLS by two rolling restarts, and all certificates are replaced by

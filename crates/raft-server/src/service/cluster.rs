@@ -57,6 +57,7 @@ impl ClusterRpc for Management {
             is_open: node.identity.is_open(),
             rights_checksum: node.security.tls().map(|tls| tls.rights_checksum()),
             reload_error: node.security.tls().map(|tls| tls.reload_error()).unwrap_or_default(),
+            certificate_days_left: node.security.tls().and_then(|tls| tls.expires_soon()),
             unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
         }))
     }

@@ -202,14 +202,12 @@ async fn perform(
                 // If the channel is closed, the node is stopping.
                 Ok(Ok(admitted)) => return drop(done.send(admitted).await),
                 // Peers and proxies test ports like this.
-                Ok(Err(TlsError::Lost(_))) => None,
-                Ok(Err(error)) => Some(error.to_string()),
-                Err(_elapsed) => Some("the handshake took too long".to_owned()),
+                Ok(Err(TlsError::Lost(_))) => return places.note_silent(),
+                Ok(Err(error)) => error.to_string(),
+                Err(_elapsed) => "the handshake took too long".to_owned(),
             };
             places.note_untrusted();
-            if let Some(why) = why
-                && throttle.may(address.ip())
-            {
+            if throttle.may(address.ip()) {
                 tracing::warn!(whom, %address, why, "refused a connection");
             }
         });

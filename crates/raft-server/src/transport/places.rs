@@ -12,7 +12,7 @@ pub(crate) struct Places {
     free: Arc<Semaphore>,
     refused: AtomicU64,
     silent: AtomicU64,
-    /// The number of connections that ended during the TLS handshake.
+    /// The number of failed TLS handshakes.
     untrusted: AtomicU64,
 }
 
@@ -34,17 +34,17 @@ impl Places {
     }
 
     /// Notes that a connection is closed because the other end has not sent HTTP/2's connection
-    /// preface in time.
+    /// preface in time, or has left before the end of the TLS handshake.
     pub(crate) fn note_silent(&self) {
         self.silent.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Notes that a connection ended during the TLS handshake.
+    /// Notes a failed TLS handshake.
     pub(crate) fn note_untrusted(&self) {
         self.untrusted.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// The number of connections that ended during the TLS handshake since the start.
+    /// The number of failed TLS handshakes since the start.
     pub(crate) fn untrusted(&self) -> u64 {
         self.untrusted.load(Ordering::Relaxed)
     }

@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
 use raft_api::cluster::{AccessRules, ClusterConfig, TlsFiles, TlsMode};
-use raft_api::trouble::DENIED;
+use raft_api::trouble::{DENIED, PEER_PORT};
 use raft_core::NodeId;
 use raft_rpc::tls::{Credentials, CredentialsError, TlsError};
 use tokio::net::TcpStream;
@@ -114,7 +114,7 @@ impl Security {
         let mut warned: Option<Instant> = None;
         loop {
             if warned.is_none_or(|warned| REMINDER < warned.elapsed())
-                && let Some(days) = tls.days_left().filter(|&days| days < DAYS_LEFT_MIN)
+                && let Some(days) = tls.expires_soon()
             {
                 warned = Some(Instant::now());
                 tracing::warn!(node = %tls.id, days, "a certificate expires soon: run `raft-server certs`");
@@ -124,21 +124,15 @@ impl Security {
             let id = tls.id;
             // The files may be on a network disk that does not answer, so another thread reads them.
             let read = spawn_blocking(move || reader.reread(&file)).await;
-            let mut last_error = tls.reload_error.lock().unwrap_or_else(PoisonError::into_inner);
-            match read {
-                Ok(Ok(false)) => last_error.clear(),
-                Ok(Ok(true)) => {
-                    last_error.clear();
-                    tracing::info!(node = %id, "uses new certificates or rights of clients");
-                }
-                Ok(Err(error)) => {
-                    if *last_error != error {
-                        tracing::warn!(node = %id, error, "keeps the old certificates and rights");
-                    }
-                    *last_error = error;
-                }
-                Err(_stopping) => return,
+            let Ok((has_changed, error)) = read else { return }; // The node is stopping.
+            if has_changed {
+                tracing::info!(node = %id, "uses new certificates or rights of clients");
             }
+            let mut last_error = tls.reload_error.lock().unwrap_or_else(PoisonError::into_inner);
+            if !error.is_empty() && *last_error != error {
+                tracing::warn!(node = %id, error, "keeps the old certificates or rights");
+            }
+            *last_error = error;
         }
     }
 
@@ -164,9 +158,7 @@ impl Security {
             return Ok(());
         }
         let names = names.join(", ");
-        Err(format!(
-            "this port is for the nodes of the cluster, and the certificate is for {names}"
-        ))
+        Err(format!("{PEER_PORT}, and the certificate is for {names}"))
     }
 
     /// Checks that a connection to the port for peers comes from this node. Without TLS, every
@@ -220,11 +212,13 @@ impl Remote {
 }
 
 impl NodeTls {
-    /// The number of days until the certificate of this node or of an authority expires.
-    fn days_left(&self) -> Option<i64> {
+    /// The number of days until the certificate of this node or of an authority expires, if they are
+    /// few.
+    pub(crate) fn expires_soon(&self) -> Option<i64> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let expires = self.expiry().into_iter().flatten().min()?;
         Some((expires - i64::try_from(now).ok()?) / (24 * 60 * 60))
+            .filter(|&days| days < DAYS_LEFT_MIN)
     }
 
     /// The Unix times at which the certificate of this node and the first authority expire.
@@ -233,28 +227,47 @@ impl NodeTls {
         [&content[0], &content[2]].map(|pem| expires_at(pem))
     }
 
-    /// Reads the files, and uses their content if it is new and valid as a whole.
-    fn reread(&self, cluster_file: &Path) -> Result<bool, String> {
+    /// Reads the files again. Returns whether the node uses anything new, and the problems of the
+    /// files, which are usually empty. A damaged certificate does not keep the node from revoking a
+    /// client, and a damaged cluster file does not keep it from using a renewed certificate.
+    fn reread(&self, cluster_file: &Path) -> (bool, String) {
+        let results = [self.reread_certificates(), self.reread_rights(cluster_file)];
+        let has_changed = results.contains(&Ok(true));
+        if has_changed {
+            self.generation.send_modify(|generation| *generation += 1);
+        }
+        let errors: Vec<String> = results.into_iter().filter_map(Result::err).collect();
+        (has_changed, errors.join("; "))
+    }
+
+    /// Uses the certificates in the files if they are new and valid as a whole.
+    fn reread_certificates(&self) -> Result<bool, String> {
         let (credentials, content) =
             read(&self.files, self.id).map_err(|error| error.to_string())?;
-        let rules = ClusterConfig::load(cluster_file).and_then(|config| config.access());
-        let rules = rules.map_err(|error| error.to_string())?;
         let mut known = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut known_rules = self.rules.write().unwrap_or_else(PoisonError::into_inner);
-        if *known == content && *known_rules == rules {
+        if *known == content {
             return Ok(false);
         }
+        *known = content;
+        *self.current.write().unwrap_or_else(PoisonError::into_inner) = credentials;
+        Ok(true)
+    }
+
+    /// Uses the rights in the cluster file if they are new and valid.
+    fn reread_rights(&self, cluster_file: &Path) -> Result<bool, String> {
+        let rules = ClusterConfig::load(cluster_file).and_then(|config| config.access());
+        let rules = rules.map_err(|error| error.to_string())?;
+        let mut known = self.rules.write().unwrap_or_else(PoisonError::into_inner);
         // The file may be an incomplete or old copy.
-        if known_rules.is_some() && rules.is_none() {
+        if known.is_some() && rules.is_none() {
             return Err(format!(
                 "{} has no section `access` any more. To give every client all rights, restart the node",
                 cluster_file.display()
             ));
         }
-        (*known, *known_rules) = (content, rules);
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = credentials;
-        self.generation.send_modify(|generation| *generation += 1);
-        Ok(true)
+        let is_new = *known != rules;
+        *known = rules;
+        Ok(is_new)
     }
 
     /// A number that changes with every new set of certificates or rights.
@@ -267,7 +280,7 @@ impl NodeTls {
         checksum_of(self.rules.read().unwrap_or_else(PoisonError::into_inner).as_ref())
     }
 
-    /// Why the node keeps its old certificates and rights. Empty if it uses the present files.
+    /// Why the node keeps its old certificates or rights. Empty if it uses the present files.
     pub(crate) fn reload_error(&self) -> String {
         self.reload_error.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -87,6 +87,18 @@ impl Identities {
         })
     }
 
+    /// The remark about certificates that expire soon.
+    pub(super) fn expiring(&self, nodes: &[NodeStatus]) -> Option<String> {
+        let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
+        let left: BTreeMap<u64, i64> =
+            identities.filter_map(|it| Some((it.node, it.certificate_days_left?))).collect();
+        let days = left.values().min()?.max(&0);
+        Some(format!(
+            "certificates of {} expire, the first in {days} days: run `raft-server certs`, and copy the new files\n",
+            names(&left.keys().copied().collect::<BTreeSet<_>>())
+        ))
+    }
+
     /// The problem if the rights of a client depend on the node that it asks.
     pub(super) fn different_rights<'a>(
         &self,
@@ -113,7 +125,7 @@ impl Identities {
     pub(super) fn failed_reload(&self, node: &NodeStatus) -> Option<String> {
         let identity = self.at(&node.addr)?;
         let (id, error) = (identity.node, identity.reload_error.as_ref()?);
-        Some(format!("n{id} keeps its old certificates and rights: {error}"))
+        Some(format!("n{id} keeps its old certificates or rights: {error}"))
     }
 
     /// Whether a node belongs to another cluster with the same name as the cluster of these

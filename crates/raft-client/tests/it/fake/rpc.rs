@@ -95,6 +95,7 @@ impl ClusterRpc for Node {
             is_open: world.open.contains(&self.id),
             rights_checksum: world.rights.get(&self.id).copied(),
             reload_error: String::new(),
+            certificate_days_left: world.certificate_days_left.get(&self.id).copied(),
             ..pb::GetIdentityResponse::default()
         }))
     }

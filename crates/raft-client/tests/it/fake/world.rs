@@ -43,6 +43,8 @@ pub(crate) struct World {
     pub(crate) open: BTreeSet<u64>,
     /// The checksums of the rights on the nodes that use TLS.
     pub(crate) rights: BTreeMap<u64, u32>,
+    /// The days left of the certificates that expire soon.
+    pub(crate) certificate_days_left: BTreeMap<u64, i64>,
     /// Whether the nodes run an old program that does not know the request for a node's identity.
     pub(crate) is_old: bool,
     /// How often the level of the cluster was raised, and why the leader refuses to raise it, if it does.
