@@ -19,7 +19,8 @@ pub(super) struct File {
     live: Vec<u8>,
     durable: Vec<u8>,
     unsynced: Vec<Change>,
-    /// The range of the last write that became durable.
+    /// The range of the last write that became durable. Zeros do not count: a start writes them
+    /// behind the last frame of the log, which then is still the last frame.
     last: Range<usize>,
 }
 
@@ -57,7 +58,9 @@ impl File {
             match change {
                 Change::Write(offset, data) => {
                     write(&mut self.durable, offset, &data);
-                    self.last = offset..offset + data.len();
+                    if data.iter().any(|&byte| byte != 0) {
+                        self.last = offset..offset + data.len();
+                    }
                 }
                 Change::SetLen(len) => self.durable.resize(len, 0),
             }
