@@ -14,7 +14,6 @@ mod snapshots;
 mod space;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::pack::BytesArena;
@@ -28,6 +27,7 @@ use self::backups::Backups;
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::MemoryUse;
+use self::snapshots::FailedSnapshots;
 use self::space::Space;
 use crate::backup::BackupRequest;
 use crate::check::{CheckPolicy, Checks, Divergence};
@@ -58,11 +58,6 @@ pub(crate) struct Policy {
 
 /// Token of the replica's own proposals. Clients never get this token.
 const OWN_TOKEN: Token = Token(u64::MAX);
-
-/// Pause after a snapshot for which the disk had no space. Each further failure doubles the pause,
-/// up to `SPACE_PAUSE_DOUBLED_MAX` times.
-const SPACE_PAUSE: Duration = Duration::from_secs(1);
-const SPACE_PAUSE_DOUBLED_MAX: u32 = 6;
 
 /// The work of the driver after a turn, in the order of the fields.
 #[derive(Debug)]
@@ -119,10 +114,7 @@ pub struct Replica<S: StateMachine> {
     /// The newest snapshot whose marker in the log is durable.
     marked: Option<SnapshotMeta>,
     space: Space,
-    /// The replica builds no snapshot before this time, because the disk had no space for the last
-    /// `snapshots_given_up` snapshots.
-    no_snapshot_before: Instant,
-    snapshots_given_up: u32,
+    failed_snapshots: FailedSnapshots,
     duplicates: u64,
     /// Memory for the commands that this replica proposes.
     packer: BytesArena,
@@ -166,8 +158,7 @@ impl<S: StateMachine> Replica<S> {
             marking: None,
             marked,
             space: Space::default(),
-            no_snapshot_before: Instant::default(),
-            snapshots_given_up: 0,
+            failed_snapshots: FailedSnapshots::default(),
             duplicates: 0,
             packer: BytesArena::default(),
             turn: Turn::default(),
@@ -278,7 +269,7 @@ impl<S: StateMachine> Replica<S> {
             }
             Done::Built(meta) => {
                 self.thaw();
-                self.snapshots_given_up = 0;
+                self.failed_snapshots = FailedSnapshots::default();
                 self.node.step(now, Input::SnapshotBuilt(meta));
             }
             Done::Loaded(meta, state) => {
@@ -297,13 +288,7 @@ impl<S: StateMachine> Replica<S> {
             Done::Full { error: _, answer: None } => {
                 self.thaw();
                 self.refuse_backups();
-                // The replica tries again after a pause, because otherwise each turn would start a
-                // snapshot in vain. The pause is a time and not a number of entries: the log may be
-                // unable to grow until a snapshot has made space.
-                let pause =
-                    SPACE_PAUSE * (1 << self.snapshots_given_up.min(SPACE_PAUSE_DOUBLED_MAX));
-                self.no_snapshot_before = now.after(pause);
-                self.snapshots_given_up += 1;
+                self.failed_snapshots.add(now);
                 self.make_space_for_snapshot();
             }
         }

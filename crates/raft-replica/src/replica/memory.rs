@@ -125,11 +125,16 @@ impl<S: StateMachine> Replica<S> {
         self.policy.snapshot_bytes.max((2 * last_size).min(affordable))
     }
 
+    /// Whether the replica uses more memory than its budget.
+    pub(super) fn exceeds_budget(&self) -> bool {
+        self.memory.budget < self.memory_use().total()
+    }
+
     /// Whether to take a snapshot only because the replica exceeds its budget. The log may keep many
     /// entries for a member that was receiving a snapshot, and only a new snapshot removes them.
     pub(super) fn must_shorten_log(&mut self) -> bool {
         let now = self.node.now();
-        let must = self.memory.shorten_at <= now && self.memory.budget < self.memory_use().total();
+        let must = self.memory.shorten_at <= now && self.exceeds_budget();
         if must {
             self.memory.shorten_at = now.after(SHORTEN_AGAIN);
         }

@@ -1,13 +1,55 @@
 //! Decides when a replica builds a snapshot, and which snapshots it keeps.
 
-use raft_core::{Index, Persist, SnapshotMeta};
+use std::time::Duration;
+
+use raft_core::{Index, Instant, Persist, SnapshotMeta};
 
 use super::Replica;
 use crate::jobs::{Job, Retained, SnapshotJob};
 use crate::snapshot_schedule;
 use crate::state_machine::StateMachine;
 
+/// The pause after a snapshot for which the disk had no space. Each further failure doubles it, up to
+/// `DOUBLED_MAX` times.
+const SPACE_PAUSE: Duration = Duration::from_secs(1);
+const DOUBLED_MAX: u32 = 6;
+
+/// The longest pause while a backup or writes wait for the snapshot.
+const AWAITED_PAUSE: Duration = Duration::from_secs(2);
+
+/// The snapshots in a row for which the disk had no space. The replica tries again after a pause,
+/// because otherwise each turn would start a snapshot in vain. The pause is a time and not a number of
+/// entries: the log may be unable to grow until a snapshot has made space.
+#[derive(Debug, Default)]
+pub(super) struct FailedSnapshots {
+    count: u32,
+    /// The start and the length of the last pause.
+    pause: Option<(Instant, Duration)>,
+}
+
+impl FailedSnapshots {
+    /// Notes a failure, and begins a pause.
+    pub(super) fn add(&mut self, now: Instant) {
+        self.pause = Some((now, SPACE_PAUSE * (1 << self.count.min(DOUBLED_MAX))));
+        self.count = self.count.saturating_add(1);
+    }
+
+    /// Allows the next attempt now.
+    pub(super) fn end_pause(&mut self) {
+        self.pause = None;
+    }
+}
+
 impl<S: StateMachine> Replica<S> {
+    /// Whether the pause after a failed snapshot still lasts. The replica does not always learn that
+    /// the disk has space again, so clients must not wait for the end of a long pause.
+    fn pauses_for_space(&self) -> bool {
+        let Some((since, length)) = self.failed_snapshots.pause else { return false };
+        let is_awaited = self.backups.need_snapshot() || self.exceeds_budget();
+        let length = if is_awaited { length.min(AWAITED_PAUSE) } else { length };
+        self.node.now() < since.after(length)
+    }
+
     /// The snapshots that must stay beside `newest`, whose marker is durable: those that are being
     /// sent or copied. Otherwise a peer that needs more time than there is between two snapshots would
     /// never receive a whole snapshot.
@@ -64,7 +106,7 @@ impl<S: StateMachine> Replica<S> {
         // A snapshot must not contain entries that are not durable in the log, because the log
         // continues after it.
         let possible = 0 < entries
-            && self.no_snapshot_before <= self.node.now()
+            && !self.pauses_for_space()
             && !self.is_frozen()
             && self.loading.is_none()
             && applied.index <= self.node.durable_index();

@@ -29,7 +29,7 @@ impl<S: StateMachine> Replica<S> {
         if self.space.is_short && !short {
             // Build a snapshot now, before the log fills the disk again: the snapshot allows the
             // log to free space.
-            self.no_snapshot_before = Instant::default();
+            self.failed_snapshots.end_pause();
         }
         self.space = Space { is_short: short, ..Space::default() };
     }

@@ -1,6 +1,7 @@
 //! The quota of the state, and the budget for the memory.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use bytes::Bytes;
 use raft_replica::{Options, Outcome, Refused, RequestKind};
@@ -72,4 +73,23 @@ fn a_small_budget_shortens_the_log() {
     let (usual, tight) = (run(None), run(Some(0)));
     assert!((1..=3).contains(&usual), "{usual} snapshots");
     assert!(50 < tight, "{tight} snapshots");
+}
+
+/// After many failures, the replica waits a minute before its next snapshot, unless it exceeds its
+/// budget: then writes wait for this snapshot.
+#[test]
+fn a_snapshot_that_writes_wait_for_is_repeated_soon() {
+    for (budget, is_repeated) in [(u64::MAX, false), (0, true)] {
+        let disk = MemDisk::new();
+        let options = Options { segment_bytes: 1 << 20, ..options() };
+        let mut node = Only::open_with(&disk, root(), options).unwrap().lead();
+        disk.leave_space(Some(0));
+        (0..20).for_each(|_| node.write("line"));
+        (0..8).for_each(|_| node.wait(Duration::from_secs(64)));
+        disk.leave_space(None);
+        node.replica.set_memory_budget(budget);
+        assert!(node.replica.node().snapshot().is_none());
+        node.wait(Duration::from_secs(2));
+        assert_eq!(node.replica.node().snapshot().is_some(), is_repeated);
+    }
 }
