@@ -81,6 +81,8 @@ pub(crate) enum IssueError {
     NoKey { path: PathBuf },
     #[error("{} is not the key of the newest authority in ca.crt", path.display())]
     WrongKey { path: PathBuf },
+    #[error("{} lacks the authority that issued the certificates beside it", path.display())]
+    WrongAuthorities { path: PathBuf },
     #[error("{} is not a certificate of the cluster `{cluster}`", path.display())]
     OtherCluster { path: PathBuf, cluster: String },
     #[error("the old authority is still trusted, because it issued {}", path.display())]
@@ -93,7 +95,9 @@ impl IssueError {
     /// What the operator can do about the error.
     pub(crate) fn hint(&self) -> Option<&'static str> {
         Some(match self {
-            Self::Damaged { .. } => "delete this file, and repeat the command",
+            Self::Damaged { .. } | Self::WrongAuthorities { .. } => {
+                "delete this file, and repeat the command"
+            }
             Self::NoKey { .. } | Self::WrongKey { .. } => {
                 "run this command on the machine that has the key. If it is lost, replace the authority: \
                  `raft-server certs --new-authority`"
@@ -128,7 +132,7 @@ pub(crate) fn issue(wanted: &Wanted, change: Change) -> Result<Done, IssueError>
     let mut office = Office { wanted, now, authorities, done: Done::default() };
     let issued = office.issued()?;
     let is_first = office.authorities.is_empty();
-    let is_new = office.complete_authority()?;
+    let is_new = office.complete_authority(&issued)?;
     let expires_soon = |newest: &StoredCertificate| newest.expires < now + RENEWED_BEFORE;
     match change {
         // A new authority would cut the owners of these certificates off from their cluster.
@@ -168,11 +172,16 @@ impl Office<'_> {
         Ok(())
     }
 
+    /// The name of an authority of this cluster, without its number.
+    fn authority_name(&self) -> String {
+        format!("authority of {} ", self.wanted.cluster)
+    }
+
     fn add_authority(&mut self) -> Result<(), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         // The random number tells two authorities of a cluster apart.
         let number: u32 = rand::random();
-        let name = format!("authority of {} {number:08x}", self.wanted.cluster);
+        let name = format!("{}{number:08x}", self.authority_name());
         let mut params = CertificateParams::new([])?;
         params.distinguished_name = named(&name);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -181,17 +190,30 @@ impl Office<'_> {
             (self.now - CLOCKS_DIFFER, self.now + AUTHORITY_VALID);
         let pem = params.self_signed(&key)?.pem();
         self.write(self.path(CA_KEY), &format!("{}{pem}", key.serialize_pem()))?;
-        self.complete_authority().map(drop)
+        self.complete_authority(&[]).map(drop)
     }
 
     /// Trusts the authority whose key is in the directory. Returns false if it was trusted before. It
-    /// was not if an earlier process ended between the two files.
-    fn complete_authority(&mut self) -> Result<bool, IssueError> {
+    /// was not if an earlier process ended between the two files. `issued` are the existing certificates.
+    fn complete_authority(
+        &mut self,
+        issued: &[(PathBuf, StoredCertificate)],
+    ) -> Result<bool, IssueError> {
         // A key that was created by another program has no certificate.
         let owned = StoredCertificate::read_all(&self.path(CA_KEY)).unwrap_or_default();
         let Some(newest) = owned.into_iter().next() else { return Ok(false) };
         if self.authorities.iter().any(|authority| authority.subject == newest.subject) {
             return Ok(false);
+        }
+        // One of the two files may come from another cluster, whose authority must not become trusted.
+        if !self.authorities.is_empty() {
+            if issued.iter().any(|(_, stored)| stored.issuer == newest.subject) {
+                return Err(IssueError::WrongAuthorities { path: self.path(CA) });
+            }
+            let ours = self.authority_name();
+            if !newest.subject.windows(ours.len()).any(|part| part == ours.as_bytes()) {
+                return Ok(false);
+            }
         }
         self.authorities.insert(0, newest);
         self.write_authorities().map(|()| true)

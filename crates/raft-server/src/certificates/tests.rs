@@ -135,3 +135,19 @@ fn a_damaged_key_is_noticed_before_a_certificate_is_due() {
     let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
     assert!(matches!(error, IssueError::WrongKey { .. }), "{error}");
 }
+
+#[test]
+fn the_authority_of_another_cluster_does_not_become_trusted() {
+    let other = tempfile::tempdir().unwrap();
+    issue(&Wanted { cluster: "demo-2".to_owned(), ..wanted(other.path()) }, Change::Renew).unwrap();
+    for name in [CA_KEY, CA] {
+        let dir = tempfile::tempdir().unwrap();
+        issue(&wanted(dir.path()), Change::Renew).unwrap();
+        fs::copy(other.path().join(name), dir.path().join(name)).unwrap();
+        let read = || [CA, "n1.crt", "admin.pem"].map(|it| fs::read(dir.path().join(it)).unwrap());
+        let before = read();
+        let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err().to_string();
+        assert!(error.contains(&format!("{name} ")), "{error}");
+        assert_eq!(read(), before);
+    }
+}

@@ -57,7 +57,7 @@ impl RestoreError {
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Place(RescueError::Refound(ForceNewClusterError::Exists { .. })) => {
-                "it contains the data of a node. If an earlier restoration created it, start its node. \
+                "it contains the data of a node. If an earlier restoration succeeded there, start its node. \
                  Otherwise set storage.dir to a new directory"
             }
             Self::Place(error) => return error.hint(),
@@ -89,9 +89,9 @@ pub(crate) fn hint_for(error: &BackupError) -> Option<&'static str> {
         StorageError::Version { .. } => Some(
             "use the program that the nodes of the cluster ran when the backup was made, or a newer version",
         ),
-        StorageError::Disk(error) if error.is_full() => {
-            Some("free some space, then repeat the command")
-        }
+        StorageError::Disk(error) if error.is_full() => Some(
+            "free some space, then repeat the command. Do not start the node before: it would have no data",
+        ),
         _ => None,
     }
 }
