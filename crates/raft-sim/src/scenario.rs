@@ -217,12 +217,10 @@ impl Scenario {
         scenario.draw_limits(rng);
         scenario.draw_quota();
         // In this combination, the largest snapshots would travel in the smallest chunks over the
-        // worst links. That would take half of the time that the members have to agree, and a
-        // second leader could not begin again in time.
-        if scenario.padding == 3_000
-            && scenario.loss_permille == 200
-            && scenario.delay_us.1 == 8_000
-        {
+        // worst links or between the slowest disks. That would take half of the time that the
+        // members have to agree, and a second leader could not begin again in time.
+        let has_worst_links = scenario.loss_permille == 200 && scenario.delay_us.1 == 8_000;
+        if scenario.padding == 3_000 && (has_worst_links || scenario.write_us.1 == 30_000) {
             let piece = &mut scenario.template.core.snapshot_chunk_bytes;
             *piece = (*piece).max(300);
         }

@@ -43,6 +43,13 @@ fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
     assert!(missing.is_empty(), "never happened: {missing:?}\n{sometimes}");
 }
 
+/// This seed once sent a snapshot of 24 KB in chunks of 60 bytes between the slowest disks, which took
+/// 20 s for each leader.
+#[test]
+fn a_drawn_snapshot_can_arrive_in_time() {
+    batch(&[19_223]);
+}
+
 #[test]
 fn the_same_seed_gives_the_same_run() {
     for seed in [3, 17, 29] {
