@@ -44,7 +44,8 @@ const QUICK_SEGMENT_BYTES: u64 = 4 << 20;
 
 /// Minimum and maximum number of old segments that the log keeps for reuse. A snapshot makes several
 /// segments superfluous at once, and the log needs about as many until the next snapshot. The log
-/// keeps the newest, because the numbers must not have gaps.
+/// keeps up to twice as many, because the distance between snapshots varies, and removing a segment
+/// can delay its syncs. It keeps the newest, because the numbers must not have gaps.
 const RETIRED_KEPT: (u64, u64) = (2, 32);
 
 /// If the last frame has at least this length, the frames are large.
@@ -287,7 +288,7 @@ impl Wal {
         let hopeless = self.full && self.retired.is_empty() && !self.look_again;
         let wanted = self.spare.is_none() && !hopeless && self.is_spare_due();
         let (min, max) = RETIRED_KEPT;
-        let kept = if self.full { 0 } else { self.rolls_between.clamp(min, max) };
+        let kept = if self.full { 0 } else { (2 * self.rolls_between).clamp(min, max) };
         let kept = usize::try_from(kept).unwrap_or(usize::MAX);
         let surplus = self.retired.len().saturating_sub(kept);
         if self.preparing || (!wanted && surplus == 0) {
