@@ -31,7 +31,7 @@ parts, for --only:
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
 
-  scripts/bench-vs-etcd.sh                                             all parts, 50 minutes
+  scripts/bench-vs-etcd.sh                                             all parts, 35 minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10" --value-sizes 256   two minutes
 
 ETCD=FILE names the etcd program. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
