@@ -45,7 +45,7 @@ use crate::status::Status;
 #[derive(Clone, Debug)]
 pub(crate) struct Policy {
     /// The replica takes a snapshot after this many entries, or a little earlier: see
-    /// [`snapshot_schedule`]...
+    /// [`crate::snapshot_schedule`]...
     pub(crate) snapshot_entries: u64,
     /// ...or after about this many bytes of entries, but usually not before the log is larger than
     /// the last snapshot: see [`Replica::log_bytes_between_snapshots`].
