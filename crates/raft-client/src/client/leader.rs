@@ -98,8 +98,9 @@ impl Client {
             if let Some(ending) = tries.final_ending(kind) {
                 return Err(RequestError::Over(ending));
             }
-            // After the first broken connection, the search for the leader begins at once.
-            let is_first_loss = tries.attempts == 1 && !kind.is_answer();
+            // After the first broken connection, the search for the leader begins at once. Without
+            // any time left, the search would only blame nodes that had no time to answer.
+            let is_first_loss = tries.attempts == 1 && !kind.is_answer() && !tries.left().is_zero();
             if self.go_on(&leader, error, tries) && !is_first_loss {
                 tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
             }
