@@ -13,7 +13,7 @@ use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate};
+use rustix::fs::{Advice, AtFlags, FallocateFlags, StatxFlags, fadvise, fallocate, statx};
 use rustix::io::retry_on_intr;
 
 #[cfg(feature = "fault-injection")]
@@ -308,7 +308,7 @@ impl DiskFile for RealFile {
     fn sync_data(&mut self) -> io::Result<()> {
         self.0.sync_data()?;
         // The bytes of a deleted file disappear when the process exits, so they are not durable.
-        if self.0.metadata()?.nlink() == 0 {
+        if link_count(&self.0)? == 0 {
             let text = "the file was deleted while it was in use";
             return Err(io::Error::new(io::ErrorKind::NotFound, text));
         }
@@ -330,6 +330,16 @@ impl DiskFile for RealFile {
     fn drop_cache(&self) {
         // Without the advice, the file only takes more of the cache.
         let _ignored = fadvise(&self.0, 0, None, Advice::DontNeed);
+    }
+}
+
+/// Returns the number of names of a file, without asking for its timestamps. After a process has read
+/// them, Linux 6.13 and later update them at the next write, which makes this write and its sync slower.
+fn link_count(file: &File) -> io::Result<u64> {
+    match statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK) {
+        Ok(found) if found.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(found.stx_nlink.into()),
+        // Old kernels and some sandboxes have no `statx`.
+        _ => Ok(file.metadata()?.nlink()),
     }
 }
 
