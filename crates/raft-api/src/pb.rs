@@ -1,4 +1,5 @@
-//! The code generated from `proto/`.
+//! The code generated from `proto/`. After a change there,
+//! `UPDATE_GOLDENFILES=1 cargo test -p raft-api generated` writes it again.
 
 #![expect(
     missing_docs,
@@ -10,13 +11,13 @@
     reason = "generated code"
 )]
 
-tonic::include_proto!("raft.v1");
+include!("../generated/raft.v1.rs");
 
 /// The part of etcd's API that the tools use to compare etcd with this store.
 #[cfg(feature = "etcd")]
 pub mod etcd {
-    tonic::include_proto!("etcdserverpb");
+    include!("../generated/etcdserverpb.rs");
 }
 
 /// The descriptors of all services, for gRPC reflection.
-pub const FILE_DESCRIPTOR_SET: &[u8] = tonic::include_file_descriptor_set!("raft_descriptor");
+pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!("../generated/raft_descriptor.bin");

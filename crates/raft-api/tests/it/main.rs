@@ -5,4 +5,6 @@ mod cluster;
 #[cfg(test)]
 mod convert;
 #[cfg(test)]
+mod generated;
+#[cfg(test)]
 mod units;
