@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
-const IMPORTS: [(&str, &[&str]); 12] = [
+const IMPORTS: [(&str, &[&str]); 13] = [
     ("raft-core", &[]),
     ("lin-check", &[]),
     ("chaos-net", &[]),
@@ -15,8 +15,12 @@ const IMPORTS: [(&str, &[&str]); 12] = [
     ("raft-replica", &["raft-core", "raft-kv"]),
     ("raft-api", &["raft-core"]),
     ("raft-rpc", &[]),
-    ("raft-server", &["raft-api", "raft-core", "raft-kv", "raft-replica", "raft-rpc"]),
-    ("raft-client", &["lin-check", "raft-api", "raft-kv", "raft-rpc"]),
+    ("raft-features", &["raft-api", "raft-kv"]),
+    (
+        "raft-server",
+        &["raft-api", "raft-core", "raft-features", "raft-kv", "raft-replica", "raft-rpc"],
+    ),
+    ("raft-client", &["lin-check", "raft-api", "raft-features", "raft-kv", "raft-rpc"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
     (
         "chaos-ctl",
@@ -32,8 +36,7 @@ const NEVER: [(&str, &[&str]); 4] = [
     ("raft-sim", &["tokio", "tonic", "rand"]),
 ];
 
-/// The maximum number of packages in the tree of the client library alone, with itself. The whole
-/// package has about twice as many.
+/// The maximum number of packages in the tree of the client library alone, with itself.
 const CLIENT_PACKAGES_MAX: usize = 95;
 
 /// The maximum number of lines of a source file, including its tests.
@@ -81,6 +84,34 @@ fn dependencies_point_inwards() {
     }
 }
 
+/// The packages that cargo compiles with these arguments, each with its features.
+fn tree(arguments: &[&str]) -> BTreeSet<String> {
+    let output = Command::new(env!("CARGO"))
+        .args(["tree", "--prefix=none", "--format={p} [{f}]", "--offline"])
+        .args(arguments)
+        .current_dir(root())
+        .output()
+        .expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let tree = String::from_utf8(output.stdout).expect("it is text");
+    let lines = tree.lines().filter(|line| !line.is_empty());
+    lines.map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// Otherwise `cargo install` and `cargo build -p` compile again what `cargo build` has compiled.
+#[test]
+fn each_program_alone_gets_the_features_of_the_whole_build() {
+    let whole = tree(&["--edges=normal,build"]);
+    for program in ["raft-server", "raft-client", "chaos-ctl"] {
+        let alone = tree(&["--edges=normal,build", "--package", program]);
+        if let Some(alone) = alone.difference(&whole).next() {
+            let package = alone.split('[').next().unwrap_or_default();
+            let wanted: Vec<_> = whole.iter().filter(|it| it.starts_with(package)).collect();
+            panic!("{program} gets {alone}; crates/raft-features must ask for {wanted:?}");
+        }
+    }
+}
+
 /// An application that sets `default-features = false` compiles only the client library.
 #[test]
 fn the_client_library_stands_alone() {
@@ -94,15 +125,7 @@ fn the_client_library_stands_alone() {
         let text = std::fs::read_to_string(path).expect("readable");
         assert!(!text.contains("crate::bench"), "{} imports the load generator", path.display());
     }
-    let output = Command::new(env!("CARGO"))
-        .args(["tree", "--package=raft-client", "--no-default-features", "--edges=normal"])
-        .args(["--prefix=none", "--no-dedupe", "--offline"])
-        .current_dir(root())
-        .output()
-        .expect("cargo runs");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let tree = String::from_utf8(output.stdout).expect("it is text");
-    let packages: BTreeSet<&str> = tree.lines().collect();
+    let packages = tree(&["--package=raft-client", "--no-default-features", "--edges=normal"]);
     assert!(packages.len() <= CLIENT_PACKAGES_MAX, "{} packages: {packages:#?}", packages.len());
 }
 
