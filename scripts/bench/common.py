@@ -20,6 +20,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 READY_S = 30
+# Servers that write nothing for this time are idle.
+QUIET_S = 0.1
 HERTZ = os.sysconf("SC_CLK_TCK")
 
 
@@ -125,12 +127,16 @@ def programs(*names):
         if not shutil.which("cargo"):
             raise Refused("cargo is not installed", "install Rust, or name the directory of the programs with RAFT_BIN=DIR")
         target = (ROOT / os.environ.get("CARGO_TARGET_DIR", "target")).resolve()
-        build = ["cargo", "build", "--quiet", "--release", "--locked", "--target-dir", str(target)]
-        for name in names:
-            build += ["-p", name]
+        build = ["cargo", "build", "--profile", "dist", "--locked", "--target-dir", str(target)]
+        say("building the programs with the profile dist; the first build takes several minutes")
         if subprocess.run(build, cwd=ROOT).returncode:
             raise Refused("could not build the programs")
-        place = target / "release"
+        place = target / "dist"
+    return programs_in(place, names)
+
+
+def programs_in(place, names):
+    """Returns the directory, if it contains these programs."""
     for name in names:
         if not os.access(place / name, os.X_OK):
             raise Refused(f"{place} does not contain the program {name}")
@@ -287,6 +293,17 @@ class Cluster:
 
         self.each(forget)
 
+    def settle(self):
+        """Waits until the servers have stopped writing to the disk, for example a snapshot or a spare."""
+
+        def written():
+            return self.each(lambda pid: re.findall(r"^write_bytes: (\d+)", read(f"/proc/{pid}/io"), re.MULTILINE))
+
+        end, before = time.monotonic() + READY_S, None
+        while (now := written()) != before and time.monotonic() < end:
+            before = now
+            time.sleep(QUIET_S)
+
     def bench(self, *options):
         """Runs the load generator, and returns its report. The report counts failed and unknown operations."""
         command = [str(self.bin / "raft-client"), "--endpoints", self.endpoints, *self.client_options, "bench", "-o", "json"]
@@ -306,7 +323,7 @@ class Cluster:
 
 
 class Etcd(Cluster):
-    """A cluster of etcd with its default settings."""
+    """A cluster of etcd with its default settings, but with space for the old versions of the keys from all rounds."""
 
     system = "etcd"
 
@@ -325,6 +342,7 @@ class Etcd(Cluster):
             *("--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer),
             *("--listen-client-urls", client, "--advertise-client-urls", client),
             *("--initial-cluster", everyone, "--initial-cluster-state", "new"),
+            *("--quota-backend-bytes", str(8 << 30)),
         ]
 
 
@@ -357,7 +375,7 @@ def floor(bin_dir, place):
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if done.returncode:
         raise Refused(f"raft-server disk-probe failed: {done.stderr.strip()}")
-    return json.loads(done.stdout)
+    return {name: value for name, value in json.loads(done.stdout).items() if name != "dir"}
 
 
 def machine(place):

@@ -1,6 +1,6 @@
 """The project's goals, compared with the figures of a run."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Protocol
 
 KIB = 1 << 10
@@ -22,11 +22,13 @@ class Spread(Protocol):
 
 
 class Results(Protocol):
-    """The results of a run: see `vs_etcd.py`."""
+    """The results of a run: see `tables.py`."""
 
-    cells: dict[Key, object]
     kills: dict[str, dict[str, float]]
     long: dict[str, float]
+
+    @property
+    def cells(self) -> Mapping[Key, object]: ...
 
     def ratio(self, key: Key, metric: str) -> float | None: ...
 
@@ -54,7 +56,7 @@ def findings(results: Results, figure: Callable[[float], str]) -> Iterator[tuple
         yield "256 B over a stream, 1000 concurrent writes", stream.median / 1000, 300, 400, " k/s"
     if results.kills:
         ours = results.kills["ours"]
-        yield "time without writes after SIGKILL of the leader, median", ours["median_ms"], 13, 10, " ms"
+        yield "outage after SIGKILL of the leader, median", ours["median_ms"], 13, 10, " ms"
         yield "the same, longest", ours["worst_ms"], 40, 25, " ms"
     if run := results.long:
         data, peak = run["state"] / MIB, run["peak"] / MIB

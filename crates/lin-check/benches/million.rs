@@ -1,5 +1,4 @@
-//! Measures how long it takes to check a million operations. The figures in `docs/verdict.md` come
-//! from here.
+//! Measures how long it takes to check a million operations.
 //!
 //! ```text
 //! cargo bench -p lin-check

@@ -1,11 +1,15 @@
 //! The benchmark scripts must run, print everything that was requested, and leave no files behind.
-//! The loads are too short for meaningful results.
+//! The loads are too short for meaningful results. The pages must show the figures of the published
+//! run.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use serde_json::{Value, json};
+
 use super::etcd::is_here;
+use super::readme::root;
 use super::servers::built;
 use super::stage::{finish, text};
 
@@ -26,6 +30,81 @@ fn printed(name: &str, args: &[&str]) -> String {
     text(&output.stdout)
 }
 
+/// The error of a script that must refuse its input.
+fn refused(name: &str, args: &[&str]) -> String {
+    let output = script(name, args);
+    let (code, said) = (output.status.code(), text(&output.stderr));
+    assert!(code == Some(2) && said.starts_with("error: "), "{said}");
+    assert!(said.matches("error: ").count() == 1 && output.stdout.is_empty(), "{said}");
+    said
+}
+
+const DATA: &str = "docs/measured/etcd.json";
+const PAGES: [&str; 2] = ["README.md", "docs/performance.md"];
+
+/// A copy of the pages and their data, and the data.
+fn copy_of_pages() -> (tempfile::TempDir, Value) {
+    let dir = tempfile::tempdir().unwrap();
+    fs::create_dir_all(dir.path().join("docs/measured")).unwrap();
+    for file in PAGES.into_iter().chain([DATA]) {
+        fs::copy(root().join(file), dir.path().join(file)).unwrap();
+    }
+    (dir, serde_json::from_slice(&fs::read(root().join(DATA)).unwrap()).unwrap())
+}
+
+fn pages(root: &Path) -> [String; 2] {
+    PAGES.map(|page| fs::read_to_string(root.join(page)).unwrap())
+}
+
+#[test]
+fn the_pages_show_the_figures_of_the_published_run() {
+    printed("bench-pages", &["--check"]);
+}
+
+/// The ratio of the medians of these rounds would be 2.
+#[test]
+fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
+    let (dir, mut data) = copy_of_pages();
+    let copy = dir.path().to_str().unwrap();
+    for cell in data["cells"].as_array_mut().unwrap() {
+        if cell["what"] == "writes" {
+            cell["figures"]["raft"]["per_s"] = json!([3000, 4000, 20_000]);
+            cell["figures"]["etcd"]["per_s"] = json!([1000, 4000, 2000]);
+        }
+    }
+    fs::write(dir.path().join(DATA), data.to_string()).unwrap();
+    let said = refused("bench-pages", &["--root", copy, "--check"]);
+    assert!(said.contains("README.md and docs/performance.md"), "{said}");
+    assert_eq!(pages(dir.path()), pages(&root()));
+
+    printed("bench-pages", &["--root", copy]);
+    printed("bench-pages", &["--root", copy, "--check"]);
+    let [readme, page] = pages(dir.path());
+    assert!(readme.contains("median of 3 rounds | 4 000 | 2 000 |"), "{readme}");
+    let row = "| 4 000 (3 000–20 000) | 2 000 (1 000–4 000) | **3.00×** (1.00–10.0) |";
+    assert!(page.contains(row), "{page}");
+}
+
+#[test]
+fn incomplete_data_or_markers_change_no_page() {
+    let (_, mut without_kills) = copy_of_pages();
+    without_kills["kills"] = json!({});
+    let [_, page] = pages(&root());
+    let without_end = page.replacen("<!-- end of figures -->", "", 1);
+    for (file, content, says) in [
+        (DATA, without_kills.to_string(), "no figures for the part `headline`"),
+        (DATA, "{}".to_owned(), "is not the data of a run"),
+        (PAGES[1], without_end, "must contain `<!-- figures: setup -->` once"),
+    ] {
+        let (dir, _) = copy_of_pages();
+        fs::write(dir.path().join(file), content).unwrap();
+        let before = pages(dir.path());
+        let said = refused("bench-pages", &["--root", dir.path().to_str().unwrap()]);
+        assert!(said.contains(says), "{said}");
+        assert_eq!(pages(dir.path()), before);
+    }
+}
+
 /// A directory for clusters that does not exist yet. The script must remove it at the end.
 fn place(dir: &tempfile::TempDir) -> PathBuf {
     dir.path().join("place")
@@ -38,28 +117,30 @@ fn ours_and_etcd_are_laid_side_by_side() {
     }
     let dir = tempfile::tempdir().unwrap();
     let (place, file) = (place(&dir), dir.path().join("figures.json"));
-    let mut args = vec!["-c", "1 2", "--value-sizes", "64", "-z", "200ms", "--rounds", "1"];
+    let mut args = vec!["-c", "2", "--value-sizes", "64", "-z", "200ms", "--rounds", "2"];
     args.extend(["--keys", "20", "--in-flight", "8", "--dir", place.to_str().unwrap()]);
     args.extend(["--only", "writes stale streams memory", "--out", file.to_str().unwrap()]);
+    let server = built("raft-server");
+    args.extend(["--other-build", server.parent().unwrap().to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
     for line in [
         "### Comparison with etcd ",
-        "Minimum time of a write by one client (two round trips and one sync, p50): ",
-        "| writes, 64 B | ",
-        "| stale reads, 64 B | ",
-        "| 64 B | 1 | raft | ",
-        "|  |  | etcd | ",
-        "|  |  | **raft / etcd** | ",
-        "| 64 B | 8 | ",
+        "| lowest possible latency of a write",
+        "| writes, 64 B, 2 clients | ",
+        "| stale reads, 64 B, 2 clients | ",
+        "| writes over one stream, 64 B, 8 in flight | ",
+        "| requests per second | `",
         "| after the first write | ",
     ] {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "no {line:?} in\n{shown}");
     }
-    let told: serde_json::Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    let told: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     let cells = told["cells"].as_array().unwrap();
-    assert_eq!(cells.len(), 2 * 2 + 1, "{told:#}");
+    assert_eq!(cells.len(), 3, "{told:#}");
     for cell in cells {
-        assert!(0.0 < cell["figures"]["raft"]["per_s"][0].as_f64().unwrap(), "{cell:#}");
+        let rates = cell["figures"]["raft"]["per_s"].as_array().unwrap();
+        assert!(rates.len() == 2 && 0.0 < rates[0].as_f64().unwrap(), "{cell:#}");
+        assert_eq!(cell["figures"]["other build"].is_null(), cell["what"] != "writes", "{cell:#}");
         assert_eq!(cell["figures"]["etcd"].is_null(), cell["what"] == "streams", "{cell:#}");
     }
     assert!(!place.exists());
@@ -100,9 +181,7 @@ fn what_makes_no_sense_is_refused_in_one_line() {
         ("bench-vs-etcd.sh", &["--value-sizes", ""], "the list is empty"),
         ("bench-vs-etcd.sh", &["-z", "0s"], "invalid duration `0s`"),
     ] {
-        let output = script(name, args);
-        let (code, said) = (output.status.code(), text(&output.stderr));
-        assert!(code == Some(2) && said.starts_with("error: ") && said.contains(says), "{said}");
-        assert!(said.matches("error: ").count() == 1 && output.stdout.is_empty(), "{said}");
+        let said = refused(name, args);
+        assert!(said.contains(says), "{said}");
     }
 }

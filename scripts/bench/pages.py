@@ -1,0 +1,76 @@
+"""Writes the figures of the published run into the pages: scripts/bench-pages."""
+
+import json
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+import common
+import tables
+from common import Refused
+from tables import Run
+
+DATA = "docs/measured/etcd.json"
+
+ABOUT = f"""\
+Writes the figures of {DATA} into README.md and docs/performance.md. It replaces the text between the lines
+`<!-- figures: NAME -->` and `<!-- end of figures -->`. `scripts/bench-vs-etcd.sh --out {DATA}` measures new figures.
+"""
+
+Parts = dict[str, Callable[[Run], str]]
+
+# The generated parts of each page, by their names.
+PAGES: dict[str, Parts] = {
+    "README.md": {"headline": tables.headline},
+    "docs/performance.md": {
+        "setup": tables.setup,
+        "rates": tables.rates,
+        "latency": lambda run: tables.compared(run, "p99_ms"),
+        "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
+        "memory": tables.memory,
+        "failover": tables.failover,
+        "failover steps": tables.failover_steps,
+        "builds": tables.builds,
+        "machine": tables.machine,
+    },
+}
+
+
+def generate(figures: Run, page: str, text: str) -> str:
+    """Returns the text of a page with the figures of a run."""
+    for name, write in PAGES[page].items():
+        begin, end = f"<!-- figures: {name} -->", "<!-- end of figures -->"
+        # A part ends at the next comment, so that a missing end cannot remove the text up to the end of the next part.
+        found = list(re.finditer(f"{re.escape(begin)}(?:(?!<!--).)*{re.escape(end)}", text, re.DOTALL))
+        if len(found) != 1:
+            raise Refused(f"{page} must contain `{begin}` once, followed by `{end}`")
+        part = write(figures)
+        if not part:
+            raise Refused(f"{DATA} has no figures for the part `{name}` of {page}", "docs/performance.md has the command for a complete run")
+        text = f"{text[:found[0].start()]}{begin}\n\n{part}\n\n{end}{text[found[0].end():]}"
+    return text
+
+
+def run() -> None:
+    parser = common.Parser(prog="scripts/bench-pages", description=ABOUT)
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page has other figures")
+    parser.add_argument("--root", type=Path, default=common.ROOT, metavar="DIR", help="directory of the project [that of this script]")
+    args = parser.parse_args()
+    try:
+        figures = Run(json.loads((args.root / DATA).read_bytes()))
+        old = {page: (args.root / page).read_text(encoding="utf-8") for page in PAGES}
+        new = {page: generate(figures, page, text) for page, text in old.items()}
+        outdated = [page for page in PAGES if new[page] != old[page]]
+        if args.check and outdated:
+            raise Refused(f"the figures in {' and '.join(outdated)} are not those of {DATA}", "run scripts/bench-pages")
+        for page in outdated:
+            (args.root / page).write_text(new[page], encoding="utf-8")
+            print(f"updated {page}")
+    except OSError as error:
+        raise Refused(f"{error.filename}: {error.strerror}") from None
+    except (ValueError, LookupError, TypeError) as error:
+        raise Refused(f"{DATA} is not the data of a run of scripts/bench-vs-etcd.sh: {type(error).__name__}: {error}") from None
+
+
+if __name__ == "__main__":
+    common.main(run)

@@ -1,0 +1,229 @@
+"""Markdown tables from the data of one run of scripts/bench-vs-etcd.sh: its report, and the parts of the pages."""
+
+from collections.abc import Iterable
+from typing import Any
+
+import common
+import goals
+from common import Spread, figure
+from goals import Key
+
+# The names of the systems in the data. OTHER is a second build of this project.
+OURS, ETCD, OTHER = "raft", "etcd", "other build"
+
+LOADS = {
+    "writes": "writes",
+    "reads": "linearizable reads",
+    "stale": "stale reads",
+    "mixed": "90 % reads, 10 % writes",
+    "streams": "writes over one stream",
+}
+METRICS = {
+    "per_s": "requests per second",
+    "p50_ms": "median latency, ms",
+    "p99_ms": "p99 latency, ms",
+    "servers_cpu_s": "CPU time of the three servers for a request, ms",
+    "client_cpu_s": "CPU time of the client for a request, ms",
+}
+KILLED = {
+    "ours": "this project",
+    "etcd": "etcd, default settings",
+    "etcd, tuned": "etcd, heartbeat 30 ms, election timeout 300 ms",
+}
+# The load in the README.
+HEADLINE: Key = ("writes", 256, 100)
+
+
+class Run:
+    """The data of a run. A cell has the figures of one load, by system, metric and round."""
+
+    def __init__(self, data: dict[str, Any]) -> None:
+        self.about: dict[str, Any] = data["about"]
+        self.floors: list[dict[str, Any]] = data["floors"]
+        self.rest_mib: dict[str, list[float]] = data["rest_mib"]
+        self.kills: dict[str, dict[str, Any]] = data["kills"]
+        self.long: dict[str, float] = data["long"]
+        self.cells: dict[Key, dict[str, dict[str, list[float]]]] = {
+            (cell["what"], cell["value_bytes"], cell["clients"]): cell["figures"] for cell in data["cells"]
+        }
+
+    def rounds(self, key: Key, system: str, metric: str) -> list[float]:
+        return self.cells.get(key, {}).get(system, {}).get(metric, [])
+
+    def spread(self, key: Key, system: str, metric: str) -> Spread | None:
+        values = self.rounds(key, system, metric)
+        return Spread(values) if values else None
+
+    def ratios(self, key: Key, metric: str, system: str = OURS, base: str = ETCD) -> Spread | None:
+        """The ratios within each round. They do not depend on how the speed of the machine changes between rounds."""
+        pairs = zip(self.rounds(key, system, metric), self.rounds(key, base, metric), strict=False)
+        values = [value / divisor for value, divisor in pairs if divisor]
+        return Spread(values) if values else None
+
+    def ratio(self, key: Key, metric: str) -> float | None:
+        ratios = self.ratios(key, metric)
+        return float(ratios.median) if ratios else None
+
+
+def table(titles: list[str], rows: Iterable[list[object]]) -> str:
+    """A table, or nothing if there are no rows. A missing figure is a dash."""
+    lines = ["| " + " | ".join("–" if cell is None else str(cell) for cell in row) + " |" for row in rows]
+    return "\n".join(["| " + " | ".join(titles) + " |", "|" + "---|" * len(titles), *lines]) if lines else ""
+
+
+def paragraphs(*parts: str) -> str:
+    return "\n\n".join(part for part in parts if part)
+
+
+def times(ratios: Spread | None) -> str | None:
+    if not ratios:
+        return None
+    limits = f" ({figure(ratios.least)}–{figure(ratios.most)})" if ratios.count > 1 else ""
+    return f"**{figure(ratios.median)}×**{limits}"
+
+
+def counted(count: int, noun: str) -> str:
+    return f"{count} {noun}{'s' * (count != 1)}"
+
+
+def load_name(key: Key) -> str:
+    what, value_bytes, clients = key
+    concurrency = f"{clients} in flight" if what == "streams" else counted(clients, "client")
+    return f"{LOADS[what]}, {common.bytes_in_words(value_bytes)}, {concurrency}"
+
+
+def setup(run: Run) -> str:
+    about, host = run.about, run.about["machine"]
+    return "\n".join([
+        f"* Command: `{about['command']}`, {about['date']}.",
+        f"* Programs: commit {about['commit']}, profile `{about['profile']}`; etcd {about['etcd']}.",
+        (f"* Machine: {counted(host['cores'], 'core')} ({host['cpu']}), {host['memory_gib']} GiB, Linux {host['kernel']}, "
+         f"{host['filesystem']}. The load average was {about['load'][0]} at the start."),
+        f"* Loads: {counted(about['rounds'], 'round')} of {about['measured_s']:g} s each, on up to {about['keys']} keys.",
+    ])
+
+
+def compared(run: Run, metric: str) -> str:
+    rows: list[list[object]] = [
+        [load_name(key), run.spread(key, OURS, metric), run.spread(key, ETCD, metric), times(run.ratios(key, metric))]
+        for key in run.cells
+    ]
+    return table([METRICS[metric], "this project", "etcd", "this project / etcd"], rows)
+
+
+def rates(run: Run) -> str:
+    """The table of rates, and the requests that it leaves out."""
+    not_done = [
+        f"{load_name(key)}, {system}: {sum(figures['not_done'])}"
+        for key, systems in run.cells.items()
+        for system, figures in systems.items()
+        if sum(figures["not_done"])
+    ]
+    note = f"Requests that failed or whose outcome is unknown: {'; '.join(not_done) or 'none'}."
+    return paragraphs(compared(run, "per_s"), note) if run.cells else ""
+
+
+def builds(run: Run) -> str:
+    rows: list[list[object]] = [
+        [load_name(key), *(run.spread(key, it, "per_s") for it in (OTHER, OURS)), times(run.ratios(key, "per_s", OTHER, OURS))]
+        for key, systems in run.cells.items()
+        if OTHER in systems
+    ]
+    other, ours = f"`{run.about['other_profile']}`", f"`{run.about['profile']}`"
+    return table([METRICS["per_s"], other, ours, f"{other} / {ours}"], rows)
+
+
+def memory(run: Run) -> str:
+    """A server keeps memory from one load to the next, so only the peak of all loads on a cluster has a meaning."""
+    figures = {"after the first write": [max(run.rest_mib.get(system, [0])) for system in (OURS, ETCD)]}
+    for value_bytes in sorted({key[1] for key in run.cells}):
+        keys = [key for key in run.cells if key[1] == value_bytes]
+        figures[f"peak of all loads with values of {common.bytes_in_words(value_bytes)}"] = [
+            max((peak for key in keys for peak in run.rounds(key, system, "peak_mib")), default=0) for system in (OURS, ETCD)
+        ]
+    rows: list[list[object]] = [
+        [name, figure(ours), figure(theirs) if theirs else None, times(Spread([ours / theirs])) if theirs else None]
+        for name, (ours, theirs) in figures.items()
+        if ours
+    ]
+    return table(["memory of the largest server, MiB", "this project", "etcd", "this project / etcd"], rows)
+
+
+def long_load(run: Run) -> str:
+    if not run.long:
+        return ""
+    long = run.long
+    rows: list[list[object]] = [
+        [METRICS["per_s"], figure(long["per_s"])],
+        ["slowest write, ms", figure(long["longest_gap_ms"])],
+        ["failed or unknown", long["not_done"]],
+        ["outages", long["outages"]],
+        ["longest time without a write, ms", figure(long["longest_pause_ms"])],
+        ["peak memory of a server, MiB", figure(long["peak"] / goals.MIB)],
+        ["keys and values, MiB", figure(long["state"] / goals.MIB)],
+    ]
+    return table([f"{figure(long['minutes'])} minutes of large writes", "this project"], rows)
+
+
+def failover(run: Run) -> str:
+    rows: list[list[object]] = [
+        [KILLED[name], it["count"], *(figure(it[key]) for key in ("median_ms", "p90_ms", "worst_ms")), it["unknown"], it["verdict"]]
+        for name, it in run.kills.items()
+    ]
+    titles = ["outage after SIGKILL of the leader", "kills", "median, ms", "p90, ms", "longest, ms"]
+    return table([*titles, "writes with unknown outcome", "verdict"], rows)
+
+
+def failover_steps(run: Run) -> str:
+    steps = run.kills["ours"]["timeline_ms"] if run.kills else {}
+    return table(["step", "ms after SIGKILL"], ([step, Spread(after)] for step, after in steps.items()))
+
+
+def machine(run: Run) -> str:
+    """The disk and the loopback interface, before and after the loads."""
+    probes = {
+        "write and `fdatasync` of 4 KiB": [floor["sync"][0] for floor in run.floors],
+        "the same by three processes at once": [floor["sync"][1] for floor in run.floors],
+        "round trip of 200 B between two processes": [floor["round_trip"].get("processes") for floor in run.floors],
+    }
+    rows: list[list[object]] = [
+        [name, *(Spread([probe[key] for probe in found]) for key in ("p50_us", "p99_us"))]
+        for name, found in probes.items()
+        if all(found)
+    ]
+    rows.append(["lowest possible latency of a write: two round trips and a sync", Spread([it["floor_us"] for it in run.floors]), None])
+    return table(["the machine without servers", "median, µs", "p99, µs"], rows)
+
+
+def headline(run: Run) -> str:
+    ours, theirs = (run.spread(HEADLINE, system, "per_s") for system in (OURS, ETCD))
+    if not (ours and theirs and run.kills):
+        return ""
+    _, value_bytes, clients = HEADLINE
+    rate = f"writes per second, {clients} clients, values of {common.bytes_in_words(value_bytes)}"
+    outages = [f"{figure(run.kills[name]['median_ms'])} ms" for name in ("ours", "etcd")]
+    rows: list[list[object]] = [
+        [f"{rate}, median of {counted(ours.count, 'round')}", figure(ours.median), figure(theirs.median)],
+        [f"time without a write after the leader is killed, median of {counted(run.kills['ours']['count'], 'kill')}", *outages],
+    ]
+    where = f"three nodes and their clients on one {run.about['machine']['cores']}-core machine"
+    return table([where, f"this project, profile `{run.about['profile']}`", f"etcd {run.about['etcd']}"], rows)
+
+
+def report(run: Run) -> str:
+    """All tables for which the run has figures. The rates are last, so that they stay on the screen."""
+    reached: list[list[object]] = [[*row] for row in goals.rows(run, figure)]
+    return paragraphs(
+        f"### Comparison with etcd {run.about['etcd']}",
+        setup(run),
+        "A figure is the median of all rounds, with the lowest and the highest. Ratios are taken within each round.",
+        machine(run),
+        table(["goals (×: divided by the figure of etcd)", "measured", "minimum", "goal", "reached"], reached),
+        *(compared(run, metric) for metric in METRICS if metric != "per_s"),
+        memory(run),
+        long_load(run),
+        failover_steps(run),
+        failover(run),
+        builds(run),
+        rates(run),
+    )
