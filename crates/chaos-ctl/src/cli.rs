@@ -25,18 +25,38 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
+use raft_api::command_line::{self, Heading};
 
 use self::cluster_args::ClusterArgs;
 use crate::exit::{Failure, Verdict};
 use crate::output;
 
-/// Runs a cluster of raft-server processes on this machine, injects faults, and checks the result.
+/// Runs a cluster on this machine, injects faults, and checks the result.
 #[derive(Debug, Parser)]
-#[command(name = "chaos-ctl", version, propagate_version = true, after_help = EXIT_CODES, max_term_width = 100)]
+#[command(
+    name = "chaos-ctl",
+    version,
+    propagate_version = true,
+    after_help = EXAMPLES,
+    after_long_help = format!("{EXAMPLES}\n\n{EXIT_CODES}"),
+    max_term_width = command_line::COLUMNS_MAX
+)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
 }
+
+const HEADINGS: [Heading; 4] = [
+    Heading { title: "Cluster", first: "up" },
+    Heading { title: "Faults", first: "kill" },
+    Heading { title: "Scenarios", first: "run" },
+    Heading { title: "Setup", first: "init" },
+];
+
+const EXAMPLES: &str = "\
+Examples:
+  chaos-ctl up --kill-interval 15-30s   run a cluster, and kill random nodes
+  chaos-ctl run kill-leader             kill leaders under load, and check";
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -52,6 +72,7 @@ enum Command {
     Down(down::DownArgs),
     Status(status::StatusArgs),
     Logs(logs::LogsArgs),
+    Clean(clean::CleanArgs),
     Kill(control::KillArgs),
     Stop(control::StopArgs),
     Start(control::StartArgs),
@@ -72,7 +93,6 @@ enum Command {
     /// List the built-in scenarios
     List,
     ListFaults(list_faults::ListFaultsArgs),
-    Clean(clean::CleanArgs),
     Init(init::InitArgs),
     Schema(init::SchemaArgs),
     Doctor(doctor::DoctorArgs),
@@ -82,7 +102,7 @@ enum Command {
 
 /// Runs the program, and returns its exit code.
 pub fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli: Cli = command_line::parse(&HEADINGS);
     let ended = run(cli.command).and_then(|code| match output::unwritten() {
         // Another exit code than success says more than the missing output.
         Some(failure) if code != Verdict::Done => Err(Failure { code, ..failure }),

@@ -5,6 +5,9 @@ pub mod address;
 pub mod certificate_names;
 #[cfg(feature = "config")]
 pub mod cluster;
+#[cfg(feature = "command-line")]
+#[doc(hidden)]
+pub mod command_line;
 pub mod contact;
 pub mod convert;
 #[cfg(feature = "fold")]

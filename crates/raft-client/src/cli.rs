@@ -47,6 +47,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use raft_api::command_line::{self, Heading};
 use raft_api::units::{HumanDuration, UnitError};
 use raft_client::Client;
 use tracing_subscriber::EnvFilter;
@@ -74,18 +75,40 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// Heading of the options that every command has.
 const CLUSTER: &str = "Cluster options";
 
+/// The end of `-h`.
+const EXAMPLES: &str = "\
+Examples:
+  raft-client put greeting hello
+  raft-client bench -c 10 -n 10000";
+
+const HEADINGS: [Heading; 4] = [
+    Heading { title: "Data", first: "put" },
+    Heading { title: "Observe", first: "status" },
+    Heading { title: "Manage", first: "get-config" },
+    Heading { title: "Tools", first: "bench" },
+];
+
 /// Command line for clusters of `raft-server` nodes.
 #[derive(Debug, Parser)]
-#[command(name = "raft-client", version, after_help = EXIT_CODES, max_term_width = 100)]
+#[command(
+    name = "raft-client",
+    version,
+    after_help = EXAMPLES,
+    after_long_help = format!("{EXAMPLES}\n\n{EXIT_CODES}"),
+    max_term_width = command_line::COLUMNS_MAX
+)]
 struct Arguments {
-    /// Cluster file with the addresses of the nodes [env: `RAFT_CONFIG`] [default: ./cluster.yaml or
-    /// ./configs/cluster.yaml, unless only a cluster of `chaos-ctl up --nodes` runs in this
-    /// directory; without a file 127.0.0.1:7101 to 7103].
+    /// Cluster file with the nodes' addresses.
+    ///
+    /// [env: `RAFT_CONFIG`] [default: ./cluster.yaml or ./configs/cluster.yaml, unless only a cluster
+    /// without a file runs in this directory; otherwise 127.0.0.1:7101 to 7103]
     #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER)]
     config: Option<PathBuf>,
 
-    /// Client addresses of one or more nodes, which know the other nodes. Takes precedence over
-    /// --config [env: `RAFT_ENDPOINTS`, unless --config is given].
+    /// Client addresses of one or more nodes.
+    ///
+    /// These nodes know the other nodes. Takes precedence over --config [env: `RAFT_ENDPOINTS`, unless
+    /// --config is given].
     #[arg(
         long,
         global = true,
@@ -97,7 +120,7 @@ struct Arguments {
 
     /// Certificate of this client, for clusters that use TLS [env: `RAFT_CERT`] [default: admin.pem
     /// in the directory of the cluster's certificates].
-    #[arg(long, global = true, value_name = "FILE", help_heading = CLUSTER)]
+    #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
     cert: Option<PathBuf>,
 
     /// Time limit of a command, with all its attempts [default: 5s, 1m for `set-config`, none for
@@ -109,12 +132,25 @@ struct Arguments {
         value_parser = time_to_wait,
         env = "RAFT_TIMEOUT",
         hide_env_values = true,
+        hide_short_help = true,
         help_heading = CLUSTER
     )]
     timeout: Option<HumanDuration>,
 
-    /// Output format, if the command supports it [default: text]. With `json`, errors are JSON
-    /// objects on standard error. This option can also follow the command.
+    /// Print every request to a node and its answer on standard error. Has no effect on `bench`.
+    #[arg(
+        long,
+        global = true,
+        env = "RAFT_TRACE",
+        hide_env_values = true,
+        value_parser = clap::builder::FalseyValueParser::new(),
+        hide_short_help = true,
+        help_heading = CLUSTER
+    )]
+    trace: bool,
+
+    /// Output format, if the command supports it: text, table, json or raw [default: text]. This
+    /// option can also follow the command.
     #[arg(
         short,
         long,
@@ -124,19 +160,10 @@ struct Arguments {
         value_enum,
         hide_possible_values = true,
         env = "RAFT_OUTPUT",
-        hide_env_values = true
+        hide_env_values = true,
+        hide_short_help = true
     )]
     output: Option<Format>,
-
-    /// Print every request to a node and its answer on standard error. Has no effect on `bench`.
-    #[arg(
-        long,
-        global = true,
-        env = "RAFT_TRACE",
-        hide_env_values = true,
-        value_parser = clap::builder::FalseyValueParser::new()
-    )]
-    trace: bool,
 
     #[command(subcommand)]
     command: Command,
@@ -144,53 +171,64 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Print the leader, its client address and its term.
-    #[command(visible_alias = "leader")]
-    GetLeader(get_leader::GetLeader),
-    /// Print the members of the cluster and their addresses.
-    GetConfig(get_config::GetConfig),
-    /// Add, remove, promote or demote members. Prints the differences, and returns when the change is
-    /// committed.
-    SetConfig(Box<set_config::SetConfig>),
-    /// List, add, remove, promote or demote members.
-    #[command(subcommand)]
-    Member(member::MemberCommand),
-    /// Same as `get-config` and `set-config`.
-    #[command(subcommand)]
-    Config(member::ConfigCommand),
-    /// Transfer leadership, and return when the new leader is known.
-    TransferLeader(transfer_leader::TransferLeader),
-    /// Switch the cluster to the formats of a new version, after all nodes run this version.
-    Upgrade(upgrade::Upgrade),
-    /// Write all data of the cluster to a file, for `raft-server restore`.
-    Backup(backup::Backup),
-    /// Append an entry with any data to the log. The store does not interpret it.
-    Propose(propose::Propose),
     /// Set the value of a key.
     Put(put::Put),
-    /// Print the value of a key. Exits with 7 if the key does not exist.
+    /// Print the value of a key.
+    ///
+    /// Exits with 7 if the key does not exist.
     Get(get::Get),
     /// Delete a key.
     #[command(alias = "delete")]
     Del(del::Del),
-    /// Compare and swap: set a key only if it has the expected value. Exits with 7 if it has
-    /// another value.
+    /// Compare and swap: set a key only if it has the expected value.
+    ///
+    /// Exits with 7 if the key has another value.
     Cas(cas::Cas),
-    /// Print keys and their values in the order of the keys, with a tab between key and value.
-    /// Backslashes, control characters and invalid UTF-8 are printed as \\, \t, \n or \xNN.
+    /// Print keys and their values in the order of the keys.
+    ///
+    /// A tab stands between key and value. Backslashes, control characters and invalid UTF-8 are printed
+    /// as \\, \t, \n or \xNN.
     #[command(alias = "scan")]
     Range(range::Range),
-    /// Show the state and the problems of all nodes. Exits with 0 if the cluster is healthy, 8 if it
-    /// is degraded, 3 if no node answers.
+    /// Append an entry to the log that the store does not interpret.
+    Propose(propose::Propose),
+    /// Show the state and the problems of all nodes.
+    ///
+    /// Exits with 0 if the cluster is healthy, 8 if it is degraded, 3 if no node answers.
     Status(status::StatusCommand),
-    /// Show in one word for each node whether it is healthy. Exits like `status`.
+    /// Show in one word for each node whether it is healthy.
+    ///
+    /// Exits like `status`.
     Health(health::HealthCommand),
-    /// Compare the states of all nodes at the same index. Exits with 5 if they differ, 8 if a node
-    /// does not answer, 3 if no node answers, 10 if the nodes were never at the same index.
+    /// Print the leader, its client address and its term.
+    #[command(alias = "leader")]
+    GetLeader(get_leader::GetLeader),
+    /// Compare the states of all nodes at the same index.
+    ///
+    /// Exits with 5 if they differ, 8 if a node does not answer, 3 if no node answers, 10 if the nodes
+    /// were never at the same index.
     Hash(hash::HashCommand),
-    /// Load the cluster, and report latencies, outages, failovers and, with --verify, lost writes.
+    /// Print the members of the cluster and their addresses.
+    GetConfig(get_config::GetConfig),
+    /// Add, remove, promote or demote members.
+    ///
+    /// Prints the differences, and returns when the change is committed.
+    SetConfig(Box<set_config::SetConfig>),
+    /// List, add, remove, promote or demote members.
+    #[command(subcommand, hide = true)]
+    Member(member::MemberCommand),
+    /// Same as `get-config` and `set-config`.
+    #[command(subcommand, hide = true)]
+    Config(member::ConfigCommand),
+    /// Transfer leadership, and return when the new leader is known.
+    TransferLeader(transfer_leader::TransferLeader),
+    /// Switch the cluster to the formats of a new version.
+    Upgrade(upgrade::Upgrade),
+    /// Write all data to a file, for `raft-server restore`.
+    Backup(backup::Backup),
+    /// Load the cluster, and report its speed and its outages.
     Bench(Box<bench::BenchArguments>),
-    /// Read commands line by line, with one connection, one session and a history.
+    /// Read commands line by line, with one session and a history.
     Shell(shell::ShellCommand),
     /// Print the completion script for a shell.
     Completions(pages::Completions),
@@ -230,11 +268,10 @@ fn obey() -> ExitCode {
         .log_internal_errors(false)
         .init();
     let words: Vec<OsString> = std::env::args_os().collect();
-    let mut program = program();
-    let parsed = program.try_get_matches_from_mut(&words).and_then(|matches| {
+    let parsed = command_line::matches(program, &HEADINGS, &words).and_then(|matches| {
         let arguments = Arguments::from_arg_matches(&matches);
         Ok((
-            arguments.map_err(|error| error.format(&mut program))?,
+            arguments.map_err(|error| error.format(&mut program()))?,
             format::chosen(&matches, Format::Text),
             format::wish(&matches),
         ))
@@ -265,7 +302,7 @@ fn obey() -> ExitCode {
 
 /// The parser of the command line.
 fn program() -> clap::Command {
-    format::with_output(without_empty_variables(Arguments::command()))
+    format::with_output(without_empty_variables(Arguments::command())).arg(format::json_flag())
 }
 
 /// Treats empty environment variables as if they were not set.

@@ -16,9 +16,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::thread;
 
-use clap::Parser as _;
 use nix::sys::signal::{SigSet, Signal};
 use raft_api::cluster::{ClusterConfig, TlsMode};
+use raft_api::command_line::{self, Heading};
 use raft_api::signals::StopRequests;
 use raft_core::NodeId;
 use raft_replica::StateMachine;
@@ -34,6 +34,16 @@ use self::replay::Replay;
 use self::restore::Restore;
 use crate::logging::{self, Lines, LogFormat, LogLevel};
 use crate::{Options, StartError, fatal, start};
+
+const HEADINGS: [Heading; 3] = [
+    Heading { title: "Set up", first: "certs" },
+    Heading { title: "Examine and repair", first: "inspect" },
+    Heading { title: "Documentation", first: "completions" },
+];
+
+/// The headings of a node's options.
+const LOG: &str = "Log options";
+const DIAGNOSIS: &str = "Options for repairs and tests";
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -71,9 +81,9 @@ Exit code: 0 stopped by a signal, 1 stopped because of an error, 2 not started, 
 #[derive(Debug, clap::Parser)]
 #[command(
     version,
-    after_help = AFTER_HELP,
+    after_long_help = AFTER_HELP,
     args_conflicts_with_subcommands = true,
-    max_term_width = 100
+    max_term_width = command_line::COLUMNS_MAX
 )]
 struct Cli {
     #[command(subcommand)]
@@ -87,12 +97,12 @@ struct Cli {
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     Certs(Certs),
-    Replay(Replay),
-    Inspect(Inspect),
-    Recover(Recover),
-    Restore(Restore),
     #[command(name = "disk-probe")]
     Probe(Probe),
+    Inspect(Inspect),
+    Replay(Replay),
+    Recover(Recover),
+    Restore(Restore),
     Completions(ShellCompletions),
     Man(ManualPages),
 }
@@ -106,46 +116,48 @@ struct Serve {
     id: Option<u64>,
 
     /// The cluster file [default: ./cluster.yaml or ./configs/cluster.yaml; env: RAFT_CONFIG]
-    #[arg(long, value_name = "FILE")]
+    #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
-    /// If the data directory is new, join a running cluster instead of forming a new one: the node waits
-    /// until `raft-client set-config --add` adds it
+    /// Join a running cluster instead of forming a new one
+    ///
+    /// If the data directory is new, the node waits until `raft-client set-config --add` adds it.
     #[arg(long)]
     join: bool,
 
     /// The address of a joining node that is not in the cluster file, as host:port. Other nodes connect to
     /// it. The port for clients is this port + 100
-    #[arg(long, value_name = "ADDR", requires = "join")]
+    #[arg(long, value_name = "ADDR", requires = "join", hide_short_help = true)]
     addr: Option<String>,
 
     /// Record all inputs of the node in a new file in DIR, for `raft-server replay`. This costs processor
     /// time, and the file grows faster than the log, without a limit. After a crash, up to a quarter of a
     /// second is missing at its end
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DIAGNOSIS)]
     record: Option<PathBuf>,
 
     /// Do not compare the state of this node with the state of node N. Use it if nodes stop because their
     /// state differs from that of N, and the state of N is the wrong one. Can be repeated
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", hide_short_help = true, help_heading = DIAGNOSIS)]
     distrust: Vec<u64>,
 
     /// Connect to node N at this address, for example through a proxy or a tunnel, and ignore its address in
     /// the cluster file and in the log. Can be repeated for other nodes
-    #[arg(long, value_name = "N=HOST:PORT", value_parser = way_to)]
+    #[arg(long, value_name = "N=HOST:PORT", value_parser = way_to, hide_short_help = true)]
     dial: Vec<(NodeId, String)>,
 
     /// Inject disk faults, for tests. The node loses its unsynced data when the process ends, and its disk
     /// fails as DIR/control.json requests. DIR/ledger.json counts the faults
-    #[arg(long, value_name = "DIR", hide_short_help = true)]
+    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DIAGNOSIS)]
     debug_faults: Option<PathBuf>,
 
     /// The lowest level to log [default: info; RUST_LOG can set a level for each module]
-    #[arg(long, value_name = "LEVEL")]
+    #[arg(long, value_name = "LEVEL", hide_short_help = true, help_heading = LOG)]
     log_level: Option<LogLevel>,
 
     /// The format of the log
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    #[arg(long, value_name = "FORMAT", default_value = "text", hide_short_help = true,
+          help_heading = LOG)]
     log_format: LogFormat,
 }
 
@@ -164,7 +176,7 @@ const EXIT_INTERRUPTED: u8 = 130;
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     crate::abort_on_panic();
     raft_api::host_names::resolve_without_plugins();
-    Cli::parse().run::<S>()
+    command_line::parse::<Cli>(&HEADINGS).run::<S>()
 }
 
 impl Cli {

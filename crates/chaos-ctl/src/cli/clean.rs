@@ -14,8 +14,9 @@ use crate::output::{Output, TextWidth};
 use crate::process::procfs::ProcessIdentity;
 use crate::process::run_dir::RunDir;
 
-/// List the directories of clusters and runs in .raft, or remove them with --yes. Running clusters
-/// are never removed
+/// List the clusters and runs in .raft, or remove them with --yes
+///
+/// Running clusters are never removed.
 #[derive(Debug, Args)]
 pub(super) struct CleanArgs {
     /// Only the directories with these names

@@ -17,8 +17,10 @@ use crate::process::scratch_cluster::ScratchCluster;
 /// Which cluster.
 #[derive(Clone, Debug, Default, Args)]
 pub(super) struct ClusterArgs {
-    /// The cluster file [default: `RAFT_CONFIG`, ./cluster.yaml or ./configs/cluster.yaml; if that
-    /// cluster does not run, the running cluster that `up` created here]
+    /// The cluster file
+    ///
+    /// [default: `RAFT_CONFIG`, ./cluster.yaml or ./configs/cluster.yaml; if that cluster does not run,
+    /// the cluster that `up` created here]
     #[arg(short = 'f', long, value_name = "FILE")]
     pub(super) config: Option<PathBuf>,
     #[command(flatten)]
@@ -30,7 +32,8 @@ pub(super) struct ClusterArgs {
 pub(super) struct Offset {
     /// Use a second cluster from the same file: its ports are higher by this number, and it has its
     /// own data
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..),
+          hide_short_help = true)]
     pub(super) port_offset: Option<u16>,
 }
 

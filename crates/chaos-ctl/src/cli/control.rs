@@ -87,7 +87,7 @@ impl StartArgs {
     }
 }
 
-/// Stop nodes with SIGTERM, all at the same time, and start them again at once
+/// Stop nodes together with SIGTERM, and start them again at once
 #[derive(Debug, Args)]
 pub(super) struct RestartArgs {
     #[command(flatten)]
@@ -133,7 +133,7 @@ impl ResumeArgs {
     }
 }
 
-/// Divide the cluster into groups that cannot reach each other; needs `up --lab`
+/// Cut the links between groups of nodes; needs `up --lab`
 #[derive(Debug, Args)]
 pub(super) struct PartitionArgs {
     /// The groups, such as 1,2/3,4,5. A single node (leader, follower, n1) is cut off from all
@@ -235,6 +235,7 @@ impl PowerLossArgs {
 
 /// Make the disks of nodes slow, full or faulty; needs `up --lab`
 #[derive(Debug, Args)]
+#[command(override_usage = "chaos-ctl disk [OPTIONS] <--slow-fsync|--full|--io-error> <TARGET>...")]
 pub(super) struct DiskArgs {
     #[command(flatten)]
     whom: TargetArgs,

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use raft_api::command_line::JsonFlag;
 use raft_api::cluster::ClusterConfig;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
-use super::status::Form;
 use crate::events::{Shown, micros};
 use crate::exit::{Failure, Verdict};
 use crate::faults::capabilities::faketime;
@@ -20,14 +20,15 @@ use crate::process::programs;
 use crate::process::run_dir::RunDir;
 use crate::supervisor::cluster::{check_ports, find_program};
 
-/// Check whether clusters can run on this machine; exit code 8 if they cannot
+/// Check whether clusters can run on this machine
+///
+/// The exit code is 8 if they cannot.
 #[derive(Debug, Args)]
 pub(super) struct DoctorArgs {
     #[command(flatten)]
     which: ClusterArgs,
-    /// The output format
-    #[arg(short, long, value_enum, default_value = "text")]
-    output: Form,
+    #[command(flatten)]
+    json: JsonFlag,
 }
 
 /// The result of one check.
@@ -58,7 +59,7 @@ impl DoctorArgs {
         let config = if named || located.is_some() { Some(self.which.load()?) } else { None };
         let findings = examine(config.as_ref());
         let mut output = Output::stdout();
-        if self.output == Form::Json {
+        if self.json.is_set() {
             let text = serde_json::to_string_pretty(&findings).map_err(anyhow::Error::from)?;
             output.line(&text);
         } else {

@@ -6,7 +6,9 @@ use super::cluster_args::cluster_name;
 use crate::exit::Verdict;
 use crate::output::Output;
 
-/// Print a cluster file with all defaults: `chaos-ctl init > cluster.yaml`
+/// Print a cluster file with all defaults
+///
+/// `chaos-ctl init > cluster.yaml` saves it.
 #[derive(Debug, Args)]
 pub(super) struct InitArgs {
     /// The number of nodes
@@ -22,7 +24,9 @@ pub(super) struct InitArgs {
     name: String,
 }
 
-/// Print the JSON Schema of a file, for editors: `chaos-ctl schema > cluster.schema.json`
+/// Print the JSON Schema of a file, for editors
+///
+/// `chaos-ctl schema > cluster.schema.json` saves it.
 #[derive(Debug, Args)]
 pub(super) struct SchemaArgs {
     /// The kind of file

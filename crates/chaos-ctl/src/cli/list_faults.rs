@@ -3,9 +3,9 @@
 use std::iter;
 
 use clap::Args;
+use raft_api::command_line::JsonFlag;
 use serde::Serialize;
 
-use super::status::Form;
 use super::table::table;
 use crate::exit::{Failure, Verdict};
 use crate::faults::capabilities::faketime;
@@ -15,9 +15,8 @@ use crate::plan::NodeFault;
 /// List all kinds of faults, and whether this machine supports them
 #[derive(Debug, Args)]
 pub(super) struct ListFaultsArgs {
-    /// The output format
-    #[arg(short, long, value_enum, default_value = "text")]
-    output: Form,
+    #[command(flatten)]
+    json: JsonFlag,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -73,7 +72,7 @@ impl ListFaultsArgs {
     pub(super) fn run(&self) -> Result<Verdict, Failure> {
         let rows: Vec<FaultRow> = FAULTS.iter().map(|fault| row(*fault)).collect();
         let mut output = Output::stdout();
-        if self.output == Form::Json {
+        if self.json.is_set() {
             let text = serde_json::to_string_pretty(&rows).map_err(anyhow::Error::from)?;
             output.line(&text);
             return Ok(Verdict::Done);

@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use clap::Args;
+use raft_api::command_line::JsonFlag;
 use futures_util::future::join_all;
 use raft_api::cluster::ClusterConfig;
 use raft_api::pb::StatusResponse;
@@ -25,24 +26,18 @@ use crate::observe::status::{StatusPoller, View, role_name};
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
 
-/// Show the state of all nodes; exit code 8 if there is a problem, 3 if no node runs
+/// Show the state of all nodes
+///
+/// The exit code is 8 if there is a problem, and 3 if no node runs.
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {
     #[command(flatten)]
     which: ClusterArgs,
-    /// The output format
-    #[arg(short, long, value_enum, default_value = "text")]
-    output: Form,
+    #[command(flatten)]
+    json: JsonFlag,
     /// Repeat every second, until Ctrl-C
     #[arg(short = 'W', long)]
     watch: bool,
-}
-
-/// The format of the output.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum Form {
-    Text,
-    Json,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -78,7 +73,8 @@ impl StatusArgs {
     pub(super) async fn run(self) -> Result<Verdict, Failure> {
         let config = self.which.load()?;
         let mut output = Output::stdout();
-        let clear = self.watch && self.output == Form::Text && io::stdout().is_terminal();
+        let is_json = self.json.is_set();
+        let clear = self.watch && !is_json && io::stdout().is_terminal();
         loop {
             let (report, code) = poll(&config).await?;
             if clear {
@@ -86,24 +82,16 @@ impl StatusArgs {
                 // the output does not flicker.
                 output.line("\u{1b}[H\u{1b}[2J");
             }
-            match self.output {
-                Form::Json if self.watch => {
-                    output.line(&serde_json::to_string(&report).map_err(anyhow::Error::from)?);
-                }
-                Form::Json => {
-                    let text =
-                        serde_json::to_string_pretty(&report).map_err(anyhow::Error::from)?;
-                    output.line(&text);
-                }
-                Form::Text => {
-                    let text = status_text::of(&report, TextWidth::of_stdout());
-                    output.line(&with_own_name(&text));
-                }
-            }
+            let text = match (is_json, self.watch) {
+                (true, true) => serde_json::to_string(&report),
+                (true, false) => serde_json::to_string_pretty(&report),
+                (false, _) => Ok(with_own_name(&status_text::of(&report, TextWidth::of_stdout()))),
+            };
+            output.line(&text.map_err(anyhow::Error::from)?);
             if !self.watch || output.is_broken() {
                 return Ok(code);
             }
-            if self.output == Form::Text && !clear {
+            if !is_json && !clear {
                 output.line("");
             }
             sleep(BETWEEN_REPORTS).await;

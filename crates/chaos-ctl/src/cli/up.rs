@@ -30,75 +30,92 @@ use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::ClusterSetup;
 use crate::supervisor::{COMPARE_MAX, Ending, FaultTimer, ReadyNodes, Recovery, Supervisor};
 
-/// Start the cluster and run it until Ctrl-C; with --kill-interval, kill random nodes
+/// The headings of the options.
+const RANDOM: &str = "Random faults";
+const SETUP: &str = "Setup of the nodes";
+
+/// Start a cluster, and run it until Ctrl-C
+///
+/// Without a cluster file, the command creates a cluster of three nodes in .raft/local. With
+/// --kill-interval, it kills random nodes.
 #[derive(Debug, Args)]
 pub(super) struct UpArgs {
     #[command(flatten)]
     which: ClusterArgs,
-    /// Create a cluster with this number of nodes in .raft/NAME, without a cluster file
+    /// Create a cluster of N nodes, without a cluster file
+    ///
+    /// The cluster is in .raft/NAME, and gets free ports.
     #[arg(long, value_name = "N", conflicts_with_all = ["config", "port_offset"],
           value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: Option<u16>,
-    /// The name of the created cluster
-    #[arg(long, value_name = "NAME", requires = "nodes", default_value = "local",
-          value_parser = cluster_name)]
-    name: String,
-    /// Inject a fault into a random node each time the cluster was healthy for this time, such as
-    /// 15-30s
-    #[arg(long, value_name = "RANGE")]
-    kill_interval: Option<DurationRange>,
-    /// The kinds of faults, separated by commas
-    #[arg(
-        long,
-        value_enum,
-        value_delimiter = ',',
-        requires = "kill_interval",
-        default_value = "kill"
-    )]
-    faults: Vec<FaultKind>,
-    /// The maximum number of faults
-    #[arg(long, value_name = "N", requires = "kill_interval",
-          value_parser = clap::value_parser!(u64).range(1..))]
-    max_faults: Option<u64>,
-    /// How long a node stays down or paused
-    #[arg(long, value_name = "RANGE", default_value = "1-5s")]
-    downtime: DurationRange,
-    /// The nodes that faults hit
-    #[arg(long, value_enum, default_value = "any")]
-    target: Role,
-    /// The delay before the first fault
-    #[arg(long, value_name = "TIME", requires = "kill_interval")]
-    first: Option<HumanDuration>,
-    /// The seed of all random choices; the same seed repeats them
-    #[arg(long, value_name = "N", requires = "kill_interval")]
-    seed: Option<u64>,
-    /// After this time, end all faults, wait until the cluster is healthy, compare the nodes, and
-    /// stop them
+    /// The name of the created cluster [default: local]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["config", "port_offset"],
+          value_parser = cluster_name, hide_short_help = true)]
+    name: Option<String>,
+    /// Stop the cluster after this time
+    ///
+    /// The command first ends all faults, waits until the cluster is healthy, and compares the nodes.
     #[arg(long, value_name = "TIME")]
     duration: Option<HumanDuration>,
-    /// The raft-server program
-    #[arg(long, value_name = "PATH")]
-    bin: Option<PathBuf>,
-    /// Empty the data directories first
-    #[arg(long)]
-    fresh: bool,
-    /// The format of the events on the terminal
-    #[arg(long, value_enum, default_value = "text")]
-    log_format: Format,
-    /// Use proxies on all links and simulated disks, so that `partition`, `link`, `power-loss` and
-    /// `disk` work
-    #[arg(long)]
-    lab: bool,
-    /// Create the missing certificates, and use TLS for all connections
-    #[arg(long)]
-    tls: bool,
-    /// Serve a live page of the cluster, from which you can also inject faults; on loopback only, and
-    /// not with --detach
+    /// Serve a live page of the cluster
+    ///
+    /// The page can also inject faults. It listens on loopback only, and does not work with --detach.
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", conflicts_with = "detach")]
     dashboard: Option<LoopbackAddress>,
     #[command(flatten)]
     place: BackgroundArgs,
+    /// Print the events as JSON, one object on each line
+    #[arg(long, hide_short_help = true)]
+    json: bool,
+    /// The older spelling of --json
+    #[arg(long, value_enum, default_value = "text", default_value_if("json", "true", "json"),
+          conflicts_with = "json", hide = true)]
+    log_format: Format,
+    /// Kill a node at this interval, such as 15-30s
+    ///
+    /// The interval counts the time in which the cluster is healthy.
+    #[arg(long, value_name = "RANGE", help_heading = RANDOM)]
+    kill_interval: Option<DurationRange>,
+    /// The nodes that faults hit
+    #[arg(long, alias = "target", value_name = "ROLE", value_enum, default_value = "any",
+          hide_short_help = true, help_heading = RANDOM)]
+    kill_target: Role,
+    /// The kinds of faults, separated by commas
+    #[arg(long, value_enum, value_delimiter = ',', requires = "kill_interval",
+          default_value = "kill", hide_short_help = true, help_heading = RANDOM)]
+    faults: Vec<FaultKind>,
+    /// The maximum number of faults
+    #[arg(long, value_name = "N", requires = "kill_interval",
+          value_parser = clap::value_parser!(u64).range(1..), hide_short_help = true,
+          help_heading = RANDOM)]
+    max_faults: Option<u64>,
+    /// How long a node stays down or paused
+    #[arg(long, value_name = "RANGE", default_value = "1-5s", hide_short_help = true,
+          help_heading = RANDOM)]
+    downtime: DurationRange,
+    /// The delay before the first fault
+    #[arg(long, value_name = "TIME", requires = "kill_interval", hide_short_help = true,
+          help_heading = RANDOM)]
+    first: Option<HumanDuration>,
+    /// The seed of all random choices; the same seed repeats them
+    #[arg(long, value_name = "N", requires = "kill_interval", hide_short_help = true,
+          help_heading = RANDOM)]
+    seed: Option<u64>,
+    /// Empty the data directories first
+    #[arg(long, help_heading = SETUP)]
+    fresh: bool,
+    /// Allow `partition`, `link`, `power-loss` and `disk`
+    ///
+    /// The nodes then use proxies on all links, and simulated disks.
+    #[arg(long, help_heading = SETUP)]
+    lab: bool,
+    /// Create the missing certificates, and use TLS for all connections
+    #[arg(long, hide_short_help = true, help_heading = SETUP)]
+    tls: bool,
+    /// The raft-server program
+    #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = SETUP)]
+    bin: Option<PathBuf>,
 }
 
 /// The nodes that a fault may hit.
@@ -124,7 +141,7 @@ enum FaultKind {
 /// In front or behind.
 #[derive(Debug, Args)]
 struct BackgroundArgs {
-    /// Run in the background; `chaos-ctl down` stops the cluster
+    /// Run in the background, until `chaos-ctl down`
     #[arg(short, long)]
     detach: bool,
     /// With --detach: return when the cluster is ready
@@ -143,7 +160,7 @@ impl UpArgs {
 
     pub(super) async fn run(self) -> Result<Verdict, Failure> {
         let config = match self.nodes {
-            Some(nodes) => create_cluster(nodes, &self.name, self.fresh)?,
+            Some(nodes) => create_cluster(nodes, self.name.as_deref().unwrap_or("local"), self.fresh)?,
             None => self.which.load_to_start()?,
         };
         let config = if self.tls { secure(&config, self.bin.as_deref(), 0)? } else { config };
@@ -224,7 +241,7 @@ impl UpArgs {
             return Err(Failure::usage(what).hint("--kill-interval needs three nodes or more"));
         }
         let seed = self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
-        let target = match self.target {
+        let target = match self.kill_target {
             Role::Any => Target::Any,
             Role::Leader => Target::Leader,
             Role::Follower => Target::Follower,
@@ -280,7 +297,7 @@ impl UpArgs {
 
     /// Describes the random faults.
     fn announce(&self, random: &RandomFaults, nodes: usize) -> String {
-        let victim = match self.target {
+        let victim = match self.kill_target {
             Role::Any => format!("one of {nodes}"),
             Role::Leader => "the leader".to_owned(),
             Role::Follower => "a follower".to_owned(),

@@ -1,32 +1,94 @@
-//! The help pages in wide and narrow terminals. A line that the source has already broken must not
-//! be broken again.
+//! The help pages in wide and narrow terminals. `-h` must fit a screen, and a line that the source has
+//! already broken must not be broken again.
 
 use std::path::Path;
 use std::process::Command;
 
 use super::servers::built;
-use super::stage::text;
+use super::stage::{Stage, text};
 
 const PROGRAMS: [&str; 4] = ["raft-server", "raft-client", "chaos-ctl", "raft-sim"];
 
 /// The headings below the options.
 const BEGINNINGS: [&str; 4] = ["Example:", "Examples:", "Exit codes:", "Step by step:"];
 
-fn page(program: &Path, command: Option<&str>, width: usize) -> String {
+/// The help page of a command, which may have several words. `option` is `-h` or `--help`.
+fn page(program: &Path, command: &str, option: &str, width: usize) -> String {
     let mut shown = Command::new(program);
-    shown.args(command).arg("--help").env("COLUMNS", width.to_string());
+    shown.args(command.split_whitespace()).arg(option).env("COLUMNS", width.to_string());
     let output = shown.output().unwrap();
     assert!(output.status.success(), "{output:?}");
     text(&output.stdout)
 }
 
-/// The commands in a help page.
-fn commands(page: &str) -> Vec<&str> {
-    let listed = page.lines().skip_while(|line| *line != "Commands:").skip(1);
-    let listed = listed.take_while(|line| !line.is_empty());
+/// A command and all visible commands below it. The empty command is the program itself.
+fn commands(program: &Path, command: &str) -> Vec<String> {
+    let page = page(program, command, "--help", 100);
+    // The lists of commands stand between the usage and the first argument or option.
+    let listed = page.lines().skip_while(|line| !line.starts_with("Usage:"));
+    let listed = listed.take_while(|line| !["Arguments:", "Options:"].contains(line));
     // The second line of a description is indented further.
-    let names = listed.filter(|line| !line.starts_with("   "));
-    names.filter_map(|line| line.split_whitespace().next()).filter(|name| *name != "help").collect()
+    let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let names = names.filter(|name| !["", "help"].contains(name));
+    let below = names.flat_map(|name| commands(program, &format!("{command} {name}")));
+    [command.to_owned()].into_iter().chain(below).collect()
+}
+
+fn assert_short_help_fits(program: &str, commands_min: usize) {
+    let path = built(program);
+    let commands = commands(&path, "");
+    assert!(commands_min <= commands.len(), "{commands:?}");
+    let pages = commands.iter().map(|command| page(&path, command, "-h", 80));
+    let fits = |page: &String| {
+        page.lines().count() <= 24 && page.lines().all(|line| line.chars().count() <= 80)
+    };
+    let large: Vec<String> = pages.filter(|page| !fits(page)).collect();
+    assert!(large.is_empty(), "larger than 80 x 24:\n\n{}", large.join("\n"));
+}
+
+#[test]
+fn the_short_help_of_the_server_fits_a_screen() {
+    assert_short_help_fits("raft-server", 9);
+}
+
+/// Each pair is a spelling and its older form. Both must have the same result, and help must show only
+/// the first.
+#[test]
+fn old_spellings_work_and_are_hidden() {
+    let stage = Stage::new();
+    // Exit code 2 follows, because a cluster of one node has no minority.
+    let one = "--nodes 1 --kill-interval 1s";
+    for (command, new, old, rest) in [
+        ("chaos-ctl list-faults", "--json", "--output json", ""),
+        ("chaos-ctl status", "--json", "-o json", ""),
+        ("chaos-ctl up", "--kill-target leader", "--target leader", one),
+        ("chaos-ctl up", "--json", "--log-format json", one),
+        ("raft-server inspect", "--json", "-o json", "nowhere"),
+        ("raft-server inspect", "--entries", "--log", "nowhere"),
+        ("raft-server disk-probe", "--json", "-o json", "cluster.yaml"),
+        ("raft-client upgrade", "--json", "-o json", "-f nowhere"),
+        ("raft-client bench", "--json", "-o json", "-f nowhere"),
+        ("raft-client", "get-config", "member list", "-f nowhere --json"),
+        ("raft-client", "get-config", "config get", "-f nowhere --json"),
+        ("raft-client", "get-leader", "leader", "-f nowhere --json"),
+    ] {
+        let (program, command) = command.split_once(' ').unwrap_or((command, ""));
+        let path = built(program);
+        let [with_new, with_old] = [new, old].map(|spelling| {
+            let line = format!("{command} {spelling} {rest}");
+            let mut run = Command::new(&path);
+            run.args(line.split_whitespace()).current_dir(stage.path("."));
+            run.env_remove("RAFT_CONFIG").output().unwrap()
+        });
+        assert_eq!(with_new, with_old, "{program} {command} {old}");
+        assert!(!text(&with_new.stderr).contains("Usage:"), "{with_new:?}");
+        let help = page(&path, command, "--help", 100);
+        let shows = |spelling: &str| {
+            let name = spelling.split(' ').next();
+            help.lines().any(|line| line.trim_start().split([' ', ',']).next() == name)
+        };
+        assert!(shows(new) && !shows(old), "{new}, not {old}:\n{help}");
+    }
 }
 
 /// Whether the line ends too early: the next line continues the sentence, and its first word would
@@ -47,15 +109,12 @@ fn no_line_is_broken_twice() {
     let mut pages = 0;
     for program in PROGRAMS {
         let path = built(program);
-        let main = page(&path, None, 100);
-        let own = commands(&main).into_iter().map(Some);
-        for command in own.chain([None]) {
+        for command in commands(&path, "") {
             for width in [80, 100] {
-                let shown = page(&path, command, width);
+                let shown = page(&path, &command, "--help", width);
                 let lines: Vec<&str> = shown.lines().collect();
                 for pair in lines.windows(2) {
                     let broken = is_broken_twice(pair[0], pair[1], width);
-                    let command = command.unwrap_or_default();
                     assert!(!broken, "{program} {command}: {pair:#?} in {width} columns");
                 }
                 pages += 1;
@@ -70,13 +129,13 @@ fn no_line_is_broken_twice() {
 fn what_is_laid_out_by_hand_fits_into_80_columns() {
     for program in PROGRAMS {
         let path = built(program);
-        for command in commands(&page(&path, None, 100)).into_iter().map(Some).chain([None]) {
-            let [narrow, wide] = [80, 100].map(|width| page(&path, command, width));
+        for command in commands(&path, "") {
+            let [narrow, wide] = [80, 100].map(|width| page(&path, &command, "--help", width));
             let below = |page: &str| {
                 let own = page.lines().skip_while(|line| !BEGINNINGS.contains(line));
                 own.filter(|line| line.starts_with(' ')).map(str::to_owned).collect::<Vec<_>>()
             };
-            assert_eq!(below(&narrow), below(&wide), "{program} {}", command.unwrap_or_default());
+            assert_eq!(below(&narrow), below(&wide), "{program} {command}");
         }
     }
 }

@@ -34,7 +34,7 @@ const BEGIN_MAX: Duration = Duration::from_secs(30);
 const TRANSFERS_MAX: usize = 3;
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = DETAILS)]
+#[command(after_long_help = DETAILS)]
 pub(crate) struct Backup {
     /// The new file, or an existing directory. In a directory, the name of the file is made of the cluster's name
     /// and the time.

@@ -103,11 +103,13 @@ impl Failure {
             }
         }
         let tips = tips.iter().map(|tip| tip.trim_start().trim_start_matches("tip: "));
+        let instead = other_command(error);
         let variable = of_a_variable(error);
         let advice = variable
             .as_deref()
             .into_iter()
-            .chain(tips)
+            .chain(instead)
+            .chain(tips.filter(|_| instead.is_none()))
             .chain([MORE])
             .collect::<Vec<_>>()
             .join("; ");
@@ -126,7 +128,7 @@ impl Failure {
         let advice = parts.next().map(str::trim).filter(|advice| !advice.is_empty());
         let advice = advice.map(|advice| advice.strip_prefix("tip: ").unwrap_or(advice));
         let variable = of_a_variable(error);
-        Self::usage(what.join(" "), variable.as_deref().or(advice))
+        Self::usage(what.join(" "), variable.as_deref().or(other_command(error)).or(advice))
     }
 
     /// Marks the error as one after which the change may still take effect.
@@ -258,6 +260,16 @@ impl From<ClientError> for Failure {
 /// Whether the client gave up before a node could have answered.
 fn is_hasty(after: Duration, reasons: &Reasons) -> bool {
     after < HASTE && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
+}
+
+/// The hint for words that users of etcd type. The parser's advice would mislead them.
+fn other_command(error: &clap::Error) -> Option<&'static str> {
+    let word = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?;
+    match word.to_string().as_str() {
+        "--prefix" => Some("`range --prefix KEY` prints all keys with a prefix"),
+        "watch" => Some("the store cannot watch keys; `status --watch` watches the nodes"),
+        _ => None,
+    }
 }
 
 /// The name of the environment variable that contains the invalid value, unless the value is on the

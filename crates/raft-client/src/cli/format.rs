@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
-use clap::{Arg, ArgMatches, Command, ValueEnum};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Command, ValueEnum};
 use serde_json::{Map, Value, json};
 
 use super::Failure;
@@ -51,6 +52,7 @@ const FORMS: &[(&str, &[Format])] = &[
 ];
 
 const ID: &str = "output";
+const JSON: &str = "json";
 
 impl Format {
     fn name(self) -> &'static str {
@@ -77,17 +79,18 @@ fn forms(path: &str) -> Option<&'static [Format]> {
     FORMS.iter().find(|(name, _)| *name == path).map(|(_, forms)| *forms)
 }
 
-/// Adds `--output` to each command that has several formats. It is no global argument, because the
-/// formats differ.
+/// Adds `--json` and `--output` to each command that has several formats. They are no global arguments,
+/// because the formats differ.
 pub(crate) fn with_output(command: Command) -> Command {
     with_output_at(command, "")
 }
 
 fn with_output_at(command: Command, path: &str) -> Command {
+    let json = json_flag().conflicts_with(ID);
     let command = match forms(path) {
         // `bench` uses `-w` for another option.
-        Some(forms) if path == "bench" => command.arg(output(forms)),
-        Some(forms) => command.arg(output(forms).short_alias('w')),
+        Some(forms) if path == "bench" => command.arg(json).arg(output(forms)),
+        Some(forms) => command.arg(json).arg(output(forms).short_alias('w')),
         None => command,
     };
     command.mut_subcommands(|sub| {
@@ -96,6 +99,17 @@ fn with_output_at(command: Command, path: &str) -> Command {
     })
 }
 
+/// The option `--json`.
+pub(crate) fn json_flag() -> Arg {
+    Arg::new(JSON)
+        .long("json")
+        .action(ArgAction::SetTrue)
+        .help("Print JSON instead of text")
+        .long_help("Print JSON instead of text. Errors are JSON objects on standard error")
+        .help_heading(None)
+}
+
+/// The option `--output`. Help shows it only if it offers more than `--json` does.
 fn output(forms: &'static [Format]) -> Arg {
     let values = forms.iter().map(|form| form.to_possible_value().expect("none is hidden"));
     let parser = PossibleValuesParser::new(values.collect::<Vec<_>>());
@@ -104,7 +118,10 @@ fn output(forms: &'static [Format]) -> Arg {
         .long("output")
         .alias("write-out")
         .value_name("FORM")
-        .help("Output format [default: text]")
+        .help("Output format")
+        .long_help("Output format [default: text]")
+        .help_heading(None)
+        .hide(forms == [Format::Text, Format::Json])
         .value_parser(parser.map(|name| {
             let known = Format::from_str(&name, false);
             known.expect("it is one of the possible values")
@@ -113,23 +130,17 @@ fn output(forms: &'static [Format]) -> Arg {
 
 /// The requested format. An option after the command has priority over the same option before it.
 pub(crate) fn wish(matches: &ArgMatches) -> Wish {
-    // In a shell, the option can only stand after the command.
-    let mut wish = match matches.try_get_one::<Format>(ID).ok().flatten() {
-        None => Wish::Nothing,
-        Some(form) if matches.value_source(ID) == Some(clap::parser::ValueSource::EnvVariable) => {
+    // Some commands do not have these arguments. In a shell, they can only stand after the command.
+    let own = match (matches.try_get_one(JSON), matches.try_get_one::<Format>(ID)) {
+        (Ok(Some(&true)), _) => Wish::Said(Format::Json),
+        (_, Ok(Some(form))) if matches.value_source(ID) == Some(ValueSource::EnvVariable) => {
             Wish::Preferred(*form)
         }
-        Some(form) => Wish::Said(*form),
+        (_, Ok(Some(form))) => Wish::Said(*form),
+        _ => Wish::Nothing,
     };
-    let mut level = matches;
-    while let Some((_, below)) = level.subcommand() {
-        // Some commands do not have this argument.
-        if let Ok(Some(form)) = below.try_get_one::<Format>(ID) {
-            wish = Wish::Said(*form);
-        }
-        level = below;
-    }
-    wish
+    let below = matches.subcommand().map(|(_, below)| wish(below));
+    below.filter(|below| *below != Wish::Nothing).unwrap_or(own)
 }
 
 /// The format in which the command must answer.
@@ -172,6 +183,7 @@ pub(crate) fn words_ask_for_json(words: &[std::ffi::OsString]) -> bool {
             .iter()
             .find_map(|option| word.strip_prefix(option));
         match (before.as_deref(), beside) {
+            _ if word == "--json" => asked = Some(true),
             (Some("-o" | "-w" | "--output" | "--write-out"), _) => asked = Some(word == "json"),
             (_, Some(value)) if !value.is_empty() => asked = Some(value == "json"),
             _ => (),

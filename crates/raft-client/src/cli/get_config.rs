@@ -12,7 +12,7 @@ use super::{Context, Done, Failure};
 #[derive(Debug, clap::Args)]
 pub(crate) struct GetConfig {
     /// Print a cluster file with the voters as its nodes, for `set-config --file`.
-    #[arg(long, conflicts_with = "output")]
+    #[arg(long, conflicts_with_all = ["json", "output"])]
     as_yaml: bool,
 }
 

@@ -62,19 +62,26 @@ Start a new node before you add it. The leader first sends it the log, and makes
 it has caught up. A node that does not catch up in time stays a learner. If this command is \
 interrupted, the cluster may still finish the change: `raft-client get-config` shows the members.";
 
+/// The line that the parser would derive is too long for a terminal.
+const USAGE_LINE: &str = "raft-client set-config <--add|--remove|--promote|--demote|--file> ...";
+
 #[derive(Debug, Default, clap::Args)]
-#[command(after_help = EXAMPLES, group(
+#[command(after_long_help = EXAMPLES, override_usage = USAGE_LINE, group(
     ArgGroup::new("wish").required(true).multiple(true)
         .args(["add", "remove", "promote", "demote", "file"])
 ))]
 pub(crate) struct SetConfig {
-    /// Add a voter, or with --learner a learner. ADDR is its peer address HOST:PORT. The node then
-    /// serves clients at PORT + 100 and health checks at PORT + 200. To choose all three addresses,
-    /// write PEER/CLIENT/HTTP. Without ADDR, they come from cluster.yaml.
+    /// Add a voter, or with --learner a learner.
+    ///
+    /// ADDR is its peer address HOST:PORT. The node then serves clients at PORT + 100 and health checks
+    /// at PORT + 200. To choose all three addresses, write PEER/CLIENT/HTTP. Without ADDR, they come
+    /// from cluster.yaml.
     #[arg(long, value_delimiter = ',', value_name = "ID[=ADDR]", value_parser = Newcomer::parse)]
     pub(super) add: Vec<Newcomer>,
 
-    /// Add the nodes as learners. A learner receives all entries, but does not vote.
+    /// Add the nodes as learners.
+    ///
+    /// A learner receives all entries, but does not vote.
     #[arg(long, requires = "add")]
     pub(super) learner: bool,
 
@@ -90,7 +97,9 @@ pub(crate) struct SetConfig {
     #[arg(long, value_delimiter = ',', value_name = "ID", value_parser = node_id)]
     pub(super) demote: Vec<u64>,
 
-    /// Make the nodes of this cluster file the voters, and remove all other members.
+    /// Make the nodes of this cluster file the only members.
+    ///
+    /// They all become voters.
     #[arg(long, conflicts_with_all = ["add", "remove", "promote", "demote"], value_name = "FILE")]
     pub(super) file: Option<PathBuf>,
 
@@ -106,13 +115,13 @@ pub(crate) struct Manner {
     dry_run: bool,
 
     /// After the change, wait until all voters and new members have applied all committed entries.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     wait: bool,
 
     /// Skip the safety checks: that new voters have caught up, that a majority of the new voters
     /// answers, and that a removed node has no data that the other nodes lack. The cluster may be
     /// unavailable afterwards. Each new voter must still have answered once.
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     force: bool,
 }
 

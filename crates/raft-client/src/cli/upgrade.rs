@@ -18,7 +18,7 @@ If the cluster is upgraded already, the command changes nothing.
 Exit code 4: not all members run the new program.";
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = DETAILS)]
+#[command(after_long_help = DETAILS)]
 pub(crate) struct Upgrade {}
 
 impl Upgrade {

@@ -17,11 +17,11 @@ fn out(arguments: &[&str]) -> String {
 /// The commands on the main help page.
 fn commands() -> Vec<String> {
     let page = out(&["--help"]);
-    let listed = page.lines().skip_while(|line| *line != "Commands:").skip(1);
-    let listed = listed.take_while(|line| !line.is_empty());
-    let names = listed.filter(|line| !line.starts_with("   "));
-    let names = names.filter_map(|line| line.split_whitespace().next());
-    names.filter(|name| *name != "help").map(str::to_owned).collect()
+    let listed = page.lines().take_while(|line| *line != "Options:");
+    let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let names: Vec<String> = names.filter(|name| !name.is_empty()).map(str::to_owned).collect();
+    assert!(15 < names.len(), "{page}");
+    names
 }
 
 #[test]

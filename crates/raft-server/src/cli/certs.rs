@@ -40,14 +40,14 @@ secret: its owner can create certificates for nodes and clients.";
 /// Exit code: 0 all certificates are valid, 2 some could not be created.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
-#[command(after_help = AFTER_HELP)]
+#[command(after_long_help = AFTER_HELP)]
 pub(super) struct Certs {
     /// Clients that need a certificate
     #[arg(value_name = "CLIENT")]
     clients: Vec<String>,
 
     /// The cluster file [default: ./cluster.yaml or ./configs/cluster.yaml; env: RAFT_CONFIG]
-    #[arg(long, value_name = "FILE")]
+    #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
     /// A node that will join and is not in the cluster file. Can be repeated

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use raft_api::command_line::JsonFlag;
 use raft_core::{Incarnation, NodeId};
 use raft_replica::disk::DirUser;
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, StorageError, inspect};
@@ -31,22 +32,13 @@ pub(super) struct Inspect {
     #[arg(value_name = "DATA_DIR|FILE")]
     data_dir: PathBuf,
 
-    /// The output format
-    #[arg(short, long, value_name = "FORMAT", default_value = "text")]
-    output: InspectFormat,
+    #[command(flatten)]
+    json: JsonFlag,
 
     /// Show the entries of the log, as one JSON object per line. The first line describes the log and names
     /// the last entry before any damage
-    #[arg(long, visible_alias = "log")]
+    #[arg(long, alias = "log")]
     entries: bool,
-}
-
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
-enum InspectFormat {
-    /// Text for people
-    Text,
-    /// One JSON object
-    Json,
 }
 
 /// The content of a data directory, as far as it could be read.
@@ -66,7 +58,7 @@ const LOOKS: usize = 3;
 impl Inspect {
     pub(super) fn run<S: StateMachine>(self) -> Result<ExitCode, Failure> {
         if self.data_dir.is_file() && !self.entries {
-            return backup::run::<S>(&self.data_dir, self.output);
+            return backup::run::<S>(&self.data_dir, &self.json);
         }
         let services = Services::of::<S>();
         let report = look(&self.data_dir).map_err(|error| Failure {
@@ -85,12 +77,12 @@ impl Inspect {
                 ),
             });
         }
-        let shown = match self.output {
-            InspectFormat::Text | InspectFormat::Json if self.entries => {
-                entries::show(&report, services)
-            }
-            InspectFormat::Text => text::show(&report),
-            InspectFormat::Json => format!("{:#}\n", json::show(&report)),
+        let shown = if self.entries {
+            entries::show(&report, services)
+        } else if self.json.is_set() {
+            format!("{:#}\n", json::show(&report))
+        } else {
+            text::show(&report)
         };
         super::emit(&shown)?;
         let whole = report.inspection.problems.is_empty() && report.inspection.flaws.is_empty();

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_api::command_line::JsonFlag;
 use raft_api::units::{ByteSize, Count, UnitError};
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
@@ -18,7 +19,7 @@ use crate::probe::{self, Figures, MESSAGE_BYTES, Placement, ProbeError, Stop};
 ///
 /// The command syncs blocks to the disk like the log of a node, and measures round trips between processes.
 /// The last line is the lowest possible latency of a write: two round trips and one sync. The files in DIR are
-/// removed at the end.
+/// removed at the end. In JSON, times are microseconds.
 ///
 /// Exit code: 0 done, 2 could not measure, 130 interrupted.
 #[derive(Debug, clap::Args)]
@@ -35,21 +36,12 @@ pub(super) struct Probe {
     #[arg(short = 'n', long, value_name = "N", default_value = "2000", value_parser = count)]
     count: u64,
 
-    /// The output format
-    #[arg(short, long, value_name = "FORMAT", default_value = "text")]
-    output: ProbeFormat,
+    #[command(flatten)]
+    json: JsonFlag,
 
     /// Be the other process: answer on the connection that is the standard input
     #[arg(long, hide = true, conflicts_with = "dir")]
     answer: bool,
-}
-
-#[derive(Clone, Copy, Debug, clap::ValueEnum)]
-enum ProbeFormat {
-    /// Text for people
-    Text,
-    /// One JSON object, with times in microseconds
-    Json,
 }
 
 /// The results of all measurements.
@@ -120,9 +112,10 @@ impl Probe {
             Err(ProbeError::Stopped) => return Ok(ExitCode::from(EXIT_INTERRUPTED)),
             Err(error) => return Err(error.into()),
         };
-        let shown = match self.output {
-            ProbeFormat::Text => report.text(&dir, self.size),
-            ProbeFormat::Json => format!("{:#}\n", report.json(&dir, self.size, self.count)),
+        let shown = if self.json.is_set() {
+            format!("{:#}\n", report.json(&dir, self.size, self.count))
+        } else {
+            report.text(&dir, self.size)
         };
         super::emit(&shown)?;
         Ok(ExitCode::SUCCESS)

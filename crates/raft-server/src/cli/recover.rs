@@ -37,7 +37,7 @@ Which writes can be lost: writes that this node had not received, even if the ol
 acknowledged them. Which writes can appear: writes that this node had received, but that the old \
 cluster had not committed. Their clients may have got an error or no answer.";
 
-/// Make a new cluster from the data directory of one node, after a majority of the old cluster is lost
+/// Make a new cluster from one node's data, after a majority is lost
 ///
 /// The old data directory is kept. The new cluster has a new id, so nodes of the old cluster cannot
 /// connect to it.
@@ -45,14 +45,14 @@ cluster had not committed. Their clients may have got an error or no answer.";
 /// Exit code: 0 the new cluster was created, 2 it was not, and the old data directory is unchanged.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
-#[command(after_help = AFTER_HELP)]
+#[command(after_long_help = AFTER_HELP)]
 pub(super) struct Recover {
     /// The data directory of the surviving node, or a copy of it
     data_dir: PathBuf,
 
     /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
-    #[arg(long, value_name = "FILE")]
+    #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
     /// Confirm that acknowledged writes that this node had not received may be lost

@@ -35,7 +35,7 @@ Steps:
 /// Exit code: 0 the new cluster was created, 2 it was not, and nothing has changed.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
-#[command(after_help = AFTER_HELP)]
+#[command(after_long_help = AFTER_HELP)]
 pub(super) struct Restore {
     /// The backup
     file: PathBuf,
@@ -46,7 +46,7 @@ pub(super) struct Restore {
 
     /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
-    #[arg(long, value_name = "FILE")]
+    #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 }
 

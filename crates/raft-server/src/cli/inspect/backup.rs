@@ -9,25 +9,23 @@ use raft_replica::{
 use serde_json::json;
 
 use super::text::Members;
-use super::{Failure, InspectFormat, json};
+use super::{Failure, JsonFlag, json};
 use crate::rescue::hint_for;
 
 pub(super) fn run<S: StateMachine>(
     path: &Path,
-    format: InspectFormat,
+    format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
     let found = inspect_backup::<S>(&ReadOnlyDisk, path);
     let is_damaged = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));
-    let shown = match (&found, format) {
-        (Ok(backup), InspectFormat::Text) => text(path, backup),
-        (Ok(backup), InspectFormat::Json) => {
-            format!("{:#}\n", with_content(path, backup))
-        }
-        (Err(error), InspectFormat::Json) if is_damaged => {
+    let shown = match &found {
+        Ok(backup) if format.is_set() => format!("{:#}\n", with_content(path, backup)),
+        Ok(backup) => text(path, backup),
+        Err(error) if is_damaged && format.is_set() => {
             format!("{:#}\n", json!({"backup": path, "whole": false, "problem": error.to_string()}))
         }
-        (Err(error), _) if is_damaged => format!("{error}\n"),
-        (Err(error), _) => {
+        Err(error) if is_damaged => format!("{error}\n"),
+        Err(error) => {
             let hint = hint_for(error).map(str::to_owned);
             return Err(Failure { error: error.to_string(), hint });
         }

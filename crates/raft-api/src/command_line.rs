@@ -1,0 +1,144 @@
+//! The parts that the command lines of all programs share. This module is internal to the project.
+
+use std::ffi::OsString;
+use std::fmt::Write as _;
+
+use clap::error::ErrorKind;
+use clap::{ArgMatches, Command, Parser};
+
+/// The choice between text and JSON, for a command that has no further formats.
+#[derive(Clone, Debug, clap::Args)]
+pub struct JsonFlag {
+    /// Print JSON instead of text
+    #[arg(long)]
+    json: bool,
+    /// The older spelling of --json
+    #[arg(short, long, hide = true, value_parser = ["text", "json"], conflicts_with = "json")]
+    output: Option<String>,
+}
+
+impl JsonFlag {
+    /// Whether the user wants JSON.
+    pub fn is_set(&self) -> bool {
+        self.json || self.output.as_deref() == Some("json")
+    }
+}
+
+/// A heading in the list of a program's commands. The group below it reaches to the next heading, in
+/// the order in which the program declares its commands. So a new command always has a group.
+#[derive(Clone, Copy, Debug)]
+pub struct Heading {
+    /// The text of the heading.
+    pub title: &'static str,
+    /// The name of the first command below the heading.
+    pub first: &'static str,
+}
+
+/// Parses the arguments of this process. Prints a help page or an error and exits, as
+/// [`Parser::parse`] does.
+pub fn parse<P: Parser>(headings: &[Heading]) -> P {
+    let words: Vec<OsString> = std::env::args_os().collect();
+    let parsed = matches(P::command, headings, &words).and_then(|matches| {
+        P::from_arg_matches(&matches).map_err(|error| error.format(&mut P::command()))
+    });
+    parsed.unwrap_or_else(|error| error.exit())
+}
+
+/// Parses a command line. The main help page lists the commands under the headings: `-h` their
+/// names, and `--help` also their descriptions.
+pub fn matches(
+    program: impl Fn() -> Command,
+    headings: &[Heading],
+    words: &[OsString],
+) -> Result<ArgMatches, clap::Error> {
+    program().try_get_matches_from(words).or_else(|error| match error.kind() {
+        // Only help pages come from the changed parser, because errors also name commands.
+        ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+            with_groups(program(), headings).try_get_matches_from(words)
+        }
+        _ => Err(error),
+    })
+}
+
+/// Replaces the list of commands, for which clap has only one heading, by a text with groups.
+fn with_groups(program: Command, headings: &[Heading]) -> Command {
+    let style = *program.get_styles().get_header();
+    let (mut summary, mut details) = (Vec::new(), String::new());
+    for (title, commands) in groups(&program, headings) {
+        let names: Vec<&str> = commands.iter().map(Command::get_name).collect();
+        summary.push(Command::new(title).about(names.join(", ")));
+        write!(details, "{style}{title}:{style:#}\n{}\n", list(&program, commands))
+            .expect("a string takes any text");
+    }
+    let summary = format!("{style}Commands:{style:#}\n{}", list(&program, summary));
+    program
+        .help_template(
+            "{about-with-newline}\n{usage-heading} {usage}\n\n{before-help}{all-args}{after-help}",
+        )
+        .before_help(summary.trim_end().to_owned())
+        .before_long_help(details.trim_end().to_owned())
+        .mut_subcommands(|command| command.hide(true))
+        // This keeps `<COMMAND>` in the usage, although all commands are hidden.
+        .allow_external_subcommands(true)
+}
+
+/// The visible commands below each heading.
+fn groups(program: &Command, headings: &[Heading]) -> Vec<(&'static str, Vec<Command>)> {
+    let mut groups: Vec<(&str, Vec<Command>)> = Vec::new();
+    for command in program.get_subcommands().filter(|command| !command.is_hide_set()) {
+        if let Some(heading) = headings.iter().find(|it| it.first == command.get_name()) {
+            groups.push((heading.title, Vec::new()));
+        }
+        groups.last_mut().expect("the first command has a heading").1.push(command.clone());
+    }
+    assert_eq!(groups.len(), headings.len(), "each heading names a visible command");
+    groups
+}
+
+/// Lets clap lay out the names and descriptions of these commands for the terminal.
+fn list(program: &Command, commands: Vec<Command>) -> String {
+    let mut list = Command::new("list")
+        .styles(program.get_styles().clone())
+        .subcommands(commands)
+        .disable_help_subcommand(true)
+        .max_term_width(COLUMNS_MAX)
+        .help_template("{subcommands}");
+    list.render_help().ansi().to_string()
+}
+
+/// The width of help pages on a wide terminal.
+pub const COLUMNS_MAX: usize = 100;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HEADINGS: [Heading; 2] =
+        [Heading { title: "Keys", first: "put" }, Heading { title: "Other", first: "man" }];
+
+    fn program() -> Command {
+        let command = |name: &'static str| Command::new(name).about(format!("About {name}"));
+        let commands = [command("put"), command("get"), command("old").hide(true), command("man")];
+        Command::new("tool").about("A tool").subcommands(commands).subcommand_required(true)
+    }
+
+    fn answer(word: &str) -> String {
+        matches(program, &HEADINGS, &["tool".into(), word.into()]).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn each_visible_command_is_in_a_group() {
+        let short =
+            "Usage: tool <COMMAND>\n\nCommands:\n  Keys   put, get\n  Other  man\n\nOptions:";
+        assert!(answer("-h").contains(short), "{}", answer("-h"));
+        let long = "Usage: tool <COMMAND>\n\nKeys:\n  put  About put\n  get  About get\n\n\
+                    Other:\n  man  About man\n\nOptions:";
+        assert!(answer("--help").contains(long), "{}", answer("--help"));
+        assert_eq!(answer("help"), answer("--help"));
+    }
+
+    #[test]
+    fn an_unknown_command_stays_an_error() {
+        assert!(answer("gett").contains("'get'"), "{}", answer("gett"));
+    }
+}
