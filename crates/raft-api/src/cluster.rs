@@ -128,10 +128,20 @@ impl ClusterConfig {
 
     /// Finds the cluster file: the given file, or the file in the environment variable
     /// `RAFT_CONFIG`, or `cluster.yaml` in the working directory or in `configs/`. Returns `None`
-    /// if there is no such file, and an error if a named file does not exist.
+    /// if there is no such file. A named file that does not exist is also searched in `configs/`, and
+    /// is an error if it is not there either.
     pub fn locate(explicit: Option<&Path>) -> Result<Option<PathBuf>, ConfigError> {
-        let env = std::env::var_os(ENV).filter(|value| !value.is_empty()).map(PathBuf::from);
-        locate_from(Path::new(""), explicit, env.as_deref())
+        locate_from(Path::new(""), explicit, named_in_environment().as_deref())
+    }
+
+    /// The note for the user if [`ClusterConfig::locate`] takes a file in `configs/` in place of the
+    /// named file. It is internal to the project.
+    #[doc(hidden)]
+    pub fn substitution(explicit: Option<&Path>) -> Option<String> {
+        let named = explicit.map(Path::to_owned).or_else(named_in_environment)?;
+        let found = Self::locate(explicit).ok()?.filter(|found| *found != named)?;
+        let (named, found) = (named.display(), found.display());
+        Some(format!("{named} does not exist, so the cluster file is {found}"))
     }
 
     /// Returns the node with this id.
@@ -205,6 +215,10 @@ impl ClusterConfig {
     pub fn warnings(&self) -> Vec<String> {
         validate::warnings(self)
     }
+}
+
+pub(crate) fn named_in_environment() -> Option<PathBuf> {
+    std::env::var_os(ENV).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
 /// Implements [`ClusterConfig::locate`] without access to the environment. `here` is the working

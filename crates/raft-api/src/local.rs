@@ -1,43 +1,46 @@
 //! Finds the cluster that a command without options refers to.
 //!
-//! `chaos-ctl up` can create a cluster of its own, with a file in `.raft/NAME/`. While this cluster
-//! runs, all programs in the same working directory refer to it, unless the cluster of the usual
-//! file runs as well.
+//! `chaos-ctl up` and `raft-server --dev` can create a cluster of their own, with a file in
+//! `.raft/NAME/`. While this cluster runs, all programs in the same working directory refer to it,
+//! unless `chaos-ctl` runs the cluster of the usual file as well.
 
-use std::fs;
+#[doc(hidden)]
+pub mod ports;
+
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use serde::Deserialize;
 
-use crate::cluster::{ClusterConfig, ConfigError};
+use crate::cluster::{ClusterConfig, ConfigError, named_in_environment};
 
 /// The beginning of a cluster file that `chaos-ctl up` has written.
 pub const MADE: &str = "# Written by `chaos-ctl up`";
 
+/// The beginning of a cluster file that `raft-server --dev` has written. It is internal to the project.
+#[doc(hidden)]
+pub const MADE_BY_DEV: &str = "# Written by `raft-server --dev`";
+
 /// The clusters that a command may refer to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
-    /// There is no file, and no cluster of `chaos-ctl up` runs here.
+    /// There is no file, and no created cluster runs here.
     Nothing,
     /// The command refers to this cluster.
     One(Box<ClusterConfig>),
-    /// Several clusters of `chaos-ctl up` run here, and the cluster of the usual file does not run.
+    /// Several created clusters run here, and the cluster of the usual file does not run.
     Several(Vec<ClusterConfig>),
 }
 
 /// Finds the cluster. The order of priority is: the file that is given here or in `RAFT_CONFIG`,
-/// the usual file if `chaos-ctl` runs its cluster, a running cluster that `chaos-ctl up` has
+/// the usual file if `chaos-ctl` runs its cluster, a running cluster that a program has
 /// created, and the usual file in any other case.
 pub fn find(explicit: Option<&Path>) -> Result<Found, ConfigError> {
-    let is_named = explicit.is_some() || is_set("RAFT_CONFIG");
+    let is_named = explicit.is_some() || named_in_environment().is_some();
     let located = ClusterConfig::locate(explicit)?;
     let located = located.map(|path| ClusterConfig::load(&path)).transpose()?;
     let raft = std::path::absolute(".raft").ok();
     Ok(choose(located, is_named, raft.as_deref()))
-}
-
-fn is_set(variable: &str) -> bool {
-    std::env::var_os(variable).is_some_and(|value| !value.is_empty())
 }
 
 /// Selects the cluster. `raft` is the directory in which `chaos-ctl up` creates clusters here.
@@ -64,12 +67,13 @@ pub fn home(config: &ClusterConfig) -> PathBuf {
     parent.unwrap_or(logs).to_owned()
 }
 
-/// Returns the running clusters in these directories that `chaos-ctl up` has created.
+/// Returns the running clusters in these directories that a program has created.
 fn made_and_run(mut dirs: Vec<PathBuf>) -> Vec<ClusterConfig> {
     dirs.dedup();
     let entries = dirs.iter().filter_map(|dir| fs::read_dir(dir).ok()).flatten().flatten();
     let files = entries.map(|entry| entry.path().join("cluster.yaml"));
-    let mut files: Vec<PathBuf> = files.filter(|file| is_made(file)).collect();
+    let mut files: Vec<PathBuf> =
+        files.filter(|file| begins_with(file, &[MADE, MADE_BY_DEV])).collect();
     files.sort();
     files.dedup();
     let configs = files.iter().filter_map(|file| ClusterConfig::load(file).ok());
@@ -78,7 +82,11 @@ fn made_and_run(mut dirs: Vec<PathBuf>) -> Vec<ClusterConfig> {
 
 /// Whether `chaos-ctl up` has written this file.
 pub fn is_made(file: &Path) -> bool {
-    fs::read(file).is_ok_and(|text| text.starts_with(MADE.as_bytes()))
+    begins_with(file, &[MADE])
+}
+
+fn begins_with(file: &Path, marks: &[&str]) -> bool {
+    fs::read(file).is_ok_and(|text| marks.iter().any(|mark| text.starts_with(mark.as_bytes())))
 }
 
 /// The state file of a cluster that `chaos-ctl` runs. Only the fields that are needed here are
@@ -88,34 +96,46 @@ struct RunState {
     runner: RunnerProcess,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, PartialEq)]
 struct RunnerProcess {
-    pid: i32,
+    pid: u32,
     /// The start time of the process, in clock ticks since the machine started.
     start_ticks: u64,
     /// The random id that the kernel generated when the machine started.
     boot: String,
 }
 
-/// Whether `chaos-ctl` currently runs this cluster.
+/// Whether `chaos-ctl` or `raft-server --dev` currently runs this cluster.
 pub fn is_run(config: &ClusterConfig) -> bool {
     let state = fs::read_to_string(home(config).join("state.json")).ok();
     // The parser for YAML also reads JSON.
     let state: Option<RunState> = state.and_then(|text| serde_yaml::from_str(&text).ok());
-    state.is_some_and(|state| state.runner.is_alive())
+    state.is_some_and(|RunState { runner }| RunnerProcess::of(runner.pid) == Some(runner))
+}
+
+/// Records that this process runs the cluster, for [`is_run`]. It is internal to the project.
+#[doc(hidden)]
+pub fn record_run(config: &ClusterConfig) -> io::Result<()> {
+    // Without /proc, no other process could check the record.
+    let Some(RunnerProcess { pid, start_ticks, boot }) = RunnerProcess::of(std::process::id())
+    else {
+        return Ok(());
+    };
+    let runner = format!(r#"{{"pid": {pid}, "start_ticks": {start_ticks}, "boot": "{boot}"}}"#);
+    fs::write(home(config).join("state.json"), format!("{{\"runner\": {runner}}}\n"))
 }
 
 impl RunnerProcess {
-    fn is_alive(&self) -> bool {
+    /// The process with this id, if it is alive.
+    fn of(pid: u32) -> Option<Self> {
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
         // The kernel shortens the name of a program to 15 bytes, possibly within a character.
-        let stat = fs::read(format!("/proc/{}/stat", self.pid)).unwrap_or_default();
+        let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
         let stat = String::from_utf8_lossy(&stat);
-        let fields = stat.rsplit_once(')').map(|(_, fields)| fields).unwrap_or_default();
-        let mut fields = fields.split_whitespace();
-        let is_alive = fields.next().is_some_and(|state| !matches!(state, "Z" | "X"));
-        let started = fields.nth(18).and_then(|ticks| ticks.parse().ok());
-        is_alive && started == Some(self.start_ticks) && self.boot.trim() == boot.trim()
+        let mut fields = stat.rsplit_once(')')?.1.split_whitespace();
+        fields.next().filter(|state| !matches!(*state, "Z" | "X"))?;
+        let start_ticks = fields.nth(18)?.parse().ok()?;
+        Some(Self { pid, start_ticks, boot: boot.trim().to_owned() })
     }
 }
 
@@ -134,17 +154,6 @@ mod tests {
         ClusterConfig::load(&file).unwrap()
     }
 
-    /// Writes a state file that says that this test runs the cluster.
-    fn run(config: &ClusterConfig) {
-        let pid = std::process::id();
-        let stat = fs::read_to_string("/proc/self/stat").unwrap();
-        let started = stat.rsplit_once(')').unwrap().1.split_whitespace().nth(19).unwrap();
-        let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap();
-        let runner = format!(r#"{{"pid":{pid},"start_ticks":{started},"boot":"{}"}}"#, boot.trim());
-        let state = format!(r#"{{"runner":{runner},"ready":true,"config":"","nodes":[]}}"#);
-        fs::write(home(config).join("state.json"), state).unwrap();
-    }
-
     #[test]
     fn the_cluster_that_runs_is_found() {
         let dir = tempfile::tempdir().unwrap();
@@ -156,16 +165,16 @@ mod tests {
         };
         assert_eq!(find(None, false), Found::Nothing);
         let one = write(&raft.join("one"), "one", MADE);
-        let other = write(&raft.join("other"), "other", MADE);
+        let other = write(&raft.join("other"), "other", MADE_BY_DEV);
         assert_eq!(find(None, false), Found::Nothing, "none of them runs");
         assert_eq!(find(Some(&usual), false), Found::One(Box::new(usual.clone())));
-        run(&one);
+        record_run(&one).unwrap();
         assert_eq!(find(None, false), Found::One(Box::new(one.clone())));
         assert_eq!(find(Some(&usual), false), Found::One(Box::new(one.clone())));
         assert_eq!(find(Some(&usual), true), Found::One(Box::new(usual.clone())), "it was named");
-        run(&other);
+        record_run(&other).unwrap();
         assert_eq!(find(Some(&usual), false), Found::Several(vec![one, other]));
-        run(&usual);
+        record_run(&usual).unwrap();
         assert_eq!(find(Some(&usual), false), Found::One(Box::new(usual)));
     }
 }

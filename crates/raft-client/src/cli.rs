@@ -47,6 +47,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use raft_api::cluster::ClusterConfig;
 use raft_api::command_line::{self, Heading};
 use raft_api::units::{HumanDuration, UnitError};
 use raft_client::Client;
@@ -330,6 +331,9 @@ fn run(arguments: Arguments, format: Format) -> Result<Done, Failure> {
 async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure> {
     let Arguments { config, endpoints, cert, timeout, trace, command, .. } = arguments;
     let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
+    if let Some(note) = target.source.as_ref().and(ClusterConfig::substitution(config.as_deref())) {
+        say(format, "note", &format!("note: {note}"));
+    }
     target.certificate = target.find_certificate(cert.as_deref())?;
     target.tracer = trace.then(|| trace::tracer(format));
     let timeout = timeout.map(|timeout| timeout.0);

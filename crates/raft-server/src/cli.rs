@@ -1,6 +1,7 @@
 //! The command line of a node, for any state machine.
 
 mod certs;
+mod dev;
 mod inspect;
 mod pages;
 mod probe;
@@ -47,6 +48,9 @@ const DIAGNOSIS: &str = "Options for repairs and tests";
 
 const AFTER_HELP: &str = "\
 Examples:
+  Start a single node, without a cluster file:
+    raft-server --dev
+
   Start node 1:
     raft-server --id 1 --config cluster.yaml
 
@@ -111,6 +115,14 @@ enum Command {
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 struct Serve {
+    /// Run a single node without a cluster file, to try it out
+    ///
+    /// The node listens on 127.0.0.1 only, and keeps its data in .raft/dev-node. Its port for clients is 7101,
+    /// or a free port if the usual ports are in use at its first start. `raft-client` finds the node
+    /// from the same directory.
+    #[arg(long, conflicts_with_all = ["id", "config", "join", "addr", "dial", "distrust"])]
+    dev: bool,
+
     /// The id of this node [env: RAFT_ID]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     id: Option<u64>,
@@ -167,6 +179,9 @@ struct Failure {
     hint: Option<String>,
 }
 
+/// The hint for a user who has no cluster file yet.
+const DEV: &str = "`raft-server --dev` runs a single node without a cluster file";
+
 const EXIT_USAGE: u8 = 2;
 const EXIT_INTERRUPTED: u8 = 130;
 
@@ -207,13 +222,14 @@ impl Cli {
 
 impl Serve {
     fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
-        let id = self.id.map_or_else(id_from_environment, |id| Ok(NodeId(id)))?;
+        let id = if self.dev { Some(1) } else { self.id };
+        let id = id.map_or_else(id_from_environment, |id| Ok(NodeId(id)))?;
         let (stop, serving) = (CancellationToken::new(), CancellationToken::new());
         listen_to_signals(stop.clone(), serving.clone())?;
         logging::init(self.log_level, self.log_format)
             .map_err(|error| Failure { error, hint: None })?;
         let dial = ways(id, self.dial)?;
-        let config = load_config(self.config.as_deref())?;
+        let config = if self.dev { dev::cluster() } else { load_config(self.config.as_deref()) }?;
         raise_file_limit();
         // One thread runs both the network and the replica. On a small machine, passing a request
         // to another core and back costs more than all the work for a small request.
@@ -237,7 +253,11 @@ impl Serve {
         drop(runtime.spawn(service_manager::report_ready(serving.clone())));
         let ended = runtime.block_on(start::run_until::<S>(options, stop, serving));
         runtime.shutdown_background();
-        ended.map(|()| ExitCode::SUCCESS).map_err(Failure::from)
+        ended.map(|()| ExitCode::SUCCESS).map_err(if self.dev {
+            dev::failure
+        } else {
+            Failure::from
+        })
     }
 }
 
@@ -245,8 +265,8 @@ impl Serve {
 fn id_from_environment() -> Result<NodeId, Failure> {
     let text = std::env::var_os("RAFT_ID").unwrap_or_default();
     if text.is_empty() {
-        let hint = "set --id or RAFT_ID. `raft-server --help` shows the options";
-        return Err(Failure { error: "--id is missing".to_owned(), hint: Some(hint.to_owned()) });
+        let hint = format!("set --id or RAFT_ID. {DEV}");
+        return Err(Failure { error: "--id is missing".to_owned(), hint: Some(hint) });
     }
     let id = text.to_str().and_then(|text| text.parse().ok()).filter(|&id| 0 < id);
     id.map(NodeId).ok_or_else(|| Failure {
@@ -286,8 +306,14 @@ fn load_config(named: Option<&Path>) -> Result<ClusterConfig, Failure> {
     let path = ClusterConfig::locate(named)?.ok_or_else(|| Failure {
         error: "no cluster file: this directory has no cluster.yaml or configs/cluster.yaml"
             .to_owned(),
-        hint: Some("name one with --config FILE or RAFT_CONFIG".to_owned()),
+        hint: Some(format!("name one with --config FILE or RAFT_CONFIG. {DEV}")),
     })?;
+    match ClusterConfig::substitution(named) {
+        // Only a node has a log, and all its lines must have the log's format.
+        Some(note) if tracing::dispatcher::has_been_set() => tracing::info!("{note}"),
+        Some(note) => say("note", note),
+        None => (),
+    }
     let config = ClusterConfig::load(&path)?;
     config.check_data_dirs()?;
     Ok(config)

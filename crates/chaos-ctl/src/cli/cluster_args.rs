@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::local::{self, Found, MADE};
+use raft_api::local::{self, Found, MADE, ports};
 use raft_api::yaml::Source;
 use serde_yaml::{Mapping, Value};
 
 use crate::exit::{Failure, Verdict};
+use crate::output;
 use crate::process::run_dir::RunDir;
 use crate::process::scratch_cluster::ScratchCluster;
 
@@ -50,14 +51,15 @@ impl ClusterArgs {
             }
             return Ok(ClusterConfig::load(&file)?);
         }
+        self.announce_substitution();
         match local::find(self.config.as_deref())? {
             Found::One(config) => Ok(*config),
-            Found::Nothing => Err(no_file()),
+            Found::Nothing => created(USUAL_NAME)?.ok_or_else(no_file),
             Found::Several(made) => {
                 let files: Vec<String> =
                     made.iter().map(|config| config.path.display().to_string()).collect();
-                let what = format!("{} clusters are running that `up` created", files.len());
-                let hint = format!("choose one with -f: {}", files.join(", "));
+                let what = format!("{} clusters run in this directory", files.len());
+                let hint = format!("choose one with --config: {}", files.join(", "));
                 Err(Failure::usage(what).hint(hint))
             }
         }
@@ -75,7 +77,20 @@ impl ClusterArgs {
         }
     }
 
+    /// Whether the user has named no cluster file, and none is in the usual places.
+    pub(super) fn has_no_file(&self) -> Result<bool, Failure> {
+        let located = ClusterConfig::locate(self.config.as_deref())?;
+        Ok(located.is_none() && self.offset.port_offset.is_none())
+    }
+
+    fn announce_substitution(&self) {
+        if let Some(note) = ClusterConfig::substitution(self.config.as_deref()) {
+            output::complain(&format!("note: {note}"));
+        }
+    }
+
     fn of_file(&self) -> Result<ClusterConfig, Failure> {
+        self.announce_substitution();
         let path = ClusterConfig::locate(self.config.as_deref())?;
         Ok(ClusterConfig::load(&path.ok_or_else(no_file)?)?)
     }
@@ -84,7 +99,7 @@ impl ClusterArgs {
 fn no_file() -> Failure {
     Failure::usage("found no cluster.yaml here or in configs/").hint(
         "name the file with -f FILE or in RAFT_CONFIG; `chaos-ctl init` prints one, and `chaos-ctl \
-         up --nodes 3` needs none",
+         up` needs none",
     )
 }
 
@@ -98,21 +113,29 @@ pub(super) fn cluster_name(text: &str) -> Result<String, String> {
     Err(rule.to_owned())
 }
 
-/// Creates a cluster for a user who has no cluster file. It has this many nodes, its directory is
-/// `.raft/NAME`, and its ports are free. If it exists already, it is used again.
+/// The name of a created cluster, unless the user chooses one.
+const USUAL_NAME: &str = "local";
+
+/// The cluster that `up` has created here under this name, whether it runs or not.
+fn created(name: &str) -> Result<Option<ClusterConfig>, Failure> {
+    let file = Path::new(".raft").join(name).join("cluster.yaml");
+    Ok(local::is_made(&file).then(|| ClusterConfig::load(&file)).transpose()?)
+}
+
+/// Creates a cluster for a user who has no cluster file, in `.raft/NAME`. If it exists already, it is
+/// used again. A new cluster has three nodes by default. It gets the usual ports if they are free and
+/// the user has chosen nothing, and otherwise other free ports.
 pub(super) fn create_cluster(
-    nodes: u16,
-    name: &str,
+    nodes: Option<u16>,
+    name: Option<&str>,
     fresh: bool,
 ) -> Result<ClusterConfig, Failure> {
-    let dir = std::path::absolute(Path::new(".raft").join(name)).context(
-        "the current directory \
-                                                                          does not exist",
-    )?;
-    let file = dir.join("cluster.yaml");
-    if local::is_made(&file) {
-        let known = ClusterConfig::load(&file)?;
-        if known.nodes.len() == usize::from(nodes) {
+    let is_usual = nodes.is_none() && name.is_none();
+    let name = name.unwrap_or(USUAL_NAME);
+    let dir = std::path::absolute(Path::new(".raft").join(name))
+        .context("the current directory does not exist")?;
+    if let Some(known) = created(name)? {
+        if nodes.is_none_or(|nodes| known.nodes.len() == usize::from(nodes)) {
             return Ok(known);
         }
         if !fresh {
@@ -122,9 +145,12 @@ pub(super) fn create_cluster(
                 .hint("--fresh replaces it and removes its data; --name creates another cluster"));
         }
     }
+    let nodes = nodes.unwrap_or(3);
+    let base = is_usual.then(|| ports::usual_base(nodes)).flatten();
+    let base = base.map_or_else(|| "BASE_PORT".to_owned(), |base| base.to_string());
     let listed = (1..=nodes).map(|id| format!("{{id: {id}}}")).collect::<Vec<_>>().join(", ");
     let yaml = format!(
-        "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
+        "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: {base}}}\nnodes: \
          [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n"
     );
     ScratchCluster { dir: &dir, mark: MADE, yaml: &yaml, name, ids: nodes }.write()

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use raft_api::command_line::JsonFlag;
 use raft_api::cluster::ClusterConfig;
+use raft_api::command_line::JsonFlag;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
@@ -90,13 +90,9 @@ fn examine(config: Option<&ClusterConfig>) -> Vec<Finding> {
         found("open files", open_files()),
         found("cores", cores()),
         found("disk", disk(config)),
-        found("clocks", tool("libfaketime", faketime(), "clock faults")),
-        found("strace", tool("strace", in_path(&["strace"]), "tracing a node's system calls")),
-        found("browser", tool("Chromium", in_path(&BROWSERS), "testing reports in a browser")),
+        found("clocks", clocks()),
     ]
 }
-
-const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
 fn programs(config: Option<&ClusterConfig>) -> (Fitness, String) {
     let find = |name: &str| match config {
@@ -116,7 +112,7 @@ fn programs(config: Option<&ClusterConfig>) -> (Fitness, String) {
 
 fn ports(config: Option<&ClusterConfig>) -> (Fitness, String) {
     let Some(config) = config else {
-        return (Good, "no cluster.yaml here; `up --nodes N` chooses free ports".to_owned());
+        return (Good, "no cluster.yaml here; `up` chooses free ports".to_owned());
     };
     if super::up::runner_of(&RunDir::of(config)).is_some() {
         return (Good, format!("in use by cluster {}, which is running", config.name));
@@ -212,15 +208,11 @@ fn file_system(dir: &Path) -> Option<String> {
     mounts.max_by_key(|(place, _)| place.components().count()).map(|(_, kind)| kind.to_owned())
 }
 
-fn tool(name: &str, file: Option<PathBuf>, what_for: &str) -> (Fitness, String) {
-    match file {
+fn clocks() -> (Fitness, String) {
+    match faketime() {
         Some(file) => (Good, file.display().to_string()),
-        None => (Less, format!("{name} is not installed; needed for {what_for}")),
+        None => (Less, "libfaketime is not installed; needed for clock faults".to_owned()),
     }
-}
-
-fn in_path(names: &[&str]) -> Option<PathBuf> {
-    names.iter().find_map(|name| programs::find(Path::new(name), None))
 }
 
 #[cfg(test)]

@@ -61,9 +61,16 @@ impl LogsArgs {
     }
 
     fn sources(&self) -> Result<Vec<Source>, Failure> {
+        let wanted = self.node.as_deref();
+        let is_node = |name: &str| name.trim_start_matches('n').parse::<u64>().is_ok();
+        if let Some(word) = wanted.filter(|word| *word != "runner" && !is_node(word)) {
+            return Err(Failure::usage(format!("`{word}` is not a node")).hint(
+                "write a node such as n1. In `logs`, -f means --follow, and --config FILE names the \
+                 cluster file",
+            ));
+        }
         let config = ClusterArgs { config: self.config.clone(), offset: self.offset }.load()?;
         let source = |name: String, path| Source { name, path, shown: 0 };
-        let wanted = self.node.as_deref();
         if wanted == Some("runner") {
             return Ok(vec![source("runner".to_owned(), RunDir::of(&config).runner_log())]);
         }

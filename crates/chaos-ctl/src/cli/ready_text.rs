@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_api::cluster::ClusterConfig;
+use raft_api::local::{self, Found};
 
 use super::status_text::leads;
 use super::table::table;
@@ -54,20 +55,33 @@ impl ReadyText<'_> {
 
     /// Commands for this cluster. They are not folded, so that they can be copied.
     fn next_commands(&self) -> String {
-        let (file, own) = (near(&self.config.path), &self.own);
+        // Without a slash, the shell would search for the program in `PATH`.
+        let short = Some(near(Path::new(&self.own))).filter(|short| short.contains('/'));
+        let own = short.as_ref().unwrap_or(&self.own);
         let client = Path::new(own).with_file_name("raft-client");
         let client = client.display();
+        let file = if is_found(self.config) {
+            String::new()
+        } else {
+            format!(" --config {}", near(&self.config.path))
+        };
         format!(
-            "try     {client} bench -f {file} -c 10 -z 30s --verify\n\
-             state   {own} status -f {file}\n\
-             logs    {own} logs -f --config {file}\n\
-             stop    {own} down -f {file}"
+            "try     {client} bench{file} -c 10 -z 30s --verify\n\
+             state   {own} status{file}\n\
+             logs    {own} logs --follow{file}\n\
+             stop    {own} down{file}"
         )
     }
 }
 
-/// The path relative to the current directory.
-fn near(path: &Path) -> String {
+/// Whether commands in this directory find the cluster without an option, also in another terminal.
+fn is_found(config: &ClusterConfig) -> bool {
+    std::env::var_os("RAFT_CONFIG").is_none_or(|value| value.is_empty())
+        && matches!(local::find(None), Ok(Found::One(found)) if found.path == config.path)
+}
+
+/// The path relative to the current directory, if it is below this directory.
+pub(super) fn near(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
     path.strip_prefix(here).unwrap_or(path).display().to_string()
 }

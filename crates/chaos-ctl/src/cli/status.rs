@@ -5,9 +5,9 @@ use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use clap::Args;
-use raft_api::command_line::JsonFlag;
 use futures_util::future::join_all;
 use raft_api::cluster::ClusterConfig;
+use raft_api::command_line::JsonFlag;
 use raft_api::pb::StatusResponse;
 use raft_api::trouble;
 use raft_client::health::{self, Problem};

@@ -14,7 +14,7 @@ use raft_api::cluster::ClusterConfig;
 use raft_api::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, cluster_name, create_cluster};
-use super::ready_text::ReadyText;
+use super::ready_text::{ReadyText, near};
 use crate::NodeId;
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
 use crate::events::{Format, Shown, micros};
@@ -24,6 +24,7 @@ use crate::faults::capabilities::Capabilities;
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{Fault, Kill, Pause, RandomFaults, Target, down_max};
 use crate::process::procfs::ProcessIdentity;
+use crate::process::programs::own_dir;
 use crate::process::run_dir::RunDir;
 use crate::process::spawner::leave_session;
 use crate::supervisor::certificates::secure;
@@ -69,8 +70,14 @@ pub(super) struct UpArgs {
     #[arg(long, hide_short_help = true)]
     json: bool,
     /// The older spelling of --json
-    #[arg(long, value_enum, default_value = "text", default_value_if("json", "true", "json"),
-          conflicts_with = "json", hide = true)]
+    #[arg(
+        long,
+        value_enum,
+        default_value = "text",
+        default_value_if("json", "true", "json"),
+        conflicts_with = "json",
+        hide = true
+    )]
     log_format: Format,
     /// Kill a node at this interval, such as 15-30s
     ///
@@ -158,10 +165,15 @@ impl UpArgs {
         self.lab || self.dashboard.is_some()
     }
 
+    fn creates_cluster(&self) -> Result<bool, Failure> {
+        Ok(self.nodes.is_some() || self.name.is_some() || self.which.has_no_file()?)
+    }
+
     pub(super) async fn run(self) -> Result<Verdict, Failure> {
-        let config = match self.nodes {
-            Some(nodes) => create_cluster(nodes, self.name.as_deref().unwrap_or("local"), self.fresh)?,
-            None => self.which.load_to_start()?,
+        let config = if self.creates_cluster()? {
+            create_cluster(self.nodes, self.name.as_deref(), self.fresh)?
+        } else {
+            self.which.load_to_start()?
         };
         let config = if self.tls { secure(&config, self.bin.as_deref(), 0)? } else { config };
         if self.place.detach && !self.place.background {
@@ -179,7 +191,7 @@ impl UpArgs {
             capabilities = Capabilities::for_commands(&config, (seed, run_dir.dir())).await?;
         }
         let extra = capabilities.extra.clone();
-        let other_ports = if self.nodes.is_some() {
+        let other_ports = if self.creates_cluster()? {
             "create another cluster with --name: it gets free ports"
         } else {
             "change cluster.base_port in the cluster file, or use other ports with --port-offset 1000"
@@ -281,11 +293,14 @@ impl UpArgs {
     ) -> String {
         let (cluster, config) = (supervisor.cluster(), supervisor.cluster().config());
         let pid = |id| Some((id, cluster.pid(id)?));
+        let is_usual = own_dir().is_some_and(|dir| cluster.program() == dir.join("raft-server"));
+        let more =
+            if is_usual { data.to_owned() } else { format!("{data}, {}", near(cluster.program())) };
         let ready = ReadyText {
             config,
             leader: supervisor.leader().map(|(leader, term)| (leader.0, term)),
             took,
-            more: format!("{data}, {}", cluster.program().display()),
+            more,
             pids: config.nodes.iter().filter_map(|node| pid(node.id)).collect(),
             own: own_name(),
         };
@@ -346,7 +361,7 @@ impl UpArgs {
         let mut output = Output::stdout();
         if !self.place.wait {
             output.line(&format!("runs in the background as process {pid}"));
-            output.line(&format!("  log     {}", log_path.display()));
+            output.line(&format!("  log     {}", near(&log_path)));
             return Ok(Verdict::Done);
         }
         let begun = Instant::now();
@@ -410,7 +425,7 @@ async fn finish(faults: &mut FaultInjector, ending: Ending) -> Result<Verdict, F
     let counts = journal.summary().to_string().replace('\n', "; ");
     let summary = format!("summary   {lasted}; {counts}; {hashes}");
     journal.say(&TextWidth::of_stdout().fold(&summary, 10));
-    journal.say(&format!("events    {}", events.display()));
+    journal.say(&format!("events    {}", near(&events)));
     Ok(supervisor.verdict(recovery, leftovers))
 }
 

@@ -1,11 +1,12 @@
 //! Creates a temporary cluster for a run: a directory, a cluster file, and free ports.
 
 use std::fs;
-use std::net::TcpListener;
 use std::path::Path;
 
 use anyhow::Context as _;
 use raft_api::cluster::ClusterConfig;
+pub(crate) use raft_api::local::ports::IDS_MAX;
+use raft_api::local::ports::{NONE_FREE, free_base};
 
 use super::new_files::is_unused;
 use super::run_dir::RunDir;
@@ -38,8 +39,7 @@ impl ScratchCluster<'_> {
         })?;
         self.check_dir()?;
         let path = dir.join("cluster.yaml");
-        let base =
-            free_base(ids).ok_or_else(|| Failure::usage("no free ports from 7400 to 9800"))?;
+        let base = free_base(ids).ok_or_else(|| Failure::usage(NONE_FREE))?;
         // Another runner may use this directory. Its lock protects its cluster file.
         drop(RunDir::at(dir).lock()?);
         let yaml = yaml.replace("BASE_PORT", &base.to_string()).replace("NAME", name);
@@ -66,34 +66,4 @@ impl ScratchCluster<'_> {
         }
         Ok(())
     }
-}
-
-/// The maximum number of nodes of a temporary cluster.
-pub(crate) const IDS_MAX: u16 = KIND - 5;
-
-/// The distance between the port ranges of two kinds, for example peer and client ports.
-const KIND: u16 = 100;
-
-/// Finds a base port above which the ports of this many nodes are free. The search begins at a
-/// place that depends on the id of this process, so that two runs that start together do not race
-/// for the same ports.
-fn free_base(ids: u16) -> Option<u16> {
-    const BLOCKS: u16 = 8;
-    let width = ids + 1;
-    let slots = (KIND - 4) / width;
-    let places = BLOCKS * slots;
-    let own = std::process::id() % u32::from(places);
-    let own = u16::try_from(own).expect("below a small number");
-    let mut bases = (0..places).map(|n| {
-        let place = (own + n) % places;
-        7400 + place / slots * (3 * KIND) + place % slots * width
-    });
-    bases.find(|base| are_free(*base, ids))
-}
-
-/// Whether the ports of this many nodes are free above this base.
-fn are_free(base: u16, ids: u16) -> bool {
-    let kinds = [0, KIND, 2 * KIND].into_iter();
-    let mut ports = kinds.flat_map(|kind| (1..=ids).map(move |id| base + kind + id));
-    ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
 }

@@ -22,6 +22,8 @@ mod layers;
 #[cfg(test)]
 mod manual;
 #[cfg(test)]
+mod no_file;
+#[cfg(test)]
 mod process;
 #[cfg(test)]
 mod readme;

@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use super::no_file::usual_ports;
 use super::readme::{commands, root};
 use super::servers::built;
 use super::stage::{Stage, finish, text};
@@ -54,26 +55,34 @@ fn bash(stage: &Stage, bin: &Path, lines: &[String]) -> String {
 
 #[test]
 fn the_commands_of_the_installation_page_work() {
+    let _ports = usual_ports();
     let stage = Stage::new();
     let bin = built("raft-server");
-    let bin = bin.parent().unwrap();
     built("raft-client");
-    let mut script = vec!["set -e".to_owned()];
+    let mut script = vec![
+        "set -e; trap 'kill $(jobs -p) 2> /dev/null || true' EXIT".to_owned(),
+        "rm cluster.yaml; export RAFT_TIMEOUT=50s".to_owned(),
+    ];
     for command in commands("docs/install.md") {
-        // The programs are in PATH already.
-        if command.starts_with("cargo install") {
-            script.push("mv cluster.yaml free-ports.yaml".to_owned());
-            continue;
-        }
-        script.push(command.clone());
-        // The default ports may be in use on this machine.
-        if command.starts_with("chaos-ctl init") {
-            script.push("[ $(chaos-ctl status | grep -c 127.0.0.1) = 3 ]".to_owned());
-            script.push("mv free-ports.yaml cluster.yaml".to_owned());
-        }
+        script.push(match command.as_str() {
+            // The programs are in PATH already.
+            _ if command.starts_with("cargo ") => continue,
+            // The ports of the sample may be in use on 127.0.0.1.
+            "cp /usr/share/doc/raft-server/cluster.yaml ." => {
+                let sample = root().join("deploy/cluster.yaml");
+                format!("sed s/127.0.0.1/{}9/ '{}' > cluster.yaml", own_network(), sample.display())
+            }
+            // A person types more slowly than a node starts and stops.
+            "raft-server --dev &" => format!(
+                "{command}\nuntil [ -s .raft/dev-node/state.json ]; do kill -0 $!; sleep 0.02; done"
+            ),
+            _ if command.starts_with("kill ") => format!("{command}; wait"),
+            _ => command,
+        });
     }
-    let out = bash(&stage, bin, &script);
-    assert!(out.contains("hello"), "{out}");
+    let out = bash(&stage, bin.parent().unwrap(), &script);
+    assert_eq!(out.matches("hello").count(), 2, "{out}");
+    assert!(out.contains("cluster sample, 3 nodes"), "{out}");
 }
 
 /// The commands of a page that stand in indented blocks, and its YAML blocks.

@@ -158,6 +158,7 @@ fn what_is_possible_here_is_told() {
     let (_, found) = findings(&stage);
     assert_eq!(about(&found, "ports")["text"], "all 9 of cluster test are free");
     assert_eq!(about(&found, "programs")["verdict"], "good", "{found}");
+    assert!(found.as_array().unwrap().iter().all(|it| it["about"] != "browser"), "{found}");
     let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
     let port = yaml.split("client: ").nth(1).unwrap().split(',').next().unwrap();
     let _holder = std::net::TcpListener::bind(port).unwrap();
@@ -227,7 +228,7 @@ fn a_cluster_needs_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let program = built("raft-server");
     let server = program.to_str().unwrap();
-    assert!(refused(dir.path(), &["status"], 2).contains("`chaos-ctl up --nodes 3` needs none"));
+    assert!(refused(dir.path(), &["status"], 2).contains("`chaos-ctl up` needs none"));
     let up = said(dir.path(), &["up", "--nodes", "3", "-d", "--wait", "--bin", server]);
     assert!(up.contains("cluster local, 3 nodes"), "{up}");
     let outcome = std::panic::catch_unwind(|| {

@@ -49,7 +49,9 @@ fn assumed_in(dir: &Path) -> String {
     if dir.join(SCRIPT).is_file() {
         format!("{tried}. `{SCRIPT} start` starts a cluster there")
     } else {
-        format!("{tried}. Name the cluster with --endpoints or --config")
+        format!(
+            "{tried}. Name the cluster with --endpoints or --config, or start `raft-server --dev`"
+        )
     }
 }
 

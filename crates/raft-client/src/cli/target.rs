@@ -92,8 +92,7 @@ impl ClusterTarget {
             Found::Several(configs) => {
                 let files: Vec<String> =
                     configs.iter().map(|config| config.path.display().to_string()).collect();
-                let what =
-                    format!("`chaos-ctl up` runs {} clusters in this directory", files.len());
+                let what = format!("{} clusters run in this directory", files.len());
                 let hint = format!("choose one with --config: {}", files.join(", "));
                 return Err(Failure::usage(what, Some(&hint)));
             }

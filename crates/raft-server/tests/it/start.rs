@@ -102,7 +102,8 @@ fn no_file_at_all() {
     assert_eq!(
         String::from_utf8(output.stderr).unwrap(),
         "error: no cluster file: this directory has no cluster.yaml or configs/cluster.yaml\n\
-         hint: name one with --config FILE or RAFT_CONFIG\n"
+         hint: name one with --config FILE or RAFT_CONFIG. `raft-server --dev` runs a single node \
+         without a cluster file\n"
     );
 }
 

@@ -12,10 +12,7 @@ use super::text::Members;
 use super::{Failure, JsonFlag, json};
 use crate::rescue::hint_for;
 
-pub(super) fn run<S: StateMachine>(
-    path: &Path,
-    format: &JsonFlag,
-) -> Result<ExitCode, Failure> {
+pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<ExitCode, Failure> {
     let found = inspect_backup::<S>(&ReadOnlyDisk, path);
     let is_damaged = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));
     let shown = match &found {

@@ -1,0 +1,156 @@
+//! Clusters for which the user writes no cluster file: `chaos-ctl up` and `raft-server --dev`.
+//! `raft-client` must find them without options.
+
+use std::fs;
+use std::net::TcpListener;
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use nix::sys::signal::Signal;
+use raft_api::cluster::ClusterConfig;
+
+use super::servers::{Node, built};
+use super::stage::{finish, signal, text, wait_for};
+
+/// These clusters take the usual ports if they are free, so only one test at a time may start them.
+pub(super) fn usual_ports() -> MutexGuard<'static, ()> {
+    static PORTS: Mutex<()> = Mutex::new(());
+    PORTS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn command(dir: &Path, line: &str) -> Command {
+    let mut words = line.split(' ');
+    let mut command = Command::new(built(words.next().unwrap()));
+    command.args(words).current_dir(dir).env_remove("RAFT_CONFIG").env_remove("RAFT_ENDPOINTS");
+    command.env_remove("RUST_LOG").env("RAFT_TIMEOUT", "50s");
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+}
+
+fn run(dir: &Path, line: &str) -> Output {
+    finish(command(dir, line).spawn().unwrap())
+}
+
+fn said(dir: &Path, line: &str) -> String {
+    let output = run(dir, line);
+    assert!(output.status.success(), "{line}: {output:?}");
+    text(&output.stdout)
+}
+
+fn refused(dir: &Path, line: &str) -> String {
+    let output = run(dir, line);
+    assert_eq!(output.status.code(), Some(2), "{line}: {output:?}");
+    text(&output.stderr)
+}
+
+/// Starts a program in the foreground, and waits until its output contains `ready`.
+fn start(dir: &Path, line: &str, ready: &str) -> (Node, String) {
+    let log = fs::File::create(dir.join("log")).unwrap();
+    let child = command(dir, line).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+    let mut node = Node(child);
+    let log = wait_for(ready, || {
+        let log = fs::read_to_string(dir.join("log")).unwrap();
+        assert!(node.0.try_wait().unwrap().is_none(), "{line}: {log}");
+        log.contains(ready).then_some(log)
+    });
+    (node, log)
+}
+
+fn stop(mut node: Node) {
+    signal(&node.0, Signal::SIGTERM);
+    assert!(node.0.wait().unwrap().success());
+}
+
+#[test]
+fn up_starts_three_nodes_in_an_empty_directory() {
+    let _ports = usual_ports();
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    built("raft-server");
+    let (up, banner) = start(dir, "chaos-ctl up --kill-interval 15-30s", "Ctrl-C stops all");
+    assert!(
+        banner.contains("cluster local, 3 nodes") && banner.contains("SIGKILL one of 3"),
+        "{banner}"
+    );
+    assert!(banner.contains("chaos-ctl status\n") && !banner.contains("cluster.yaml"), "{banner}");
+    said(dir, "raft-client put greeting hello");
+    assert!(refused(dir, "chaos-ctl up").contains("already runs this cluster"));
+    stop(up);
+    assert!(said(dir, "chaos-ctl logs n1").contains("ready"), "the logs outlast the cluster");
+
+    let (up, _) = start(dir, "chaos-ctl up", "Ctrl-C stops all");
+    assert_eq!(said(dir, "raft-client get greeting").trim_end(), "hello");
+    stop(up);
+}
+
+#[test]
+fn dev_runs_one_node_and_keeps_its_data() {
+    let _ports = usual_ports();
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    let (node, log) = start(dir, "raft-server --dev", "ready");
+    assert!(log.contains("Its data is in .raft/dev-node"), "{log}");
+    assert!(refused(dir, "raft-server --dev").contains("already runs in this directory"));
+    said(dir, "raft-client put greeting hello");
+    stop(node);
+
+    let config = ClusterConfig::load(&dir.join(".raft/dev-node/cluster.yaml")).unwrap();
+    let [only] = config.nodes.as_slice() else { panic!("{config:?}") };
+    assert!([&only.peer, &only.client, &only.http].iter().all(|it| it.starts_with("127.0.0.1:")));
+    let taken = TcpListener::bind(&only.client).unwrap();
+    assert!(refused(dir, "raft-server --dev").contains("keeps the ports of its first start"));
+    // A first start in another directory avoids the port.
+    let other = tempfile::tempdir().unwrap();
+    let (node, _) = start(other.path(), "raft-server --dev", "ready");
+    assert_eq!(run(other.path(), "raft-client get greeting").status.code(), Some(7));
+    stop(node);
+    drop(taken);
+
+    // The node ignores a cluster file, and the client prefers the running node to it.
+    fs::write(dir.join("cluster.yaml"), "nodes: [{id: 1}, {id: 2}, {id: 3}]").unwrap();
+    let (node, log) = start(dir, "raft-server --dev", "ready");
+    assert!(log.contains("--dev does not use the cluster file cluster.yaml"), "{log}");
+    assert_eq!(said(dir, "raft-client get greeting").trim_end(), "hello");
+    stop(node);
+}
+
+#[test]
+fn dev_refuses_other_clusters_and_their_files() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    assert!(refused(dir, "raft-server").contains("`raft-server --dev`"));
+    for option in ["--id 1", "--config cluster.yaml", "--join"] {
+        let error = refused(dir, &format!("raft-server --dev {option}"));
+        assert!(error.contains("'--dev' cannot be used with"), "{error}");
+    }
+    assert_eq!(fs::read_dir(dir).unwrap().count(), 0);
+    fs::create_dir_all(dir.join(".raft/dev-node/n1")).unwrap();
+    assert!(refused(dir, "raft-server --dev").contains("was not created by --dev"));
+}
+
+/// A named file that is missing is taken from `configs/`, and each program says so.
+#[test]
+fn a_file_from_configs_is_announced() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    fs::create_dir(dir.join("configs")).unwrap();
+    fs::write(dir.join("configs/one.yaml"), "nodes: [{id: 1}]").unwrap();
+    // Each command ends after it has read the file, and connects to no node.
+    for line in
+        ["raft-server --id 9 -f", "raft-client completions bash -f", "chaos-ctl logs --config"]
+    {
+        let note = "one.yaml does not exist, so the cluster file is configs/one.yaml";
+        let error = text(&run(dir, &format!("{line} one.yaml")).stderr);
+        assert!(error.contains(note), "{line}: {error}");
+        let error = text(&run(dir, &format!("{line} configs/one.yaml")).stderr);
+        assert!(!error.contains("does not exist"), "{line}: {error}");
+    }
+}
+
+#[test]
+fn logs_names_the_option_for_the_cluster_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let error = refused(dir.path(), "chaos-ctl logs -f configs/cluster.yaml");
+    assert!(error.contains("is not a node") && error.contains("--config FILE"), "{error}");
+}

@@ -1,0 +1,80 @@
+//! `raft-server --dev`: a cluster of one node, for which the user writes no file.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use raft_api::cluster::ClusterConfig;
+use raft_api::local::{self, MADE_BY_DEV, ports};
+
+use super::Failure;
+use crate::StartError;
+
+/// The directory with the cluster file and the data. Clients in the same working directory look for
+/// running clusters in `.raft`.
+const DIR: &str = ".raft/dev-node";
+
+/// Returns the cluster of this working directory, and lets clients find it while this process runs.
+/// The first start writes the cluster file. Later starts keep it, because the log records the addresses.
+pub(super) fn cluster() -> Result<ClusterConfig, Failure> {
+    let file = Path::new(DIR).join("cluster.yaml");
+    if !fs::read(&file).is_ok_and(|text| text.starts_with(MADE_BY_DEV.as_bytes())) {
+        create(&file)?;
+    }
+    let config = ClusterConfig::load(&file)?;
+    if local::is_run(&config) {
+        return Err(Failure {
+            error: "a node with --dev already runs in this directory".to_owned(),
+            hint: Some(
+                "`raft-client status` shows it. For a second node, use another directory"
+                    .to_owned(),
+            ),
+        });
+    }
+    local::record_run(&config).map_err(|error| unwritable(&error))?;
+    if let Ok(Some(unused)) = ClusterConfig::locate(None) {
+        tracing::info!("--dev does not use the cluster file {}", unused.display());
+    }
+    tracing::info!("--dev: one node, for this machine only. Its data is in {DIR}, and stays there");
+    Ok(config)
+}
+
+fn create(file: &Path) -> Result<(), Failure> {
+    if fs::read_dir(DIR).is_ok_and(|mut entries| entries.next().is_some()) {
+        return Err(Failure {
+            error: format!("{DIR} is not empty, and was not created by --dev"),
+            hint: Some("start the node in another directory".to_owned()),
+        });
+    }
+    let base = ports::usual_base(1).or_else(|| ports::free_base(1));
+    let base = base.ok_or_else(|| Failure { error: ports::NONE_FREE.to_owned(), hint: None })?;
+    let yaml = format!(
+        "{MADE_BY_DEV}.\n\
+         cluster: {{name: dev-node, host: 127.0.0.1, base_port: {base}}}\n\
+         nodes: [{{id: 1}}]\n\
+         storage: {{dir: 'n{{id}}'}}\n\
+         runner: {{logs: {{dir: logs}}}}\n"
+    );
+    fs::create_dir_all(DIR).and_then(|()| fs::write(file, yaml)).map_err(|error| unwritable(&error))
+}
+
+fn unwritable(error: &io::Error) -> Failure {
+    Failure {
+        error: format!("could not write to {DIR}: {error}"),
+        hint: Some("start the node in a directory in which you can write".to_owned()),
+    }
+}
+
+/// Converts the error of a start. The user has not chosen the ports, so the hint says how to get others.
+pub(super) fn failure(error: StartError) -> Failure {
+    match &error {
+        StartError::Listen { error: cause, .. } if cause.kind() == io::ErrorKind::AddrInUse => {
+            let hint = format!(
+                "the node keeps the ports of its first start. Stop the process that uses this port, \
+                 or remove {DIR} with its data to get free ports"
+            );
+            Failure { error: error.to_string(), hint: Some(hint) }
+        }
+        _ => error.into(),
+    }
+}
