@@ -140,7 +140,8 @@ fn standing(dir: &Path) -> DirState {
         }
     }
     let locks = lock_files(dir);
-    if locks.iter().any(|file| is_locked(file)) {
+    // A server locks its data directory, in which the file `LOCK` only names its process.
+    if locks.iter().any(|file| is_locked(file) || file.parent().is_some_and(is_locked)) {
         return DirState::Live("a process has locked it".to_owned());
     }
     let node = |file: &PathBuf| file.file_name().is_some_and(|name| name == "LOCK");

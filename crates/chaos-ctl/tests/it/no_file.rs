@@ -93,6 +93,8 @@ fn dev_runs_one_node_and_keeps_its_data() {
     assert!(log.contains("Its data is in .raft/dev-node"), "{log}");
     assert!(refused(dir, "raft-server --dev").contains("already runs in this directory"));
     said(dir, "raft-client put greeting hello");
+    let cleaned = said(dir, "chaos-ctl clean --yes");
+    assert!(cleaned.contains("kept: a process has locked it"), "{cleaned}");
     stop(node);
 
     let config = ClusterConfig::load(&dir.join(".raft/dev-node/cluster.yaml")).unwrap();
