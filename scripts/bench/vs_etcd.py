@@ -35,7 +35,7 @@ parts, for --only:
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about six minutes
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about seven minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
 
 ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
