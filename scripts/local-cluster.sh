@@ -70,7 +70,7 @@ need_tools() {
         'Debian, Ubuntu: apt-get install gcc libc6-dev; Fedora: dnf install gcc'
 }
 
-# Builds the programs. Cargo shows its progress only on a terminal.
+# Builds the programs, as `cargo build --release` does. Cargo names each crate that it compiles.
 build() {
     check_named raft-server raft-client chaos-ctl
     if [[ -n "${RAFT_BIN:-}" ]]; then return; fi
@@ -78,9 +78,7 @@ build() {
     if [[ ! -x "$bin/raft-server" || ! -x "$bin/raft-client" || ! -x "$bin/chaos-ctl" ]]; then
         printf 'building the server and the tools; the first build takes a few minutes\n' >&2
     fi
-    local options=(--release --locked --target-dir "$target" -p raft-server -p raft-client -p chaos-ctl)
-    if [[ ! -t 2 ]]; then options+=(--quiet); fi
-    (cd "$here" && cargo build "${options[@]}")
+    (cd "$here" && cargo build --release --locked --target-dir "$target")
 }
 
 # Finds chaos-ctl, and sets `tool`. A chaos-ctl of another build can manage the cluster, too.
@@ -111,7 +109,7 @@ suspects() {
 }
 
 cannot_tell() {
-    local more="build it with \`cargo build --release -p chaos-ctl\`, or name its directory with RAFT_BIN=DIR"
+    local more="build it with \`cargo build --release\`, or name its directory with RAFT_BIN=DIR"
     if [[ -n "${1:-}" ]]; then more+="; these processes may belong to a cluster:$1"; fi
     fail "could not check the cluster: $bin does not contain chaos-ctl" "$more"
 }

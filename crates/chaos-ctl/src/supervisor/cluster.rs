@@ -343,7 +343,7 @@ pub(crate) fn find_program(name: &Path, config: &ClusterConfig) -> Result<PathBu
     programs::find(name, programs::own_dir().into_iter().chain(built)).ok_or_else(|| {
         let name = name.display();
         Failure::usage(format!("the program {name} was not found"))
-            .hint(format!("build it with `cargo build --release -p {name}`"))
+            .hint("build it with `cargo build --release`")
     })
 }
 

@@ -62,7 +62,7 @@ fn the_generated_code_is_current() {
         assert!(
             std::env::var_os("UPDATE_GOLDENFILES").is_some_and(|value| value == "1"),
             "generated/{name} does not match proto/; \
-             `UPDATE_GOLDENFILES=1 cargo test -p raft-api generated` writes it again"
+             `UPDATE_GOLDENFILES=1 cargo test --workspace generated` writes it again"
         );
         fs::write(path, wanted).unwrap();
     }
