@@ -7,6 +7,8 @@ use tokio::time::Instant;
 
 use super::recorder::SLOT;
 use super::run::RunState;
+use super::summary::GapSummary;
+use crate::numbers::micros;
 
 /// The progress of a run.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -43,6 +45,23 @@ pub struct Progress {
 }
 
 impl RunState {
+    /// The gaps after the first `told` ones, as a line of JSON. Every gap that began before
+    /// `complete_us` has then been reported.
+    pub(super) fn new_gaps(&self, told: &mut usize) -> String {
+        let (recorder, now) = (self.recorder(), Instant::now());
+        let writes = &recorder.writes;
+        let gaps: Vec<GapSummary> = writes.gaps.iter().skip(*told).map(|it| (*it).into()).collect();
+        *told += gaps.len();
+        let line = serde_json::json!({
+            "level": "gaps",
+            "started_mono_us": self.started_mono_us,
+            "complete_us": micros(recorder.elapsed_until(now).saturating_sub(writes.lasts(now))),
+            "outage_min_us": micros(writes.outage_min()),
+            "gaps": gaps,
+        });
+        line.to_string()
+    }
+
     pub(super) fn progress(&self) -> Progress {
         let mut recorder = self.recorder();
         let now = Instant::now();

@@ -269,6 +269,14 @@ impl Bench {
         move || shared.progress()
     }
 
+    /// Internal, for `chaos-ctl run`: returns a function that reports the times without an
+    /// acknowledged write that have ended since its last call, as a line of JSON.
+    #[doc(hidden)]
+    pub fn watch_gaps(&self) -> impl FnMut() -> String + Send + use<> {
+        let (shared, mut told) = (Arc::clone(&self.shared), 0);
+        move || shared.new_gaps(&mut told)
+    }
+
     /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns
     /// the summary.
     pub async fn run(mut self) -> Summary {

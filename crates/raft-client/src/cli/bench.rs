@@ -78,10 +78,12 @@ impl BenchArguments {
         let screen = screen
             .map_err(|error| Failure::internal(format!("could not open the screen: {error}")))?;
         let lookout = Lookout::new(bench.client().cloned());
+        let gaps = bench.watch_gaps();
         let running = bench.run();
         let mut summary = tokio::select! {
             summary = running => summary,
             never = live::show(watch, goal, lookout, screen, format) => match never {},
+            never = live::tell_gaps(gaps) => match never {},
             never = obey(&mut signals, &stop_handle, (!self.tui()).then_some(format)) => match never {},
         };
         signals.keys = None; // The shell needs the terminal again.
