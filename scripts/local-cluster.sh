@@ -188,7 +188,7 @@ demo() {
     fi
     cd -- "$home"
     # `exec` gives Ctrl-C to chaos-ctl only, and its exit code to the caller.
-    exec "$bin/chaos-ctl" run kill-leader ${place[@]+"${place[@]}"} ${rounds[@]+"${rounds[@]}"} "$@"
+    exec "$bin/chaos-ctl" run kill-leader ${place[@]+"${place[@]}"} ${rounds[@]+"${rounds[@]}"} --against-calm "$@"
 }
 
 help() {

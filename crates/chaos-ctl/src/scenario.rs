@@ -1,6 +1,7 @@
 //! Runs a scenario: starts a cluster and clients, injects the planned faults, and computes a
 //! verdict with its evidence. All files of the run are in one directory.
 
+mod calm;
 mod clients;
 mod elections;
 mod engine;
@@ -29,9 +30,11 @@ use crate::process::cpu_time::CpuTime;
 use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
+use crate::process::signals::Signals;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{COMPARE_MAX, Ending, ReadyNodes, Recovery, Supervisor};
+use crate::verdict::check_text::ResultDetail;
 use crate::verdict::findings::{ClientResults, Findings, Identity};
 use crate::verdict::logs;
 use crate::verdict::results::{self, write};
@@ -53,11 +56,27 @@ pub(crate) struct Run {
     pub(crate) bin: Option<PathBuf>,
     /// Variables that are added to the environment of each server.
     pub(crate) env: Vec<(String, String)>,
+    /// Whether the same load then runs without faults, for a comparison. This needs a temporary cluster.
+    pub(crate) against_calm: bool,
     pub(crate) output: Format,
+    pub(crate) detail: ResultDetail,
     /// The command that repeats this run.
     pub(crate) repro: String,
     /// The dashboard, if it is open. Its user may inject faults, too.
     pub(crate) feed: Option<Feed>,
+}
+
+/// A run whose processes have ended, and whose results are not written yet.
+struct EndedRun {
+    results: results::Results,
+    /// The absolute path of its directory.
+    dir: PathBuf,
+    /// Has the output and the lock of the cluster.
+    supervisor: Supervisor,
+    /// The time from the end of the warm-up to the last recovery. `None` if the run ended early.
+    lasted: Option<Duration>,
+    /// The lock of the directory, if the cluster has another directory.
+    _lock: Option<Lock>,
 }
 
 /// The first words of the cluster file. They identify a directory that this command created.
@@ -70,7 +89,20 @@ impl Run {
     /// Runs the scenario. No process is left, in whatever way the run ends. If the run cannot begin,
     /// no new file is left either.
     pub(crate) async fn run(self) -> Result<Verdict, Failure> {
-        let ids = self.ids();
+        // A signal at any time of the run with faults must prevent the calm run.
+        let signals = self.against_calm.then(Signals::listen).transpose();
+        let signals = signals.context("could not listen for signals")?;
+        let mut ended = Box::pin(self.execute(&self.scenario)).await?;
+        if let Some(signals) = signals {
+            Box::pin(self.compare_with_calm(&mut ended, signals)).await;
+        }
+        self.tell(ended)
+    }
+
+    /// Runs the cluster, the load and the faults. The cluster gets the proxies, disks and clocks that
+    /// the faults of `prepared_for` need.
+    async fn execute(&self, prepared_for: &Scenario) -> Result<EndedRun, Failure> {
+        let ids = highest_id(prepared_for);
         let dir = std::path::absolute(&self.dir).context("there is no current directory")?;
         let new_files = self.new_files(&dir);
         let fresh = self.config.as_ref().is_none_or(|(_, fresh)| *fresh);
@@ -83,11 +115,11 @@ impl Run {
         std::fs::create_dir_all(&dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
-        let _alone = self.config.as_ref().map(|_| lock_run_dir(&dir, &config)).transpose()?;
+        let lock = self.config.as_ref().map(|_| lock_run_dir(&dir, &config)).transpose()?;
         let system = System::of(self.system, &config);
         let etcd = system.foreign().map(|_| Etcd::endpoints(&config));
         let mut capabilities =
-            Capabilities::prepare(&self.scenario, &config, ids, (self.seed, &dir, system)).await?;
+            Capabilities::prepare(prepared_for, &config, ids, (self.seed, &dir, system)).await?;
         for id in 1..=u64::from(ids) {
             let extra = capabilities.extra.entry(crate::NodeId(id)).or_default();
             extra.env.extend(self.env.iter().cloned());
@@ -135,12 +167,11 @@ impl Run {
         if let Some(feed) = &self.feed {
             feed.load_begins(clients.logs());
         }
-        // All views of the run count the time from here.
         faults.supervisor.journal().restart_clock();
-        let begun_us = monotonic_us();
         let mut engine = Engine::new(faults, clients, self.scenario.clone(), self.seed);
         let acted = engine.act().await;
-        self.end(engine, acted, (begun_us, cpu), &dir).await
+        let ended = self.end(engine, acted, cpu, &dir).await?;
+        Ok(EndedRun { _lock: lock.flatten(), ..ended })
     }
 
     /// The new files in the directory of the run, and in the run directory of an existing cluster.
@@ -162,12 +193,12 @@ impl Run {
 
     /// Ends the run after its faults or after an error. The evidence is evaluated in both cases.
     async fn end(
-        self,
+        &self,
         mut engine: Engine,
         acted: Result<(), Failure>,
-        (begun_us, cpu): (u64, Option<CpuTime>),
+        cpu: Option<CpuTime>,
         dir: &Path,
-    ) -> Result<Verdict, Failure> {
+    ) -> Result<EndedRun, Failure> {
         let healed = engine.faults.end_all_faults().await;
         let acted = acted.and(healed);
         let (recovery, unable) = match &acted {
@@ -214,7 +245,7 @@ impl Run {
             seed: self.seed,
             repro: self.repro.clone(),
             wall: humantime::format_rfc3339_seconds(SystemTime::now()).to_string(),
-            begun_us,
+            begun_us: engine.begun_us,
             ended_us,
             program: engine.faults.supervisor.cluster().program().to_owned(),
             debug_build,
@@ -237,16 +268,12 @@ impl Run {
             until: until.filter(|_| ours && self.config.is_none()),
             placed,
         };
-        self.tell(findings.conclude(dir), engine.faults.supervisor, dir)
+        Ok(conclude(findings, engine, dir))
     }
 
     /// Writes and prints the results. If they cannot be written, they are still printed.
-    fn tell(
-        &self,
-        mut results: results::Results,
-        mut supervisor: Supervisor,
-        dir: &Path,
-    ) -> Result<Verdict, Failure> {
+    fn tell(&self, mut ended: EndedRun) -> Result<Verdict, Failure> {
+        let EndedRun { results, dir, supervisor, .. } = &mut ended;
         if let Err(failure) = results.write(&dir.join("results.json")) {
             results.not_written(&failure);
         } else if let Err(error) = chaos_report::write(dir) {
@@ -257,33 +284,13 @@ impl Run {
             feed.verdict(results.verdict, &results.why);
             feed.report(&dir.join(chaos_report::FILE_NAME));
         }
-        match self.output {
-            Format::Text => supervisor.journal().say(&results.text(dir, TextWidth::of_stdout())),
-            Format::Json | Format::Silent => supervisor.journal().tell(&results.json()?),
-        }
-        Ok(results.code())
-    }
-
-    /// The highest node id that the run may need.
-    fn ids(&self) -> u16 {
-        let mut ids = self.scenario.nodes;
-        // A run with a duration has any number of rounds.
-        let rounds = self.scenario.rounds.and_then(|it| u16::try_from(it).ok()).unwrap_or(u16::MAX);
-        let more = |fault: &Fault| match fault {
-            Fault::Membership(it) => match it.change {
-                MembershipChange::Grow => 2,
-                MembershipChange::Replace => 1,
-                MembershipChange::Shrink => 0,
-            },
-            Fault::BitFlip(_) => 1,
-            _ => 0,
+        let text = if self.output.is_text() {
+            results.text(dir, self.detail, TextWidth::of_stdout())
+        } else {
+            results.json()?
         };
-        for step in &self.scenario.schedule {
-            ids = ids.saturating_add(more(&step.fault));
-        }
-        let random = self.scenario.random.iter().flat_map(|random| &random.faults);
-        let most = random.map(|step| more(&step.fault)).max().unwrap_or(0);
-        ids.saturating_add(most.saturating_mul(rounds)).min(IDS_MAX)
+        supervisor.journal().tell(&text);
+        Ok(results.code())
     }
 
     fn write_cluster_file(&self, ids: u16) -> Result<ClusterConfig, Failure> {
@@ -318,7 +325,7 @@ impl Run {
                 _ => (),
             }
         }
-        Ok(())
+        calm::remove_earlier(dir)
     }
 
     /// Writes the executed faults as a scenario without randomness.
@@ -333,7 +340,7 @@ impl Run {
             seed: Some(self.seed),
             random: None,
             rounds: None,
-            duration: None,
+            duration: self.scenario.duration.filter(|_| self.scenario.is_calm()),
             schedule: steps.collect(),
             ..self.scenario.clone()
         };
@@ -355,6 +362,38 @@ impl Run {
         let text = opening.text(TextWidth::of_stdout());
         supervisor.journal().say(&text);
     }
+}
+
+/// Computes the results, and tells the faults whose cost was not known during the run.
+fn conclude(findings: Findings, engine: Engine, dir: &Path) -> EndedRun {
+    let lasted = findings.halts.is_empty().then_some(engine.lasted);
+    let (results, mut supervisor) = (findings.conclude(dir), engine.faults.supervisor);
+    for fault in results.faults.iter().filter(|fault| !engine.narrator.has_told(fault)) {
+        supervisor.journal().say(&fault.line(engine.begun_us, TextWidth::of_stdout()));
+    }
+    EndedRun { results, dir: dir.to_owned(), supervisor, lasted, _lock: None }
+}
+
+/// The highest node id that a run of the scenario may need.
+fn highest_id(scenario: &Scenario) -> u16 {
+    let mut ids = scenario.nodes;
+    // A run with a duration has any number of rounds.
+    let rounds = scenario.rounds.and_then(|it| u16::try_from(it).ok()).unwrap_or(u16::MAX);
+    let more = |fault: &Fault| match fault {
+        Fault::Membership(it) => match it.change {
+            MembershipChange::Grow => 2,
+            MembershipChange::Replace => 1,
+            MembershipChange::Shrink => 0,
+        },
+        Fault::BitFlip(_) => 1,
+        _ => 0,
+    };
+    for step in &scenario.schedule {
+        ids = ids.saturating_add(more(&step.fault));
+    }
+    let random = scenario.random.iter().flat_map(|random| &random.faults);
+    let most = random.map(|step| more(&step.fault)).max().unwrap_or(0);
+    ids.saturating_add(most.saturating_mul(rounds)).min(IDS_MAX)
 }
 
 /// Lets `events.jsonl` in the directory of the run contain only the events of this run. If the run

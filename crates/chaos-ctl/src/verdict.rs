@@ -1,15 +1,19 @@
 //! Judges a run from its evidence and its files: checks, their results, and the verdict.
 
+mod calm;
+pub(crate) mod check_text;
 pub(crate) mod checks;
 mod coverage;
 mod etcd;
 mod fault_results;
 mod fault_text;
+pub(crate) mod figure_table;
 pub(crate) mod file_lengths;
 pub(crate) mod findings;
 pub(crate) mod history;
 mod load;
 pub(crate) mod logs;
+pub(crate) mod narrator;
 mod outages;
 mod partial_history;
 pub(crate) mod recheck;

@@ -1,8 +1,9 @@
-//! Compares two runs: two versions of a server, or two systems.
+//! Compares two runs: two versions of a server, two systems, or a calm run and a run with faults.
 //!
 //! A difference counts only if equal runs would rarely differ as much. Otherwise the comparison says that
-//! there is no clear difference, or that there are too few outages or operations to tell.
+//! the difference is within the noise, or that there are too few outages or operations to tell.
 
+mod names;
 mod spread;
 
 use std::path::{Path, PathBuf};
@@ -24,9 +25,35 @@ const OPERATIONS_MIN: u64 = 1_000;
 /// statistical test: equal runs on a shared machine have differed by a third.
 const NOISE: f64 = 0.5;
 
+/// Internal: the directory of the calm run, in the directory of the run with faults.
+pub const CALM_DIR: &str = "calm";
+
+/// Internal: the check of a run with faults that stands for all checks of its calm run.
+pub const CALM_CHECK: &str = "the calm run passed";
+
+/// Internal: the names of a calm run and of a run with faults.
+pub const CALM_NAMES: [&str; 2] = ["calm", "chaos"];
+
+/// The figures in the order for readers. A comparison with a calm run has only the first
+/// [`CALM_FIGURES`].
+const SHOWN: [&str; 10] = [
+    "operations_per_s",
+    "latency_mean_us",
+    "latency_p99_us",
+    "longest_without_write_us",
+    "writes_lost",
+    "latency_p50_us",
+    "write_outages",
+    "median_outage_us",
+    "longest_outage_us",
+    "leader_changes",
+];
+const CALM_FIGURES: usize = 5;
+
 /// Two runs and their figures.
 pub struct Comparison {
     runs: [Run; 2],
+    names: [String; 2],
     summaries: [RunSummary; 2],
     figures: Vec<Figure>,
     notes: Vec<String>,
@@ -91,8 +118,26 @@ impl Comparison {
         let runs =
             [Run::read_at_least(dirs[0], length_us)?, Run::read_at_least(dirs[1], length_us)?];
         let summaries = [summary(dirs[0], &runs[0]), summary(dirs[1], &runs[1])];
-        let (figures, notes) = (figures(&runs), notes(&runs));
-        Ok(Self { runs, summaries, figures, notes })
+        let results = [&runs[0].results, &runs[1].results];
+        let names = names::of(&summaries, results);
+        let changes = runs.each_ref().map(|run| {
+            let whole = run.states.as_ref().ok().filter(|states| states.tally.note().is_none());
+            whole.map(States::leader_changes)
+        });
+        let (figures, notes) = (figures(results, changes), notes(&runs, &names));
+        Ok(Self { runs, names, summaries, figures, notes })
+    }
+
+    /// Internal: short names that tell the runs apart, as `raft` and `etcd`.
+    #[doc(hidden)]
+    pub fn names(&self) -> [&str; 2] {
+        self.names.each_ref().map(String::as_str)
+    }
+
+    /// Internal: the figures in the order for readers.
+    #[doc(hidden)]
+    pub fn shown(&self) -> Vec<Figure> {
+        select(&self.figures, &SHOWN)
     }
 
     /// Both runs, in the given order.
@@ -141,6 +186,21 @@ impl Comparison {
     }
 }
 
+/// Internal: the figures of the calm run and of the run with faults, from the text of `results.json`.
+/// Empty if there was no calm run.
+pub fn calm_figures(results: &str) -> Vec<Figure> {
+    serde_json::from_str(results).map(|results| against_calm(&results)).unwrap_or_default()
+}
+
+pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
+    let Some(calm) = &chaos.calm else { return Vec::new() };
+    select(&figures([calm, chaos], [None; 2]), &SHOWN[..CALM_FIGURES])
+}
+
+fn select(figures: &[Figure], names: &[&str]) -> Vec<Figure> {
+    names.iter().filter_map(|name| figures.iter().find(|it| it.name == *name)).cloned().collect()
+}
+
 fn summary(dir: &Path, run: &Run) -> RunSummary {
     let Results { scenario, system, verdict, why, .. } = &run.results;
     RunSummary {
@@ -152,8 +212,8 @@ fn summary(dir: &Path, run: &Run) -> RunSummary {
     }
 }
 
-fn figures(runs: &[Run; 2]) -> Vec<Figure> {
-    let results = [&runs[0].results, &runs[1].results];
+/// Programs may rely on the order of the figures, so new figures go to the end.
+fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figure> {
     let outages = results.map(Results::outages);
     let [before, after] = [&outages[0], &outages[1]];
     let value = |of: fn(&Vec<u64>) -> Option<u64>| [of(before), of(after)];
@@ -167,19 +227,12 @@ fn figures(runs: &[Run; 2]) -> Vec<Figure> {
         results.map(|it| it.registers.as_ref().and_then(|it| *it.latency_us.get(name)?))
     };
     let answered = results.map(|it| it.registers.as_ref().map_or(0, |it| it.ok));
-    let changes = |run: &Run| {
-        let whole = run.states.as_ref().ok().filter(|states| states.tally.note().is_none());
-        whole.map(States::leader_changes)
-    };
-    let (p50, p99) = (latency("p50"), latency("p99"));
+    let (p50, p99, mean) = (latency("p50"), latency("p99"), latency("mean"));
+    let without_write = results.map(|it| it.lists.as_ref().map(|it| it.longest_gap_us));
+    let plain = |name, title, both| Figure::new(name, title, both, Trend::NotCompared);
     let longer = |both| noisy(both, answered, Trend::Worse);
     let mut figures = vec![
-        Figure::new(
-            "write_outages",
-            "write outages",
-            value(|it| Some(it.len() as u64)),
-            Trend::NotCompared,
-        ),
+        plain("write_outages", "write outages", value(|it| Some(it.len() as u64))),
         Figure::new(
             "median_outage_us",
             "median outage",
@@ -195,16 +248,15 @@ fn figures(runs: &[Run; 2]) -> Vec<Figure> {
         {
             let rates = [rate(&clients[0]), rate(&clients[1])];
             let trend = noisy(rates, counts, Trend::Better);
-            Figure::new("operations_per_s", "operations per second", rates, trend)
+            Figure::new("operations_per_s", "requests per second", rates, trend)
         },
         Figure::new("latency_p50_us", "latency p50", p50, longer(p50)),
         Figure::new("latency_p99_us", "latency p99", p99, longer(p99)),
-        Figure::new(
-            "leader_changes",
-            "leader changes",
-            [changes(&runs[0]), changes(&runs[1])],
-            Trend::NotCompared,
-        ),
+        plain("leader_changes", "leader changes", leader_changes),
+        Figure::new("latency_mean_us", "average latency", mean, longer(mean)),
+        // A single value does not show how much equal runs differ.
+        plain("longest_without_write_us", "longest time without a write", without_write),
+        plain("writes_lost", "writes lost", results.map(Results::writes_lost)),
     ];
     // Other programs slow a run down in a way that its own spread does not show.
     if results.into_iter().any(|it| it.busy_percent().is_some()) {
@@ -260,29 +312,29 @@ impl Figure {
         })
     }
 
-    /// The difference for readers: `+12 %, worse`, `25 times worse`, `no clear difference` or `too few
-    /// to tell`. Empty if the figures are not compared.
+    /// The difference for readers: `+12 %, worse`, `25 times worse`, `-3 %, within noise` or `too few
+    /// to tell`. If the figures are not judged, it is only their ratio, and empty without a ratio.
     pub fn difference(&self) -> String {
-        let word = match self.verdict {
-            Trend::Better => "better",
-            Trend::Worse => "worse",
-            Trend::Same => return "no clear difference".to_owned(),
-            Trend::TooFew => return "too few to tell".to_owned(),
-            Trend::NotCompared => return String::new(),
+        if self.verdict == Trend::TooFew {
+            return "too few to tell".to_owned();
+        }
+        let Some(change) = self.change else { return String::new() };
+        let (ratio, comma) = match 1.0 + change {
+            ratio @ 10.0.. => (format!("{ratio:.0} times"), ""),
+            ratio @ 2.0.. => (format!("{ratio:.1} times"), ""),
+            _ => (format!("{:+.0} %", change * 100.0), ","),
         };
-        let ratio = 1.0 + self.change.unwrap_or_default();
-        if 10.0 <= ratio {
-            format!("{ratio:.0} times {word}")
-        } else if 2.0 <= ratio {
-            format!("{ratio:.1} times {word}")
-        } else {
-            format!("{:+.0} %, {word}", (ratio - 1.0) * 100.0)
+        match self.verdict {
+            Trend::Better => format!("{ratio}{comma} better"),
+            Trend::Worse => format!("{ratio}{comma} worse"),
+            Trend::Same => format!("{ratio}, within noise"),
+            Trend::TooFew | Trend::NotCompared => ratio,
         }
     }
 }
 
 /// Differences in what the runs did, and in where they ran.
-fn notes(runs: &[Run; 2]) -> Vec<String> {
+fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
     let [a, b] = [&runs[0].results, &runs[1].results];
     let mut notes = Vec::new();
     if a.scenario != b.scenario {
@@ -291,14 +343,14 @@ fn notes(runs: &[Run; 2]) -> Vec<String> {
         notes.push("the runs have different seeds, so their faults differ".to_owned());
     }
     if a.nodes.len() != b.nodes.len() {
-        notes.push(format!("A has {} nodes, B has {}", a.nodes.len(), b.nodes.len()));
+        notes.push(format!("{first} has {} nodes, {second} has {}", a.nodes.len(), b.nodes.len()));
     }
-    for (name, results) in [("A", a), ("B", b)] {
+    for (name, results) in [(first, a), (second, b)] {
         if results.debug_build || results.clients().iter().any(|it| it.client_debug_build) {
-            notes.push(format!("{name} used a debug build, which is slow"));
+            notes.push(format!("{name}: the servers or the clients were slow debug builds"));
         }
     }
-    for (name, run) in [("A", &runs[0]), ("B", &runs[1])] {
+    for (name, run) in [(first, &runs[0]), (second, &runs[1])] {
         notes.extend(run.damage().into_iter().map(|why| format!("{name}: {why}")));
         if let Some(lag_us) = run.results.registers.as_ref().and_then(Clients::notable_lag_us) {
             notes.push(format!(

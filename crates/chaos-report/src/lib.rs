@@ -24,10 +24,14 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use chart::picture::{self, Scheme};
+#[doc(hidden)]
+pub use compare::{CALM_CHECK, CALM_DIR, CALM_NAMES, calm_figures};
 pub use compare::{Comparison, Figure, RunSummary, Trend};
 pub use dashboard::dashboard_page;
 use run::Run;
+use run::results::Results;
 pub use run::results::{LAG_US_MIN, is_busy};
+use run::span::Span;
 pub use text::{Shown, grouped};
 pub use violation::{account, found, in_short, title, without_name};
 
@@ -72,11 +76,15 @@ pub enum ReportError {
 }
 
 /// Writes `report.html` into the directory of a run, replaces an older report, and returns the path
-/// of the page.
+/// of the page. If the run was compared with a calm run, the page shows both.
 pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
-    let run = Run::read(dir)?;
+    let calm = Results::read(&dir.join("results.json"))?.calm;
+    // The timelines of both runs get the same time axis.
+    let run = Run::read_at_least(dir, calm.as_ref().map_or(0, |calm| Span::of(calm).length_us))?;
+    let calm = calm.map(|_| Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us));
+    let calm = calm.map(|calm| calm.map_err(|error| format!("the calm run is missing: {error}")));
     let path = dir.join(FILE_NAME);
-    write_whole(&path, &page::render(&run))?;
+    write_whole(&path, &page::render(&run, calm.as_ref()))?;
     Ok(path)
 }
 

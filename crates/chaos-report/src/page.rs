@@ -37,13 +37,17 @@ const SCRIPT: &str = include_str!("page/page.js");
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
     img-src data:; base-uri 'none'; form-action 'none'";
 
-pub(crate) fn render(run: &Run) -> String {
+/// `calm` is the calm run that this run was compared with, if there is one.
+pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     let mut out = String::with_capacity(1 << 18);
     let results = &run.results;
     head(&mut out, &format!("{}: {}", results.scenario, verdict::Headline::of(results).word));
     verdict::strip(&mut out, run);
     out.push_str("<main>\n");
     verdict::violation(&mut out, results);
+    if let Some(calm) = calm {
+        compare::calm_and_chaos(&mut out, calm, run);
+    }
     over_time::section(&mut out, run);
     verdict::tiles(&mut out, run);
     verdict::claims(&mut out, results);

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use chaos_report::Comparison;
+use chaos_report::{Comparison, RunSummary};
 use clap::Args;
 
 use super::report::unreadable;
-use super::table::table;
 use crate::exit::{Failure, Verdict};
 use crate::output::{Output, TextWidth};
+use crate::verdict::figure_table::figure_lines;
 
 /// Compare two runs: outages, throughput, latency and leader changes
 ///
@@ -23,8 +23,8 @@ pub(super) struct CompareArgs {
     /// The directory of the second run
     #[arg(value_name = "RUN_DIR")]
     after: PathBuf,
-    /// The page [default: compare.html, or no page with --json]
-    #[arg(short, long, value_name = "FILE")]
+    /// The page to write [default: compare.html, or no page with --json]
+    #[arg(long = "out", alias = "output", short_alias = 'o', value_name = "FILE")]
     output: Option<PathBuf>,
     /// Print the figures as one JSON object
     #[arg(long)]
@@ -59,21 +59,16 @@ impl CompareArgs {
 
 /// The names of the runs, their figures as a table, and the notes.
 fn lines(comparison: &Comparison, width: TextWidth) -> Vec<String> {
-    let runs = ["A", "B"].into_iter().zip(comparison.runs()).map(|(name, run)| {
-        width.fold(&format!("{name}  {} on {}: {}", run.scenario, run.system, run.dir.display()), 3)
+    let names = comparison.names();
+    let column = names.iter().map(|name| name.chars().count()).max().unwrap_or(0);
+    let runs = names.into_iter().zip(comparison.runs()).map(|(name, run)| {
+        let RunSummary { dir, scenario, system, verdict, .. } = run;
+        let line = format!("{name:<column$}  {scenario} on {system}, {verdict}: {}", dir.display());
+        width.fold(&line, column + 2)
     });
     let mut lines: Vec<String> = runs.collect();
     lines.push(String::new());
-    let [before, after] = comparison.runs();
-    let mut rows = vec![
-        ["", "A", "B", "B compared with A"].map(str::to_owned),
-        ["verdict", &before.verdict, &after.verdict, ""].map(str::to_owned),
-    ];
-    rows.extend(comparison.figures().iter().map(|figure| {
-        let [before, after] = figure.values();
-        [figure.title.to_owned(), before, after, figure.difference()]
-    }));
-    lines.extend(table(&rows, width, &[]));
+    lines.extend(figure_lines(names, &comparison.shown()));
     lines.push(String::new());
     lines.extend(width.fold(&comparison.limits(), 0).lines().map(str::to_owned));
     if !comparison.notes().is_empty() {
@@ -96,6 +91,6 @@ mod tests {
         let table = lines.iter().skip_while(|line| !line.is_empty());
         assert!(table.clone().all(|line| width.fits(line)), "{lines:#?}");
         let median = table.clone().find(|line| line.starts_with("median outage")).unwrap();
-        assert_eq!(median, "median outage          50.0 ms  50.0 ms  too few to tell");
+        assert_eq!(median, "median outage                 50.0 ms  50.0 ms  too few to tell");
     }
 }

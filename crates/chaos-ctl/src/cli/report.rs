@@ -1,7 +1,7 @@
 //! `chaos-ctl report` writes the HTML report of a finished run, or a picture of its timeline.
 
 use std::io::ErrorKind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use chaos_report::ReportError;
 use clap::Args;
@@ -15,8 +15,10 @@ pub(super) struct ReportArgs {
     /// The directory of a run
     #[arg(value_name = "RUN_DIR")]
     run: PathBuf,
-    /// Write only the timeline, as a picture for other documents: in light colours to FILE, and in
-    /// dark colours to a second file, whose name ends in -dark. A device or FIFO gets only the first
+    /// Write only the timeline, as a picture for other documents
+    ///
+    /// The picture is written in light colours to FILE, and in dark colours to a second file, whose
+    /// name ends in -dark. A device or FIFO gets only the first.
     #[arg(long, value_name = "FILE")]
     svg: Option<PathBuf>,
 }
@@ -35,8 +37,21 @@ impl ReportArgs {
     }
 }
 
+/// The failure if this path is the directory or the report of a bench.
+pub(super) fn refuse_bench(path: &Path) -> Option<Failure> {
+    (path.ends_with("bench.json") || path.join("bench.json").is_file()).then(|| {
+        let what = format!("{} is a run of `raft-client bench`, not of a scenario", path.display());
+        Failure::usage(what).hint("`raft-client bench compare RUN RUN` compares two such runs")
+    })
+}
+
 /// The failure if a run cannot be read, or if its report cannot be written.
 pub(super) fn unreadable(error: ReportError) -> Failure {
+    if let ReportError::NoResults { path, .. } = &error
+        && let Some(failure) = path.parent().and_then(refuse_bench)
+    {
+        return failure;
+    }
     let hint = match &error {
         ReportError::NotWritten { .. } => None,
         // A run creates its event log first, and writes its results last.

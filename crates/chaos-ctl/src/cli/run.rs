@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use chaos_report::CALM_CHECK;
 use clap::Args;
 use raft_api::cluster::{ClusterConfig, TlsMode};
 use raft_api::units::HumanDuration;
@@ -14,6 +15,7 @@ use crate::observe::system;
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::scenario;
+use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result
 ///
@@ -22,38 +24,88 @@ use crate::scenario;
 /// for release builds only.
 #[derive(Debug, Args)]
 pub(super) struct RunArgs {
+    /// Compare with the same load without faults
+    ///
+    /// The calm run follows the run with faults, and lasts as long. Each run has a new cluster. The
+    /// verdict covers both runs.
+    #[arg(long)]
+    against_calm: bool,
     #[command(flatten)]
     which: ScenarioArgs,
+    /// The store to test: raft or etcd
+    #[arg(
+        long,
+        value_name = "SYSTEM",
+        default_value = "raft",
+        conflicts_with = "config",
+        hide_possible_values = true,
+        help_heading = "Cluster"
+    )]
+    system: system::SystemName,
+    /// Use the cluster in this file with its existing data, instead of a new one
+    #[arg(
+        short = 'f',
+        long,
+        value_name = "FILE",
+        conflicts_with = "nodes",
+        hide_short_help = true,
+        help_heading = "Cluster"
+    )]
+    config: Option<PathBuf>,
+    /// With --config: empty the data directories first
+    #[arg(long, requires = "config", hide_short_help = true, help_heading = "Cluster")]
+    fresh: bool,
+    /// The server program
+    #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = "Cluster")]
+    bin: Option<PathBuf>,
+    /// Use TLS for all connections
+    #[arg(long, hide_short_help = true, help_heading = "Cluster")]
+    tls: bool,
+    /// An environment variable for all servers; can be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value,
+          hide_short_help = true, help_heading = "Cluster")]
+    env: Vec<(String, String)>,
+    /// Serve a live page of the run
+    ///
+    /// You can also inject faults from the page. It listens on loopback only.
+    #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
+          default_missing_value = "127.0.0.1:0", help_heading = "Output")]
+    dashboard: Option<LoopbackAddress>,
+    #[command(flatten)]
+    shown: RunOutputArgs,
     /// The directory for all files of the run. It must be new, empty, or from an earlier run, which
     /// is overwritten [default: .raft/run-SCENARIO, or .raft/run-SCENARIO-etcd for etcd; an earlier
     /// run that failed is kept under another name]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = "Output")]
     dir: Option<PathBuf>,
-    /// Use the cluster in this file with its existing data, instead of a new one
-    #[arg(short = 'f', long, value_name = "FILE", conflicts_with = "nodes")]
-    config: Option<PathBuf>,
-    /// With --config: empty the data directories first
-    #[arg(long, requires = "config")]
-    fresh: bool,
-    /// The servers to test
-    #[arg(long, value_name = "SYSTEM", default_value = "raft", conflicts_with = "config")]
-    system: system::SystemName,
-    /// The server program
-    #[arg(long, value_name = "PATH")]
-    bin: Option<PathBuf>,
-    /// Use TLS for all connections
-    #[arg(long)]
-    tls: bool,
-    /// An environment variable for all servers; can be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
-    env: Vec<(String, String)>,
+}
+
+/// What a run prints.
+#[derive(Debug, Args)]
+struct RunOutputArgs {
+    /// Print the events while the run goes on
+    #[arg(short, long, conflicts_with = "json", help_heading = "Output")]
+    verbose: bool,
+    /// Print all figures, and the evidence of all checks
+    #[arg(long, help_heading = "Output")]
+    details: bool,
     /// Print only the results, as one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = "Output")]
     json: bool,
-    /// Serve a live page of the run, from which you can also inject faults; on loopback only
-    #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
-          default_missing_value = "127.0.0.1:0")]
-    dashboard: Option<LoopbackAddress>,
+}
+
+impl RunOutputArgs {
+    fn format(&self) -> Format {
+        match (self.json, self.verbose) {
+            (true, _) => Format::Silent,
+            (false, true) => Format::Text,
+            (false, false) => Format::Brief,
+        }
+    }
+
+    fn detail(&self) -> ResultDetail {
+        if self.details { ResultDetail::Full } else { ResultDetail::Short }
+    }
 }
 
 /// Show the faults of a scenario without running it
@@ -62,10 +114,10 @@ pub(super) struct PlanArgs {
     #[command(flatten)]
     which: ScenarioArgs,
     /// The maximum number of faults to show
-    #[arg(long, value_name = "N", default_value_t = 30)]
+    #[arg(long, value_name = "N", default_value_t = 30, help_heading = "Output")]
     most: usize,
     /// Show the scenario file instead
-    #[arg(long)]
+    #[arg(long, help_heading = "Output")]
     yaml: bool,
 }
 
@@ -78,15 +130,14 @@ pub(super) struct ReplayArgs {
     /// Inject the recorded faults, into the same nodes at the same times, instead of using the seed
     #[arg(long)]
     executed: bool,
-    /// The directory for the new run [default: RUN_DIR-again]
-    #[arg(long, value_name = "DIR")]
-    dir: Option<PathBuf>,
-    /// The raft-server program
+    /// The server program
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
-    /// Print only the results, as one JSON object
-    #[arg(long)]
-    json: bool,
+    #[command(flatten)]
+    shown: RunOutputArgs,
+    /// The directory for the new run [default: RUN_DIR-again]
+    #[arg(long, value_name = "DIR", help_heading = "Output")]
+    dir: Option<PathBuf>,
 }
 
 /// Which scenario, and what is changed about it.
@@ -96,9 +147,9 @@ struct ScenarioArgs {
     #[arg(value_name = "SCENARIO", required_unless_present = "list")]
     scenario: Option<String>,
     /// List the built-in scenarios
-    #[arg(long)]
+    #[arg(long, hide_short_help = true)]
     list: bool,
-    /// The seed of all random choices; the same seed repeats them
+    /// The seed of all random choices
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// The number of faults
@@ -106,16 +157,17 @@ struct ScenarioArgs {
           value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rounds: Option<u32>,
     /// The time in which faults are injected
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", hide_short_help = true)]
     duration: Option<HumanDuration>,
     /// The number of nodes
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=9))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=9),
+          hide_short_help = true, help_heading = "Cluster")]
     nodes: Option<u16>,
-    /// The number of concurrent operations
+    /// The number of concurrent requests
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=1000))]
     concurrency: Option<u16>,
     /// The consistency of reads. Stale reads go to all nodes, and the checks should detect them
-    #[arg(long, value_name = "HOW", value_parser = ["linearizable", "stale"])]
+    #[arg(long, value_name = "HOW", value_parser = ["linearizable", "stale"], hide_short_help = true)]
     consistency: Option<String>,
 }
 
@@ -184,26 +236,46 @@ fn list_text(width: TextWidth) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
+/// The command that repeats a run. `scenario` is the name or the file of its scenario, and `options`
+/// are the options that the run itself does not know.
+fn repro(run: &scenario::Run, scenario: &str, options: &[(&str, Option<String>)]) -> String {
+    let (is_etcd, bin) = (run.system == system::SystemName::Etcd, run.bin.as_ref());
+    let mut words = vec![own_name(), "run".to_owned(), scenario.to_owned()];
+    let own = [
+        ("--system", is_etcd.then(|| "etcd".to_owned())),
+        ("--bin", bin.map(|path| path.display().to_string())),
+    ];
+    let env = run.env.iter().map(|(name, value)| ("--env", Some(format!("{name}={value}"))));
+    for (option, value) in options.iter().cloned().chain(own).chain(env) {
+        words.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
+    }
+    let is_fresh = run.config.as_ref().is_some_and(|(_, fresh)| *fresh);
+    let flags = [("--tls", run.tls), ("--fresh", is_fresh), ("--against-calm", run.against_calm)];
+    words.extend(flags.iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| (*flag).to_owned()));
+    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+}
+
+/// A word as a shell needs it.
+fn quoted(word: &str) -> String {
+    if word.chars().all(|it| it.is_alphanumeric() || "-_./=:,+@%".contains(it)) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
+
 impl RunArgs {
-    /// The command that repeats this run.
-    fn repro(&self, name: &str, seed: u64) -> String {
+    /// The options that change the scenario or name the cluster file, with their values.
+    fn options(&self, seed: u64) -> [(&'static str, Option<String>); 7] {
         let which = &self.which;
-        let mut words = vec![format!("{} run {name} --seed {seed}", own_name())];
-        let options = [
+        [
+            ("--seed", Some(seed.to_string())),
             ("--rounds", which.rounds.map(|it| it.to_string())),
-            ("--duration", which.duration.map(|it| it.to_string().replace(' ', ""))),
+            ("--duration", which.duration.map(|it| it.to_string())),
             ("--nodes", which.nodes.map(|it| it.to_string())),
             ("--concurrency", which.concurrency.map(|it| it.to_string())),
             ("--consistency", which.consistency.clone()),
             ("--config", self.config.as_ref().map(|path| path.display().to_string())),
-        ];
-        let options = options.into_iter().filter_map(|(option, value)| Some((option, value?)));
-        words.extend(options.map(|(option, value)| format!("{option} {value}")));
-        words.extend((self.system == system::SystemName::Etcd).then(|| "--system etcd".to_owned()));
-        words.extend(self.tls.then(|| "--tls".to_owned()));
-        words.extend(self.fresh.then(|| "--fresh".to_owned()));
-        words.extend(self.env.iter().map(|(name, value)| format!("--env {name}={value}")));
-        words.join(" ")
+        ]
     }
 
     pub(super) async fn run(self) -> Result<Verdict, Failure> {
@@ -212,6 +284,12 @@ impl RunArgs {
         }
         if self.tls && self.system == system::SystemName::Etcd {
             return Err(Failure::usage("--tls works only with the servers of this project"));
+        }
+        if self.against_calm && self.config.is_some() {
+            let what =
+                "--against-calm needs a new cluster for each run, and --config names one cluster";
+            let hint = "run your cluster with faults and without, and use `chaos-ctl compare`";
+            return Err(Failure::usage(what).hint(hint));
         }
         let config = self.config()?;
         let mut which = self.which.clone();
@@ -226,35 +304,39 @@ impl RunArgs {
                         cluster file";
             return Err(Failure::usage(what).hint("use --fresh to remove the existing data"));
         }
-        let name = self.which.scenario.clone().unwrap_or_default();
-        let repro = self.repro(&name, seed);
+        if self.against_calm && scenario.is_calm() {
+            let what = format!("--against-calm needs faults, and {} has none", scenario.name);
+            return Err(Failure::usage(what));
+        }
+        let (options, output) = (self.options(seed), self.shown.format());
         let dir = match self.dir {
             Some(dir) => dir,
-            None => usual_dir(&scenario.name, self.system, self.json)?,
+            None => usual_dir(&scenario.name, self.system, output)?,
         };
-        let output = if self.json { Format::Silent } else { Format::Text };
-        let (system, tls, bin, env) = (self.system, self.tls, self.bin, self.env);
         let dashboard = match self.dashboard {
             Some(place) => Some(Dashboard::open(place, RunKind::Scenario).await?),
             None => None,
         };
         let feed = dashboard.as_ref().map(|dashboard| dashboard.feed().clone());
         if let Some(dashboard) = &dashboard {
-            dashboard.announce(output == Format::Text);
+            dashboard.announce(output.is_text());
         }
-        let run = scenario::Run {
+        let mut run = scenario::Run {
             scenario,
             seed,
             dir,
             config,
-            system,
-            tls,
-            bin,
-            env,
+            system: self.system,
+            tls: self.tls,
+            bin: self.bin,
+            env: self.env,
+            against_calm: self.against_calm,
             output,
-            repro,
+            detail: self.shown.detail(),
+            repro: String::new(),
             feed,
         };
+        run.repro = repro(&run, &self.which.scenario.unwrap_or_default(), &options);
         let outcome = Box::pin(run.run()).await;
         if let Some(dashboard) = dashboard {
             if let Err(failure) = &outcome {
@@ -268,11 +350,15 @@ impl RunArgs {
 
 /// The default directory of a run. If an earlier run in it has failed, that run is kept under
 /// another name.
-fn usual_dir(scenario: &str, system: system::SystemName, quiet: bool) -> Result<PathBuf, Failure> {
+fn usual_dir(
+    scenario: &str,
+    system: system::SystemName,
+    output: Format,
+) -> Result<PathBuf, Failure> {
     let whose = if system == system::SystemName::Etcd { "-etcd" } else { "" };
     let dir = PathBuf::from(format!(".raft/run-{scenario}{whose}"));
     if let Some(kept) = archive(&dir)?
-        && !quiet
+        && output.is_text()
     {
         let kept = kept.display();
         Output::stdout().line(&format!("kept       the previous run failed: {kept}\n"));
@@ -331,32 +417,27 @@ impl ReplayArgs {
             self.run.with_file_name(name)
         };
         let dir = self.dir.clone().unwrap_or_else(again);
-        let output = if self.json { Format::Silent } else { Format::Text };
-        let repro = format!("{} run {}", own_name(), file.display());
-        let run = scenario::Run {
+        let results = std::fs::read_to_string(self.run.join("results.json")).unwrap_or_default();
+        let results: serde_json::Value = serde_json::from_str(&results).unwrap_or_default();
+        let is_etcd = results["system"] == "etcd";
+        let mut claims = results["claims"].as_array().into_iter().flatten();
+        let mut run = scenario::Run {
             scenario,
             seed,
             dir,
             config: None,
-            system: system_of(&self.run),
+            system: if is_etcd { system::SystemName::Etcd } else { system::SystemName::Raft },
             tls: uses_tls(&self.run),
             bin: self.bin,
             env: Vec::new(),
-            output,
-            repro,
+            against_calm: claims.any(|claim| claim["claim"] == CALM_CHECK),
+            output: self.shown.format(),
+            detail: self.shown.detail(),
+            repro: String::new(),
             feed: None,
         };
+        run.repro = repro(&run, &file.display().to_string(), &[]);
         Box::pin(run.run()).await
-    }
-}
-
-/// The system under test of an earlier run, from its results.
-fn system_of(run: &Path) -> system::SystemName {
-    let results = std::fs::read_to_string(run.join("results.json")).unwrap_or_default();
-    let results: serde_json::Value = serde_json::from_str(&results).unwrap_or_default();
-    match results["system"].as_str() {
-        Some("etcd") => system::SystemName::Etcd,
-        _ => system::SystemName::Raft,
     }
 }
 
@@ -380,6 +461,12 @@ mod tests {
     #[test]
     fn the_list_of_scenarios_fits_the_terminal() {
         expect_view("list.txt", list_text);
+    }
+
+    #[test]
+    fn a_word_of_a_command_can_be_pasted_into_a_shell() {
+        assert_eq!(quoted("./my-server"), "./my-server");
+        assert_eq!(quoted("BUG=a node's $vote"), r"'BUG=a node'\''s $vote'");
     }
 
     #[test]

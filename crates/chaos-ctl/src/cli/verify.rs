@@ -3,18 +3,20 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use chaos_report::{found, in_short, title};
+use chaos_report::{CALM_CHECK, CALM_DIR, found, in_short, title};
 use clap::Args;
 use serde::Deserialize;
 
+use super::report::refuse_bench;
 use crate::exit::{Failure, Verdict, headline};
 use crate::output::{Output, TextWidth};
+use crate::verdict::check_text::{NOT_EXERCISED, ResultDetail, ShownCheck, check_lines};
 use crate::verdict::checks::{Check, CheckResult};
 use crate::verdict::file_lengths::missing_lines;
 use crate::verdict::history::{RecheckedHistory, Recorded, recheck_history, recheck_run_history};
 use crate::verdict::logs::LogSummary;
 use crate::verdict::recheck::recheck;
-use crate::verdict::text::{check_line, violation_lines};
+use crate::verdict::text::violation_lines;
 
 /// Check the files of a run again, offline
 ///
@@ -28,6 +30,9 @@ pub(super) struct VerifyArgs {
     /// The directory of a run, or a single history.jsonl
     #[arg(value_name = "RUN_DIR")]
     run: PathBuf,
+    /// Print the evidence of all checks
+    #[arg(long)]
+    details: bool,
 }
 
 /// The fields of a run's results that this command uses.
@@ -61,6 +66,8 @@ struct CheckedPart {
     what: String,
     words: String,
     code: Verdict,
+    /// Whether the result is that of the run, because the check was not repeated.
+    is_recorded: bool,
 }
 
 impl CheckedPart {
@@ -71,12 +78,13 @@ impl CheckedPart {
             Verdict::Inconclusive => "unknown",
             _ => "FAILED",
         };
-        Self { mark, what: what.to_owned(), words: words.into(), code }
+        Self { mark, what: what.to_owned(), words: words.into(), code, is_recorded: false }
     }
 
     fn again(claim: &Check) -> Self {
         let told = Self::new(claim.exit(), claim.claim, claim.evidence.clone());
-        let mark = if claim.verdict == CheckResult::NotExercised { "-" } else { told.mark };
+        let mark =
+            if claim.verdict == CheckResult::NotExercised { NOT_EXERCISED } else { told.mark };
         Self { mark, ..told }
     }
 
@@ -87,10 +95,16 @@ impl CheckedPart {
             // The check failed, even if the verdict of the run says otherwise.
             "fail" if run == Verdict::Done => ("FAILED", Verdict::Unsafe),
             "fail" => ("FAILED", run),
-            "not_exercised" => ("-", Verdict::Done),
+            "not_exercised" => (NOT_EXERCISED, Verdict::Done),
             _ => ("unknown", Verdict::Inconclusive),
         };
-        Self { mark, what: claim.claim.clone(), words: claim.evidence.clone(), code }
+        Self {
+            mark,
+            what: claim.claim.clone(),
+            words: claim.evidence.clone(),
+            code,
+            is_recorded: true,
+        }
     }
 }
 
@@ -99,51 +113,41 @@ impl VerifyArgs {
         let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
         if self.run.is_file() {
             let judged = recheck_history(&self.run);
-            output.line(&shown(&history(&judged), &judged, width));
+            output.line(&shown(&history(&judged), &judged, ResultDetail::Full, width));
             return Ok(judged.history);
         }
         let then = Then::read(&self.run)?;
         output.line(&then.opening(width));
-        let mut told = Vec::new();
-        if let Some(missing) = missing_lines(&self.run, &then.lines) {
-            told.push(CheckedPart::new(Verdict::Damaged, "the files are complete", missing));
+        let (mut told, judged) = then.check(&self.run);
+        // If the calm run did not pass, its recorded result stays.
+        for part in told.iter_mut().filter(|it| it.what == CALM_CHECK && it.code == Verdict::Done) {
+            *part = check_calm(&self.run.join(CALM_DIR));
         }
-        match &then.judgement {
-            Some(recorded) => {
-                let judged = recheck_run_history(&self.run, recorded);
-                told.extend(history(&judged));
-                told.extend(then.claims(&self.run));
-                output.line(&shown(&told, &judged, width));
-            }
-            None => {
-                let judged = recheck_history(&self.run.join("history.jsonl"));
-                told.extend(history(&judged));
-                let what = "the history is intact";
-                told.push(CheckedPart::new(
-                    Verdict::Inconclusive,
-                    what,
-                    "the run did not check its history",
-                ));
-                told.extend(then.claims(&self.run));
-                output.line(&shown(&told, &judged, width));
-            }
-        }
-        let told = told
-            .iter()
-            .map(|it| (it.code, format!("  {}: {}", title(&it.what), in_short(&it.words))));
-        // If the run found an error, it counts even if the remaining files do not show it.
-        let before = (then.exit(), format!("  {}", in_short(&then.why)));
-        let (code, why) = Verdict::gravest(told.chain([before])).unwrap_or_default();
-        let last = format!("{}  {}{why}", headline(code), self.run.display());
-        output.line(&format!("\n{}", width.fold(&last, 2)));
+        let detail = if self.details { ResultDetail::Full } else { ResultDetail::Short };
+        output.line(&shown(&told, &judged, detail, width));
+        let (code, why) = then.gravest(&told).unwrap_or_default();
+        let last = format!("{}  {}  {why}", headline(code), self.run.display());
+        output.line(&format!("\n{}", width.fold(last.trim_end(), 2)));
         Ok(code)
     }
+}
+
+/// Checks the files of the calm run that a run was compared with.
+fn check_calm(dir: &Path) -> CheckedPart {
+    let (code, words) = match Then::read(dir) {
+        Ok(then) => then.gravest(&then.check(dir).0).unwrap_or((Verdict::Done, then.why)),
+        Err(failure) => (Verdict::Damaged, format!("{:#}", failure.error)),
+    };
+    CheckedPart::new(code, CALM_CHECK, words)
 }
 
 impl Then {
     fn read(run: &Path) -> Result<Self, Failure> {
         let path = run.join("results.json");
         let text = std::fs::read_to_string(&path).map_err(|error| {
+            if let Some(failure) = refuse_bench(run) {
+                return failure;
+            }
             if run.join("states.jsonl").exists() {
                 let why = format!(
                     "{} has no results: the run is not over yet, or it ended before it wrote them",
@@ -160,6 +164,38 @@ impl Then {
         })
     }
 
+    /// Repeats the checks of the run in this directory.
+    fn check(&self, run: &Path) -> (Vec<CheckedPart>, RecheckedHistory) {
+        let mut told = Vec::new();
+        if let Some(missing) = missing_lines(run, &self.lines) {
+            told.push(CheckedPart::new(Verdict::Damaged, "the files are complete", missing));
+        }
+        let judged = match &self.judgement {
+            Some(recorded) => recheck_run_history(run, recorded),
+            None => recheck_history(&run.join("history.jsonl")),
+        };
+        told.extend(history(&judged));
+        if self.judgement.is_none() {
+            let why = "the run did not check its history";
+            told.push(CheckedPart::new(Verdict::Inconclusive, "the history is intact", why));
+        }
+        told.extend(self.claims(run));
+        (told, judged)
+    }
+
+    /// The most serious finding. If the run found an error, it counts even if the remaining files do
+    /// not show it. `None` if there is no problem.
+    fn gravest(&self, told: &[CheckedPart]) -> Option<(Verdict, String)> {
+        let before = (self.exit(), in_short(&self.why).to_owned());
+        let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
+            told.iter().partition(|it| it.is_recorded);
+        let words =
+            |it: &CheckedPart| (it.code, format!("{}: {}", title(&it.what), in_short(&it.words)));
+        // Among equal findings, a new one comes first. The run has summed up those that it recorded.
+        let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
+        Verdict::gravest(now.chain([before]).chain(then))
+    }
+
     /// The scenario, and the verdict of the run.
     fn opening(&self, width: TextWidth) -> String {
         let verdict = match self.exit() {
@@ -173,7 +209,9 @@ impl Then {
 
     /// The verdict of the run.
     fn exit(&self) -> Verdict {
-        let recovered = |claim: &ClaimThen| claim.claim == "recovered" && claim.verdict == "fail";
+        let recovered = |claim: &ClaimThen| {
+            ["recovered", CALM_CHECK].contains(&claim.claim.as_str()) && claim.verdict == "fail"
+        };
         match (self.verdict.as_str(), self.code) {
             ("PASS", _) => Verdict::Done,
             // Two verdicts share this exit code.
@@ -223,12 +261,19 @@ fn history(judged: &RecheckedHistory) -> Vec<CheckedPart> {
 }
 
 /// The failed checks, then the others. If there is a violation, its operations follow at the end.
-fn shown(told: &[CheckedPart], judged: &RecheckedHistory, width: TextWidth) -> String {
-    let (fine, wrong): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
-        told.iter().partition(|it| it.code == Verdict::Done);
-    let parts = wrong.into_iter().chain(fine);
-    let mut lines: Vec<String> =
-        parts.map(|it| check_line(it.mark, &it.what, &it.words, width)).collect();
+fn shown(
+    told: &[CheckedPart],
+    judged: &RecheckedHistory,
+    detail: ResultDetail,
+    width: TextWidth,
+) -> String {
+    let checks = told.iter().map(|it| ShownCheck {
+        mark: it.mark,
+        claim: &it.what,
+        evidence: &it.words,
+        is_problem: it.code != Verdict::Done,
+    });
+    let mut lines = vec![check_lines(&checks.collect::<Vec<_>>(), detail, width)];
     if judged.history == Verdict::Unsafe {
         lines.push(format!("\nviolations\n{}", violation_lines(&judged.words, width)));
     }
@@ -272,7 +317,11 @@ mod tests {
             "the median is 246 ms instead of at most 100 ms (median 246 ms, longest 1.05 s)",
         ));
         expect_view("verify.txt", |width| {
-            format!("{}\n{}", then.opening(width), shown(&told, &judged, width))
+            format!(
+                "{}\n{}",
+                then.opening(width),
+                shown(&told, &judged, ResultDetail::Short, width)
+            )
         });
     }
 }

@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::clock::{micros, monotonic_ns};
 use super::event::Event;
 use super::summary::Summary;
-use super::text::text_line;
+use super::text::{is_news, text_line};
 use crate::exit::Failure;
 use crate::output::{self, Output, TextWidth};
 
@@ -23,9 +23,19 @@ pub(crate) enum Format {
     Text,
     /// The lines of events.jsonl.
     Json,
+    /// Readable text, without the events that every fault causes.
+    #[value(skip)]
+    Brief,
     /// No output.
     #[value(skip)]
     Silent,
+}
+
+impl Format {
+    /// Whether the output is text for people.
+    pub(crate) fn is_text(self) -> bool {
+        matches!(self, Self::Text | Self::Brief)
+    }
 }
 
 /// Receives what happens in a run while the run goes on. The run waits for the calls, so they must
@@ -72,6 +82,8 @@ pub(crate) struct Journal {
     needs_output: bool,
     /// Whether the missing output has been reported.
     reported: bool,
+    /// The number that the terminal shows for the number of a fault.
+    ordinal: fn(u32) -> u32,
 }
 
 #[derive(Serialize)]
@@ -110,12 +122,18 @@ impl Journal {
             sink: None,
             needs_output: false,
             reported: false,
+            ordinal: std::convert::identity,
         })
     }
 
     /// Sets the start of the times that the terminal shows.
     pub(crate) fn restart_clock(&mut self) {
         self.zero = Instant::now();
+    }
+
+    /// Lets the terminal show other numbers for faults than the event log has.
+    pub(crate) fn number_faults(&mut self, ordinal: fn(u32) -> u32) {
+        self.ordinal = ordinal;
     }
 
     /// The time since the start of the run.
@@ -161,9 +179,9 @@ impl Journal {
         }
     }
 
-    /// Prints text that is not an event. Formats other than [`Format::Text`] omit it.
+    /// Prints text that is not an event. Formats for programs omit it.
     pub(crate) fn say(&mut self, text: &str) {
-        if self.format == Format::Text {
+        if self.format.is_text() {
             self.output.line(text);
         }
     }
@@ -189,10 +207,14 @@ impl Journal {
         let mut line = serde_json::to_string(&record).expect("plain data becomes JSON");
         if self.format == Format::Json {
             self.output.line(&line);
-        } else if self.format == Format::Text
-            && let Some(text) = text_line(at, event, TextWidth::of_stdout())
-        {
-            self.output.line(&text);
+        } else if self.format == Format::Text || self.format == Format::Brief && is_news(event) {
+            let mut shown = event.clone();
+            if let Event::Fault { number, .. } | Event::Over { number, .. } = &mut shown {
+                *number = (self.ordinal)(*number);
+            }
+            if let Some(text) = text_line(at, &shown, TextWidth::of_stdout()) {
+                self.output.line(&text);
+            }
         }
         if let Some(sink) = &self.sink {
             sink.event(event, &line);

@@ -32,6 +32,13 @@ pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option
     Some(line)
 }
 
+/// Whether the event says something that the sentences about the faults of a scenario do not.
+pub(super) fn is_news(event: &Event) -> bool {
+    use Event::{Crash, Diverged, Hung, Note, Order, Refused};
+    let is_problem = matches!(event, Crash { .. } | Diverged { .. } | Hung { .. });
+    is_problem || matches!(event, Note { .. } | Order { .. } | Refused { .. })
+}
+
 /// Whether the event is the end of a fault that the events of its nodes describe completely.
 fn repeats_its_nodes(event: &Event) -> bool {
     let Event::Over { fault, outcome, .. } = event else { return false };

@@ -307,6 +307,12 @@ impl FaultInjector {
         records
     }
 
+    /// The records of the scenario's faults that have ended, and those of its active faults.
+    pub(crate) fn ended_and_active(&self) -> (&[FaultRecord], Vec<&FaultRecord>) {
+        let active = self.active.iter().filter(|active| active.of_scenario);
+        (&self.finished, active.map(|active| &active.record).collect())
+    }
+
     /// The records of the scenario's faults, those of active faults last.
     pub(crate) fn records(&mut self) -> impl Iterator<Item = &mut FaultRecord> {
         let active = self.active.iter_mut().filter(|active| active.of_scenario);

@@ -38,6 +38,8 @@ impl FaultInjector {
     pub(crate) fn share_with_scenario(&mut self) {
         self.manual.last_number = MANUAL_FROM;
         self.manual.in_scenario = true;
+        // The files count the faults of a scenario from 0, and people count from 1.
+        self.supervisor.journal().number_faults(|it| it + u32::from(it < MANUAL_FROM));
     }
 
     /// Refuses a command that needs proxies or simulated disks if the cluster has none.

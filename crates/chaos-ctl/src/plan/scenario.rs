@@ -242,6 +242,24 @@ impl Scenario {
         random.filter(|step| 0 < step.weight).chain(&self.schedule).map(|step| &step.fault)
     }
 
+    /// Whether the scenario plans no fault.
+    pub(crate) fn is_calm(&self) -> bool {
+        self.faults().next().is_none()
+    }
+
+    /// The same cluster and load without faults, for this time after the warm-up.
+    pub(crate) fn calm(&self, duration: Duration) -> Self {
+        Self {
+            shows: "The same load runs without faults.".to_owned(),
+            rounds: None,
+            duration: Some(HumanDuration(duration)),
+            random: None,
+            schedule: Vec::new(),
+            expect: Expect::default(),
+            ..self.clone()
+        }
+    }
+
     /// Whether some fault has this requirement.
     pub(crate) fn needs(&self, part: NodeFault) -> bool {
         self.faults().any(|fault| fault.needs() == part)

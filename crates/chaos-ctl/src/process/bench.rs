@@ -28,8 +28,8 @@ pub(crate) struct Load {
     pub(crate) concurrency: usize,
     /// The size of each value. `None` for the default of the bench.
     pub(crate) value_bytes: Option<u64>,
-    /// The report lists intervals without an acknowledged write from this length on. `None` for the
-    /// default of the bench.
+    /// The report and the log list intervals without an acknowledged write from this length on. `None`
+    /// for the default of the bench, which lists them only in the report.
     pub(crate) gaps_from: Option<Duration>,
     /// More arguments for the bench.
     pub(crate) more: Vec<OsString>,
@@ -134,13 +134,16 @@ pub(crate) struct Gap {
     pub(crate) length_us: u64,
 }
 
-/// Percentiles of the latency, in microseconds.
+/// The distribution of the latency, in microseconds.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct Latency {
     /// The median.
     pub(crate) p50: u64,
     /// The 99th percentile.
     pub(crate) p99: u64,
+    /// The average.
+    #[serde(default)]
+    pub(crate) mean: u64,
 }
 
 /// The result of reading back, or the reason why it failed.
@@ -218,7 +221,8 @@ impl Load {
         if let Some(config) = &self.config {
             add("--config", config.clone().into_os_string());
         }
-        let (program, env) = (self.client.clone(), Vec::new());
+        let live = self.gaps_from.map(|_| (LIVE_GAPS.to_owned(), "1".to_owned()));
+        let (program, env) = (self.client.clone(), live.into_iter().collect());
         let (stdout, stderr) = (Stdio::from(report), Stdio::from(log));
         let launch = Launch { program, args, env, stdout, stderr };
         let child = spawner.spawn(launch).await;
@@ -226,6 +230,9 @@ impl Load {
         Ok(Bench { child, status: None })
     }
 }
+
+/// A bench with this variable writes its gaps to its log while it runs.
+const LIVE_GAPS: &str = "RAFT_BENCH_LIVE_GAPS";
 
 /// The duration of a load without a limit. In practice the run ends it.
 const WITHOUT_END: Duration = Duration::from_hours(365 * 24);

@@ -7,11 +7,14 @@ use tokio::time::{sleep, sleep_until};
 
 use super::clients::Clients;
 use super::elections::ElectionCounts;
+use crate::events::monotonic_us;
 use crate::exit::{Failure, Verdict};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, NO_ROOM, RecoveryTime, note_next_fault, note_recovery};
+use crate::output::TextWidth;
 use crate::plan::{Draw, Plan, Scenario, Target};
 use crate::supervisor::Ending;
+use crate::verdict::narrator::Narrator;
 
 /// The warm-up continues until this many entries are committed. It is several times the number that
 /// the verdict requires.
@@ -24,6 +27,11 @@ const WARM_UP_MORE: Duration = Duration::from_secs(15);
 pub(crate) struct Engine {
     pub(crate) faults: FaultInjector,
     pub(crate) clients: Clients,
+    pub(crate) narrator: Narrator,
+    /// The start of the load on the monotonic clock. All views of the run count the time from here.
+    pub(crate) begun_us: u64,
+    /// The time from the end of the warm-up until the cluster had recovered from the last fault.
+    pub(crate) lasted: Duration,
     /// The number of faults so far.
     begun: u32,
     elections: ElectionCounts,
@@ -57,9 +65,13 @@ impl Engine {
     ) -> Self {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
+        let [_, list_log] = clients.logs();
         Self {
             faults,
             clients,
+            narrator: Narrator::new(&list_log),
+            begun_us: monotonic_us(),
+            lasted: Duration::ZERO,
             begun: 0,
             elections: ElectionCounts::default(),
             scenario,
@@ -80,6 +92,7 @@ impl Engine {
         loop {
             self.faults.check_removed_nodes().await?;
             self.note_what_followed().await;
+            self.tell_faults();
             self.begin_what_is_due().await?;
             if self.is_done() {
                 return self.settle().await;
@@ -131,10 +144,22 @@ impl Engine {
             Ok(true) => {
                 self.note_what_followed().await;
                 note_recovery(self.faults.records());
-                self.pass(Duration::from_millis(500)).await
+                self.lasted = self.zero.elapsed();
+                self.pass(Duration::from_millis(500)).await?;
+                self.tell_faults();
+                Ok(())
             }
             Ok(false) => Err(not_whole()),
             Err(ending) => self.go_on(ending),
+        }
+    }
+
+    /// Prints a sentence for each fault whose cost has become known.
+    fn tell_faults(&mut self) {
+        let (ended, active) = self.faults.ended_and_active();
+        for fault in self.narrator.news(ended, &active) {
+            let line = fault.line(self.begun_us, TextWidth::of_stdout());
+            self.faults.supervisor.journal().say(&line);
         }
     }
 

@@ -32,7 +32,7 @@ impl Opening<'_> {
         let shows = width.fold(&format!("{name}  {shows}"), name.len() + 2);
         let lines = [
             format!("{leader} leads (term {term}); {nodes} ready in {took}; seed {seed}"),
-            format!("{clients}: half use {keys} shared keys ({mix}), the others {others}"),
+            format!("{clients}: half use {keys} keys ({mix}), half {others}"),
             format!("program {program}\n"),
         ];
         format!("{shows}\n\n{}", lines.map(|line| width.fold(&line, 2)).join("\n"))

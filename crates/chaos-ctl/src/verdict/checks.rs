@@ -32,6 +32,11 @@ pub(crate) struct Check {
 }
 
 impl Check {
+    /// Whether the check compares times with the expectations of the scenario.
+    pub(super) fn is_about_speed(&self) -> bool {
+        self.code == Verdict::TooSlow
+    }
+
     /// If the cluster was too slow on a busy machine, this proves nothing about the cluster.
     pub(super) fn excuse(&mut self, busy: Option<BusyMachine>) {
         if let Some(busy) = busy
@@ -55,6 +60,9 @@ pub(crate) enum CheckResult {
     /// shown.
     NotExercised,
 }
+
+/// The evidence of a check about faults, in a calm run.
+pub(super) const NO_FAULTS: &str = "the scenario has no faults";
 
 /// With fewer acknowledged writes than this, no result can be a pass.
 pub(super) const WRITES_MIN: u64 = 100;
@@ -90,6 +98,14 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
 
 fn nothing_lost(evidence: &Evidence<'_>) -> Check {
     lost_of(evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()))
+}
+
+/// The number of acknowledged writes that are missing. `None` if the writes were not read back.
+pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
+    match evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()) {
+        Some(Verify::Done { lost, .. }) => Some(*lost),
+        Some(Verify::Undone { .. }) | None => etcd::writes_lost(evidence),
+    }
 }
 
 /// The check for lost writes, from the report of the list client, which read all lists back.
@@ -295,7 +311,15 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     let late = evidence.findings.cluster == Verdict::NotRecovered;
     let times: Vec<u64> = evidence.lines.iter().filter_map(|line| line.whole_us).collect();
     let bound = evidence.findings.identity.scenario.expect.recovered_within;
-    recovered_of(late, &times, bound)
+    let check = recovered_of(late, &times, bound);
+    if evidence.is_calm() && !late {
+        return Check {
+            verdict: CheckResult::NotExercised,
+            evidence: NO_FAULTS.to_owned(),
+            ..check
+        };
+    }
+    check
 }
 
 /// `late` is true if the cluster was unhealthy at the end. `times` has the time from each fault

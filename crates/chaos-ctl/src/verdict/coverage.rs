@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::checks::{Check, CheckResult};
+use super::checks::{Check, CheckResult, NO_FAULTS};
 use super::findings::Evidence;
 use super::results::FaultResult;
 use crate::events::grouped;
@@ -18,7 +18,11 @@ pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let claim = "the faults bit";
     let how = "each fault needs evidence, such as the signal in the exit status, bytes that a \
                proxy held back, or failed syncs";
-    let (verdict, evidence) = bitten(evidence.lines);
+    let (verdict, evidence) = if evidence.is_calm() {
+        (CheckResult::NotExercised, NO_FAULTS.to_owned())
+    } else {
+        bitten(evidence.lines)
+    };
     Check { claim, verdict, how, evidence, code: Verdict::Inconclusive }
 }
 
@@ -64,6 +68,7 @@ fn bitten(lines: &[FaultResult]) -> (CheckResult, String) {
         None
     };
     match forget_progress {
+        Some(why) if words.is_empty() => (CheckResult::Unknown, why),
         Some(forget_progress) => {
             (CheckResult::Unknown, format!("{forget_progress}; in all: {words}"))
         }
@@ -101,7 +106,7 @@ mod tests {
         let not_here = line("clock", Outcome::Skipped, "there is no libfaketime here");
         assert_eq!(judge(not_here).0, CheckResult::Pass, "not to be had, and said");
         assert_eq!(judge(line("pause", Outcome::Indeterminate, "")).0, CheckResult::Unknown);
-        assert_eq!(bitten(&[]).0, CheckResult::Unknown);
+        assert_eq!(bitten(&[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
         let mut most = vec![kill()];
         most.extend((0..9).map(|_| line("kill", Outcome::Indeterminate, "")));
         most.push(line("kill", Outcome::Skipped, NO_ROOM));

@@ -27,6 +27,14 @@ pub(super) fn nothing_lost(evidence: &Evidence<'_>) -> Option<Check> {
     Some(Check { claim, verdict, how, evidence, code: Verdict::Unsafe })
 }
 
+/// The number of lost writes that this check finds. `None` if it is unknown.
+pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
+    evidence.findings.identity.system.foreign()?;
+    let CheckedHistory::Said(_, history) = evidence.judged else { return None };
+    let found = ReadBack::of(history.operations());
+    (found.verdict().0 != CheckResult::Unknown).then_some(found.lost.len() as u64)
+}
+
 /// etcd has no sessions. So a client must not repeat a write whose result is unknown, and no write
 /// can be applied twice by a retry.
 pub(super) fn nothing_twice(evidence: &Evidence<'_>) -> Option<Check> {

@@ -1,11 +1,25 @@
 //! Says in a sentence what a fault did: `n2 killed; writes stopped for 48 ms; n1 leads`.
 
+use std::time::Duration;
+
 use super::fault_results::is_effect;
 use super::results::FaultResult;
 use crate::events::{Shown, outage_in_words};
 use crate::faults::record::Outcome;
+use crate::output::TextWidth;
 
 impl FaultResult {
+    /// The line that the terminal shows for the fault while the run goes on.
+    pub(crate) fn line(&self, begun_us: u64, width: TextWidth) -> String {
+        width.fold(&format!("{}  {}", self.number_and_time(begun_us), self.sentence()), 16)
+    }
+
+    /// The number of the fault, counted from 1, and its time since the start of the load.
+    pub(super) fn number_and_time(&self, begun_us: u64) -> String {
+        let at = Duration::from_micros(self.at_mono_us.saturating_sub(begun_us));
+        format!("{:>4} {:>7.2} s", self.number + 1, at.as_secs_f64())
+    }
+
     /// The fault, the outage, and the leader after it, as far as they are known.
     pub(super) fn sentence(&self) -> String {
         let happened = match self.outcome {
@@ -16,7 +30,7 @@ impl FaultResult {
             }
         };
         let outage = match self.same_outage_as {
-            Some(other) => Some(format!("same outage as #{other}")),
+            Some(other) => Some(format!("same outage as #{}", other + 1)),
             None => self.pause_us.map(|_| self.outage_text()),
         };
         let later = self.later_gap_us;

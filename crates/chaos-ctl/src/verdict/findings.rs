@@ -131,12 +131,10 @@ impl Findings {
             Spread::of(effective.iter().filter_map(|line| line.later_pause_us)),
         ];
         let mut claims = checks::all(&evidence, pauses);
-        let slow = |it: &Check| matches!(it.exit(), Verdict::TooSlow | Verdict::NotRecovered);
-        let busy = self.busy().filter(|_| claims.iter().any(slow));
-        let found = self.decide(&mut claims, busy).unwrap_or_else(|| {
-            let faults = counted(effective.len(), "fault");
-            (Verdict::Done, format!("{faults} took effect under load, and all checks passed"))
-        });
+        let (writes_lost, busy) = (checks::writes_lost(&evidence), self.busy());
+        let is_speed_open = self.is_speed_open(&claims);
+        let found = self.decide(&mut claims);
+        let found = found.unwrap_or_else(|| (Verdict::Done, self.passed(effective.len())));
         let (code, why) = interfered(found, self.summary.orders);
         let mut coverage = Coverage::of(&self.identity.scenario, &self.records, &self.missing);
         coverage.not_exercised.extend(self.identity.system.unseen(&self.identity.scenario));
@@ -170,8 +168,11 @@ impl Findings {
             logs,
             registers: self.clients.registers,
             lists: self.clients.lists,
+            writes_lost,
             coverage,
+            calm: None,
             busy,
+            is_speed_open,
             lines: super::file_lengths::count(dir),
             hashes: self.hashes,
             summary: self.summary.to_string(),
@@ -186,18 +187,36 @@ impl Findings {
         BusyMachine::of(self.identity.others_percent?, cores, self.nodes.len())
     }
 
+    fn is_only_slow(&self, claims: &[Check]) -> bool {
+        self.halts.is_empty() && self.cluster == Verdict::Done && lacks_only_speed(claims)
+    }
+
+    /// Whether a busy machine is the only reason why the run does not pass.
+    fn is_speed_open(&self, claims: &[Check]) -> bool {
+        self.is_only_slow(claims) && self.busy().is_some() && self.summary.orders == 0
+    }
+
     /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy machine
     /// it is inconclusive. `None` if there is no problem.
-    fn decide(&self, claims: &mut [Check], busy: Option<BusyMachine>) -> Option<(Verdict, String)> {
-        let only_slow = self.halts.is_empty()
-            && self.cluster == Verdict::Done
-            && claims.iter().all(|it| matches!(it.exit(), Verdict::Done | Verdict::TooSlow));
+    fn decide(&self, claims: &mut [Check]) -> Option<(Verdict, String)> {
+        let busy = self.busy();
         for check in claims.iter_mut() {
             check.excuse(busy);
         }
         let (code, why) = verdict(&self.halts, claims, self.cluster)?;
-        let passed = if only_slow { "all other checks passed; " } else { "" };
+        if self.is_speed_open(claims) {
+            return Some((code, SPEED_OPEN.to_owned()));
+        }
+        let passed = if self.is_only_slow(claims) { "all other checks passed; " } else { "" };
         Some((code, format!("{passed}{why}")))
+    }
+
+    /// The reason for a pass, if this number of faults took effect.
+    fn passed(&self, faults: usize) -> String {
+        if self.identity.scenario.is_calm() {
+            return "the load ran without faults, and all checks passed".to_owned();
+        }
+        format!("{} took effect under load, and all checks passed", counted(faults, "fault"))
     }
 
     /// The properties of the machine and of the system under test that matter for the results.
@@ -219,6 +238,23 @@ pub(super) struct Evidence<'a> {
     pub(super) judged: &'a CheckedHistory,
     pub(crate) lines: &'a [FaultResult],
     pub(crate) dir: &'a Path,
+}
+
+impl Evidence<'_> {
+    /// Whether the scenario plans no fault. A run whose planned faults never came is not calm.
+    pub(super) fn is_calm(&self) -> bool {
+        self.findings.identity.scenario.is_calm()
+    }
+}
+
+/// The reason for the verdict if a busy machine leaves only the speed in doubt.
+pub(super) const SPEED_OPEN: &str =
+    "No write was lost. Speed was not judged, because the machine was busy.";
+
+/// Whether some checks did not pass, and all of them are about speed.
+fn lacks_only_speed(claims: &[Check]) -> bool {
+    let mut open = claims.iter().filter(|it| it.exit() != Verdict::Done).peekable();
+    open.peek().is_some() && open.all(Check::is_about_speed)
 }
 
 /// Computes the verdict, which is the most serious of all findings. So a run that proves nothing
@@ -309,6 +345,24 @@ mod tests {
             let found = verdict(&halts, &claims, cluster).unwrap_or_default();
             assert_eq!(interfered(found, orders).0.exit_code(), code, "{what}");
         }
+    }
+
+    /// "No write was lost" must not be said if any other check is in doubt.
+    #[test]
+    fn only_checks_about_speed_may_be_open_on_a_busy_machine() {
+        use CheckResult::{Fail, Pass, Unknown};
+        let only_speed = |lost, speed| {
+            let check = |verdict, code| Check {
+                claim: "",
+                verdict,
+                how: "",
+                evidence: String::new(),
+                code,
+            };
+            lacks_only_speed(&[check(lost, Verdict::Unsafe), check(speed, Verdict::TooSlow)])
+        };
+        assert!(only_speed(Pass, Fail) && only_speed(Pass, Unknown));
+        assert!(!only_speed(Pass, Pass) && !only_speed(Unknown, Fail) && !only_speed(Fail, Fail));
     }
 
     #[test]

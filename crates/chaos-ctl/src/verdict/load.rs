@@ -3,7 +3,7 @@
 
 use lin_check::{Operation, Outcome as Ending};
 
-use super::checks::{Check, CheckResult};
+use super::checks::{Check, CheckResult, NO_FAULTS};
 use super::etcd;
 use super::findings::Evidence;
 use super::history::CheckedHistory;
@@ -27,15 +27,22 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let (CheckedHistory::Said(_, history), Some(registers)) = (evidence.judged, registers) else {
         return open("the clients did not finish".to_owned());
     };
-    let (Some(first), Some(last)) = (evidence.lines.first(), evidence.lines.last()) else {
-        return open("there was no fault".to_owned());
-    };
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
-    let answered =
-        Answered::of(history.operations(), clock(first.at_mono_us), clock(last.at_mono_us));
+    let (first_ns, last_ns) = match (evidence.lines.first(), evidence.lines.last()) {
+        (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
+        // A calm run needs the same load at any time.
+        _ if evidence.is_calm() => (u64::MAX, 0),
+        _ => return open("there was no fault".to_owned()),
+    };
+    let answered = Answered::of(history.operations(), first_ns, last_ns);
     let asked = findings.identity.scenario.load.mix.iter().filter(|(_, share)| 0 < **share);
     let mut never = asked.filter(|(kind, _)| registers.answered(kind) == 0);
-    let (verdict, evidence) = answered.verdict(never.next().map(|(kind, _)| kind.as_str()));
+    let (verdict, evidence) = match answered.verdict(never.next().map(|(kind, _)| kind.as_str())) {
+        (CheckResult::Pass, _) if evidence.is_calm() => {
+            (CheckResult::NotExercised, NO_FAULTS.to_owned())
+        }
+        found => found,
+    };
     Check { claim, verdict, how, evidence, code }
 }
 
@@ -93,17 +100,25 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
         return Some(claim);
     }
     let (registers, lists) = (&findings.clients.registers, &findings.clients.lists);
-    let (Some(all), Some(registers), Some(lists), Some(first)) =
-        (during, registers, lists, evidence.lines.first())
-    else {
+    let unmeasured = || {
         let evidence = "there are no measurements".to_owned();
-        return Some(Check { claim, verdict: CheckResult::Unknown, how, evidence, code });
+        Some(Check { claim, verdict: CheckResult::Unknown, how, evidence, code })
     };
-    let since = Window { from_us: first.at_mono_us, to_us: u64::MAX };
+    let (Some(registers), Some(lists)) = (registers, lists) else { return unmeasured() };
+    let (from_us, median, longest) = match (during, evidence.lines.first()) {
+        (Some(all), Some(first)) => (
+            first.at_mono_us,
+            Some(leader.map_or(all.median_us, |leader| leader.median_us.max(all.median_us))),
+            later.map_or(all.max_us, |later| later.max_us.max(all.max_us)),
+        ),
+        _ if evidence.is_calm() => (0, None, lists.longest_gap_us),
+        _ => return unmeasured(),
+    };
+    let since = Window { from_us, to_us: u64::MAX };
     let still = |load: &BenchResult| Timeline::of_stalls(load).longest(since);
     let seen = Seen {
-        median: leader.map_or(all.median_us, |leader| leader.median_us.max(all.median_us)),
-        longest: later.map_or(all.max_us, |later| later.max_us.max(all.max_us)),
+        median,
+        longest,
         reads: Timeline::of_reads(registers).longest(since).unwrap_or(0),
         blind: still(registers).max(still(lists)).unwrap_or(0),
     };
@@ -114,7 +129,8 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
 /// Measured times, in microseconds.
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
-    median: u64,
+    /// The median over all faults. `None` in a calm run.
+    median: Option<u64>,
     longest: u64,
     /// The longest time without an answered read.
     reads: u64,
@@ -126,12 +142,8 @@ struct Seen {
 impl Seen {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
         let Self { median, longest, reads, blind } = self;
-        let words = format!(
-            "median {}, longest {}, for reads {}",
-            Shown(median),
-            Shown(longest),
-            Shown(reads)
-        );
+        let first = median.map(|it| format!("median {}, ", Shown(it))).unwrap_or_default();
+        let words = format!("{first}longest {}, for reads {}", Shown(longest), Shown(reads));
         if debug_build {
             let words = format!("{words}; not checked, because these are debug builds");
             return (CheckResult::NotExercised, words);
@@ -142,11 +154,11 @@ impl Seen {
         let [median_max, longest_max] = bounds.map(|(_, bound)| bound.map(|it| micros(it.0)));
         let measured = [
             ("the median", median, median_max),
-            ("the longest", longest, longest_max),
-            ("the longest for reads", reads, longest_max),
+            ("the longest", Some(longest), longest_max),
+            ("the longest for reads", Some(reads), longest_max),
         ];
         let missed = measured.into_iter().filter_map(|(name, time, most)| {
-            let most = most.filter(|most| *most < time)?;
+            let (time, most) = time.zip(most).filter(|(time, most)| most < time)?;
             Some(format!("{name} is {} instead of at most {}", Shown(time), Shown(most)))
         });
         let missed: Vec<String> = missed.collect();
@@ -201,22 +213,28 @@ mod tests {
             ..Expect::default()
         };
         let both = expect("100ms", "1s");
-        let seen = Seen { median: 90_000, longest: 900_000, reads: 200_000, blind: 900_000 };
+        let seen = Seen { median: Some(90_000), longest: 900_000, reads: 200_000, blind: 900_000 };
         let verdict = |seen: Seen| seen.verdict(&both, false).0;
         assert_eq!(verdict(seen), CheckResult::Pass);
         assert_eq!(verdict(Seen { blind: 3_000_000, ..seen }), CheckResult::Unknown);
-        assert_eq!(verdict(Seen { median: 110_000, blind: 3_000_000, ..seen }), CheckResult::Fail);
+        assert_eq!(
+            verdict(Seen { median: Some(110_000), blind: 3_000_000, ..seen }),
+            CheckResult::Fail
+        );
         assert_eq!(verdict(Seen { longest: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(verdict(Seen { reads: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(seen.verdict(&expect("80ms", ""), false).0, CheckResult::Fail);
+        let calm = Seen { median: None, ..seen };
+        assert_eq!(verdict(calm), CheckResult::Pass);
+        assert_eq!(verdict(Seen { longest: 1_100_000, ..calm }), CheckResult::Fail);
         let words = |seen: Seen| seen.verdict(&both, false).1;
-        let said = words(Seen { median: 246_000, ..seen });
+        let said = words(Seen { median: Some(246_000), ..seen });
         assert!(said.starts_with("the median is 246 ms instead of at most 100 ms ("), "{said}");
         let said = words(Seen { longest: 1_100_000, reads: 1_200_000, ..seen });
         let expected =
             "the longest is 1.10 s instead of at most 1.00 s, the longest for reads is 1.20 s";
         assert!(said.starts_with(expected), "{said}");
-        let slow = Seen { median: 9_000_000, ..seen };
+        let slow = Seen { median: Some(9_000_000), ..seen };
         assert_eq!(slow.verdict(&both, true).0, CheckResult::NotExercised, "a debug build");
     }
 }

@@ -53,15 +53,24 @@ pub(crate) struct Results {
     /// The reports of the client of the shared keys and of the list client.
     pub(crate) registers: Option<BenchResult>,
     pub(crate) lists: Option<BenchResult>,
+    /// The number of acknowledged writes that are missing. `None` if they were not read back.
+    pub(crate) writes_lost: Option<u64>,
     pub(crate) coverage: Coverage,
     /// The numbers of lines in files that `verify` reads again.
     pub(crate) lines: BTreeMap<String, u64>,
     pub(crate) hashes: String,
     pub(crate) summary: String,
     pub(crate) environment: BTreeMap<&'static str, String>,
-    /// The load by other programs, if the cluster was slow or did not recover meanwhile.
+    /// The results of the same load without faults, if the run was compared with them. The verdict
+    /// then covers both runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) calm: Option<Box<Results>>,
+    /// The load by other programs, if it may have slowed the cluster down.
     #[serde(skip)]
     pub(crate) busy: Option<BusyMachine>,
+    /// Whether that load is the only reason why the run does not pass.
+    #[serde(skip)]
+    pub(crate) is_speed_open: bool,
     #[serde(skip)]
     pub(crate) exit: Verdict,
 }
@@ -182,13 +191,14 @@ impl Results {
     /// cannot be checked again. Other verdicts stay.
     pub(crate) fn not_written(&mut self, failure: &Failure) {
         if self.exit == Verdict::Done {
-            self.exit = Verdict::Internal;
-            self.code = self.exit.exit_code();
-            self.verdict = self.exit.word();
-            self.why = format!("{:#}", failure.error);
+            self.set_verdict(Verdict::Internal, format!("{:#}", failure.error));
         } else {
             self.why = format!("{}; and {:#}", self.why, failure.error);
         }
+    }
+
+    pub(super) fn set_verdict(&mut self, exit: Verdict, why: String) {
+        (self.exit, self.code, self.verdict, self.why) = (exit, exit.exit_code(), exit.word(), why);
     }
 
     /// The results as one line of JSON.

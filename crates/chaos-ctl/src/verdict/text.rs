@@ -1,15 +1,16 @@
 //! The text that the terminal shows at the end of a run.
 
 use std::path::Path;
-use std::time::Duration;
 
-use chaos_report::{LAG_US_MIN, account, found, in_short, title};
+use chaos_report::{CALM_NAMES, LAG_US_MIN, account, calm_figures, found, in_short};
 
+use super::check_text::{NOT_EXERCISED, ResultDetail, ShownCheck, check_lines};
 use super::checks::CheckResult;
+use super::figure_table::figure_lines;
 use super::outages::Spread;
 use super::results::{FaultResult, Results};
 use crate::events::{Shown, counted};
-use crate::exit::headline;
+use crate::exit::{Verdict, headline};
 use crate::output::TextWidth;
 use crate::process::bench::BenchResult;
 
@@ -19,11 +20,6 @@ const LINES_MAX: usize = 40;
 /// The column of the values behind their names.
 const VALUES: usize = 15;
 
-/// A check with its evidence. `mark` is its result.
-pub(crate) fn check_line(mark: &str, check: &str, evidence: &str, width: TextWidth) -> String {
-    width.pair(&format!("{mark:<7}  {}", title(check)), evidence, 42, 11)
-}
-
 /// The operations of a violation, one per line.
 pub(crate) fn violation_lines(words: &str, width: TextWidth) -> String {
     let lines = account(words).into_iter().map(|line| width.fold(&format!("  {line}"), 4));
@@ -32,23 +28,35 @@ pub(crate) fn violation_lines(words: &str, width: TextWidth) -> String {
 
 impl Results {
     /// The results as text. The last line begins with the verdict.
-    pub(crate) fn text(&self, dir: &Path, width: TextWidth) -> String {
+    pub(crate) fn text(&self, dir: &Path, detail: ResultDetail, width: TextWidth) -> String {
         let verdict =
             format!("{}  {}  {}", headline(self.exit), self.scenario, in_short(&self.why));
+        let (is_full, table) = (detail == ResultDetail::Full, self.calm_table());
         let blocks = [
-            self.fault_lines(width),
-            self.numbers(width),
-            self.check_lines(width),
+            if is_full { self.fault_lines(width) } else { String::new() },
+            if is_full || table.is_empty() { self.numbers(detail, width) } else { String::new() },
+            self.check_lines(detail, width),
             self.violation(width),
             self.not_exercised(width),
             self.files(dir, width),
+            table,
             width.fold(&verdict, 2),
         ];
         let blocks = blocks.iter().filter(|block| !block.is_empty());
         blocks.map(|block| format!("\n{block}")).collect::<Vec<_>>().join("\n")
     }
 
+    /// The figures of the calm run and of this run. Empty if there was no calm run.
+    fn calm_table(&self) -> String {
+        let json = self.calm.as_ref().and_then(|_| self.json().ok());
+        let lines = json.map(|json| figure_lines(CALM_NAMES, &calm_figures(&json)));
+        lines.unwrap_or_default().join("\n")
+    }
+
     fn fault_lines(&self, width: TextWidth) -> String {
+        if self.faults.is_empty() {
+            return String::new();
+        }
         let mut lines = vec!["   #        at   healthy  fault".to_owned()];
         let shown = self.faults.iter().take(LINES_MAX);
         lines.extend(shown.map(|fault| width.fold(&self.fault_line(fault), 25)));
@@ -65,14 +73,11 @@ impl Results {
     /// The number of the fault, its time, the time until the cluster was healthy again, and the
     /// effect.
     fn fault_line(&self, fault: &FaultResult) -> String {
-        let (number, sentence) = (fault.number, fault.sentence());
-        let at = Duration::from_micros(fault.at_mono_us.saturating_sub(self.begun_mono_us));
-        let at = format!("{:.2} s", at.as_secs_f64());
         let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |it| Shown(it).to_string());
-        format!("{number:>4} {at:>9} {healthy:>9}  {sentence}")
+        format!("{} {healthy:>9}  {}", fault.number_and_time(self.begun_mono_us), fault.sentence())
     }
 
-    fn numbers(&self, width: TextWidth) -> String {
+    fn numbers(&self, detail: ResultDetail, width: TextWidth) -> String {
         let outages = self.outage_lines();
         let names = ["write outages"].into_iter().chain(std::iter::repeat(""));
         let outages = names.zip(outages);
@@ -80,15 +85,17 @@ impl Results {
         let loads =
             loads.into_iter().filter_map(|(name, it)| Some((name, load_text(it.as_ref()?))));
         let cluster = self.summary.lines().map(str::trim).collect::<Vec<_>>().join("; ");
-        let lines = outages.chain(loads).chain([("cluster", cluster)]);
+        let lines = outages
+            .chain(loads)
+            .chain((detail == ResultDetail::Full).then_some(("cluster", cluster)));
         let lines =
             lines.map(|(name, text)| width.fold(&format!("{name:<VALUES$} {text}"), VALUES + 1));
         lines.collect::<Vec<_>>().join("\n")
     }
 
-    /// The distributions of the write outages. Empty if they were not measured.
+    /// The distributions of the write outages. Empty if they were not measured, or without faults.
     fn outage_lines(&self) -> Vec<String> {
-        if self.lists.is_none() {
+        if self.lists.is_none() || self.faults.is_empty() {
             return Vec::new();
         }
         let spreads = [
@@ -105,17 +112,19 @@ impl Results {
         if lines.is_empty() { vec!["none".to_owned()] } else { lines }
     }
 
-    fn check_lines(&self, width: TextWidth) -> String {
-        let lines = self.claims.iter().map(|check| {
-            let mark = match check.verdict {
+    fn check_lines(&self, detail: ResultDetail, width: TextWidth) -> String {
+        let checks = self.claims.iter().map(|check| ShownCheck {
+            mark: match check.verdict {
                 CheckResult::Pass => "ok",
                 CheckResult::Fail => "FAILED",
                 CheckResult::Unknown => "unknown",
-                CheckResult::NotExercised => "-",
-            };
-            check_line(mark, check.claim, found(check.claim, &check.evidence), width)
+                CheckResult::NotExercised => NOT_EXERCISED,
+            },
+            claim: check.claim,
+            evidence: found(check.claim, &check.evidence),
+            is_problem: check.exit() != Verdict::Done,
         });
-        lines.collect::<Vec<_>>().join("\n")
+        check_lines(&checks.collect::<Vec<_>>(), detail, width)
     }
 
     fn violation(&self, width: TextWidth) -> String {
@@ -142,12 +151,8 @@ impl Results {
             lines.push(format!("report     {}", report.display()));
         }
         lines.push(format!("again      {}", self.command));
-        // The run may have been slow only because the machine was busy with other work.
         if let Some(busy) = self.busy {
-            let note = format!(
-                "note       the machine was busy: {busy}. Repeat the run without other load"
-            );
-            lines.push(width.fold(&note, 11));
+            lines.push(width.fold(&format!("note       {busy}"), 11));
         }
         lines.join("\n")
     }
@@ -180,16 +185,16 @@ fn load_text(load: &BenchResult) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::collections::BTreeMap;
 
     use super::super::checks::Check;
+    use super::super::findings::{BusyMachine, SPEED_OPEN};
     use super::super::history::HistoryResult;
     use super::super::outages::Window;
     use super::super::results::Coverage;
     use super::*;
     use crate::events::Summary;
-    use crate::exit::Verdict;
     use crate::faults::record::Outcome;
     use crate::output::expect_view;
     use crate::process::bench::Latency;
@@ -231,7 +236,7 @@ mod tests {
         ]
     }
 
-    fn results() -> Results {
+    pub(in crate::verdict) fn results() -> Results {
         let late = FaultResult {
             outage: None,
             gap_us: None,
@@ -249,8 +254,14 @@ mod tests {
         let same = FaultResult { same_outage_as: Some(0), ..fault(1, "pause", 2, 37) };
         let spread =
             Spread { count: 3, min_us: 2000, median_us: 37_000, p90_us: 48_000, max_us: 48_000 };
-        let latency_us = Latency { p50: 5000, p99: 15_000 };
-        let load = BenchResult { ok: 5232, ops_per_s: 915.2, latency_us, ..BenchResult::default() };
+        let latency_us = Latency { p50: 5000, p99: 15_000, mean: 5500 };
+        let load = BenchResult {
+            ok: 5232,
+            ops_per_s: 915.2,
+            longest_gap_us: 120_000,
+            latency_us,
+            ..BenchResult::default()
+        };
         Results {
             schema: "raft-chaos/1",
             scenario: "kill-leader".to_owned(),
@@ -292,7 +303,10 @@ mod tests {
             summary: Summary { elections_us: vec![28_000, 32_000], ..Summary::default() }
                 .to_string(),
             environment: BTreeMap::new(),
+            writes_lost: Some(0),
+            calm: None,
             busy: None,
+            is_speed_open: false,
             exit: Verdict::Done,
         }
     }
@@ -301,7 +315,7 @@ mod tests {
     fn the_latency_of_late_clients_is_explained() {
         let mut load = results().lists.unwrap();
         let mut text_with = |p50| {
-            load.schedule_lag_us = Some(Latency { p50, p99: 20_000_000 });
+            load.schedule_lag_us = Some(Latency { p50, p99: 20_000_000, mean: p50 });
             load_text(&load)
         };
         assert!(!text_with(900).contains("rate"), "only outages delayed operations");
@@ -311,7 +325,27 @@ mod tests {
 
     #[test]
     fn the_results_fit_the_terminal() {
-        expect_view("run-results.txt", |width| results().text(Path::new("run"), width));
+        let text = |detail| move |width| results().text(Path::new("run"), detail, width);
+        expect_view("run-results.txt", text(ResultDetail::Short));
+        expect_view("run-details.txt", text(ResultDetail::Full));
+    }
+
+    #[test]
+    fn the_comparison_with_a_calm_run_fits_the_screen() {
+        let mut calm = Results { faults: Vec::new(), ..results() };
+        calm.lists.as_mut().unwrap().longest_gap_us = 8000;
+        let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
+        let slow = "the median is 151 ms instead of at most 100 ms; but other programs used 87 % of \
+                    the processor time";
+        both.claims[3] = check("gaps as short as expected", CheckResult::Unknown, slow);
+        both.coverage.not_exercised.clear();
+        both.set_verdict(Verdict::Inconclusive, SPEED_OPEN.to_owned());
+        both.add_calm(Ok(calm));
+        expect_view("run-against-calm.txt", |width| {
+            let text = both.text(Path::new("run"), ResultDetail::Short, width);
+            assert!(text.lines().count() < 24, "{text}");
+            text
+        });
     }
 
     #[test]
@@ -340,13 +374,15 @@ mod tests {
             exit: Verdict::Unsafe,
             ..results()
         };
-        expect_view("run-unsafe.txt", |width| broken.text(Path::new("run"), width));
+        expect_view("run-unsafe.txt", |width| {
+            broken.text(Path::new("run"), ResultDetail::Short, width)
+        });
     }
 
     #[test]
     fn a_slow_cluster_is_not_called_unsafe() {
         let slow = Results { exit: Verdict::TooSlow, verdict: "FAIL", ..results() };
-        let text = slow.text(Path::new("run"), TextWidth::default());
+        let text = slow.text(Path::new("run"), ResultDetail::Short, TextWidth::default());
         let last = anstream::adapter::strip_str(text.lines().last().unwrap()).to_string();
         assert!(last.starts_with("TOO SLOW  kill-leader  "), "{last}");
     }

@@ -149,13 +149,14 @@ fn nodes_that_were_started_by_hand_are_told_and_left_alone() {
     assert_eq!(code(&stage.run(&["down"])), 0);
 }
 
-/// A run without faults must not pass, even if everything else is fine.
+/// A run whose planned faults never came must not pass, even if everything else is fine.
 #[test]
 fn a_run_that_shows_nothing_says_so() {
     built("raft-client");
     let stage = Stage::new();
     let scenario = stage.path("calm.yaml");
-    let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 1s\n";
+    let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 1s\nwarmup: 0s\n\
+                random: {every: 1m, faults: [{kill: {target: leader}}]}\n";
     std::fs::write(&scenario, calm).unwrap();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.arg("run").arg(scenario).arg("--dir").arg(stage.path("run")).arg("--bin").arg(&*SERVER);

@@ -6,6 +6,8 @@ mod benchmarks;
 #[cfg(test)]
 mod browser;
 #[cfg(test)]
+mod calm;
+#[cfg(test)]
 mod client;
 #[cfg(test)]
 mod cluster;

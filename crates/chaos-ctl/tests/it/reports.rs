@@ -41,6 +41,12 @@ fn two_runs_are_compared_in_the_terminal_and_on_a_page() {
     );
     assert!(dir.path().join("compare.html").exists());
 
+    for option in ["--out", "--output", "-o"] {
+        let page = format!("page{option}.html");
+        assert!(chaos(dir.path(), &["compare", "RUN", "RUN", option, &page]).status.success());
+        assert!(dir.path().join(page).exists(), "{option}");
+    }
+
     // A program that reads the figures gets no page, unless it asks for one.
     let empty = tempfile::tempdir().unwrap();
     let output = chaos(empty.path(), &["compare", "RUN", "RUN", "--json"]);
@@ -65,4 +71,24 @@ fn the_hint_says_what_a_run_lacks() {
     assert!(said().contains("it is still going on, or it was killed"), "{}", said());
     std::fs::write(dir.path().join("results.json"), "{").unwrap();
     assert!(said().contains("which a run writes at its end"), "{}", said());
+}
+
+/// A bench has an event log, too, as a run has before its end.
+#[test]
+fn a_bench_is_not_taken_for_an_unfinished_run() {
+    let dir = tempfile::tempdir().unwrap();
+    for file in ["events.jsonl", "bench.json"] {
+        std::fs::write(dir.path().join(file), "{}").unwrap();
+    }
+    let commands: [&[&str]; 4] = [
+        &["report", "."],
+        &["verify", "."],
+        &["compare", ".", "."],
+        &["compare", "RUN", "bench.json"],
+    ];
+    for args in commands {
+        let output = chaos(dir.path(), args);
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(text(&output.stderr).contains("`raft-client bench compare RUN RUN`"), "{output:?}");
+    }
 }

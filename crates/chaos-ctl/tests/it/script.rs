@@ -36,11 +36,11 @@ fn the_demo_uses_the_usual_directory() {
     };
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
     let (root, other) = (here(&root()), here(&stage.path("")));
-    assert_eq!(demo(&[]), format!("{root}: run kill-leader --rounds 10\n"));
+    assert_eq!(demo(&[]), format!("{root}: run kill-leader --rounds 10 --against-calm\n"));
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
     let said = demo(&["--dir", "mine", "--rounds", "2"]);
-    assert_eq!(said, format!("{other}: run kill-leader --dir mine --rounds 2\n"));
+    assert_eq!(said, format!("{other}: run kill-leader --against-calm --dir mine --rounds 2\n"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::palette;
 use crate::run::Run;
 use crate::run::history::{FINE_US, History, Window};
-use crate::run::results::Fault;
+use crate::run::results::{Fault, ordinal};
 use crate::run::states::States;
 use crate::text::{self, Escaped, put, px, real};
 
@@ -32,11 +32,11 @@ fn figure(out: &mut String, run: &Run, fault: &Fault, window: &Window) {
         out,
         "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write</span></figcaption>\
          <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations answered around fault {}\">",
-        fault.number,
+        ordinal(fault.number),
         Escaped(&fault.what),
         px(LEFT + WIDE + 4.0),
         px(high),
-        fault.number
+        ordinal(fault.number)
     );
     bars(out, window);
     let long_us = window.bins.len() as u64 * FINE_US;

@@ -3,7 +3,7 @@
 
 use super::frame::{Frame, LEFT};
 use super::palette;
-use crate::run::results::{Fault, Results};
+use crate::run::results::{Fault, Results, ordinal};
 use crate::run::states::{Mode, StateInterval, States};
 use crate::text::{self, Escaped, put, px, real};
 
@@ -195,7 +195,7 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             let doubt = if fault.is_confirmed() { "" } else { " doubtful" };
             let title = format!(
                 "#{} {}: {}, at {}",
-                fault.number,
+                ordinal(fault.number),
                 fault.what,
                 fault.outcome_words(),
                 text::at(from)

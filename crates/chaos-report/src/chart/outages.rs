@@ -2,10 +2,12 @@
 //! time axis.
 
 use super::axis::{decades, lines};
-use crate::run::results::{Fault, Results};
+use crate::run::results::{Fault, Results, ordinal};
 use crate::text::{self, Escaped, micros, put, px, real};
 
-const LEFT: f64 = 124.0;
+/// The minimum width of the names, and the width that a character of a longer name needs.
+const NAMES_MIN: f64 = 124.0;
+const CHARACTER: f64 = 7.0;
 const WIDE: f64 = 240.0;
 const RIGHT: f64 = 58.0;
 const TOP: f64 = 20.0;
@@ -46,22 +48,25 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     rows.retain(|row| !row.faults.is_empty());
     let all = || rows.iter().flat_map(|row| &row.faults).filter_map(|fault| fault.outage_us());
     let (floor, wide) = decades(real(all().min()?), real(all().max()?));
-    let x = |us: u64| LEFT + ((real(us.max(1)).log10() - floor) / wide).clamp(0.0, 1.0) * WIDE;
+    // The number of outages follows each name.
+    let longest = rows.iter().map(|row| row.name.chars().count() as u64 + 4).max()?;
+    let left = NAMES_MIN.max(real(longest) * CHARACTER);
+    let x = |us: u64| left + ((real(us.max(1)).log10() - floor) / wide).clamp(0.0, 1.0) * WIDE;
     let bottom = TOP + ROW * real(rows.len() as u64);
     let mut out = String::new();
     put!(
         out,
         "<svg class=\"chart outages\" viewBox=\"0 0 {} {}\" role=\"img\" \
          aria-label=\"Outages by kind of fault, on a logarithmic time axis\">\n",
-        px(LEFT + WIDE + RIGHT),
+        px(left + WIDE + RIGHT),
         px(bottom + 24.0)
     );
     if rows.iter().any(|row| MEDIAN_FROM <= row.faults.len()) {
-        let right = px(LEFT + WIDE + RIGHT);
+        let right = px(left + WIDE + RIGHT);
         put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
     }
     for (place, name) in lines(floor, wide) {
-        let at = px(LEFT + place * WIDE);
+        let at = px(left + place * WIDE);
         put!(
             out,
             "<path class=\"grid\" d=\"M{at} {}V{}\"/><text class=\"tick mid\" x=\"{at}\" y=\"{}\">{name}</text>",
@@ -72,14 +77,14 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     }
     out.push('\n');
     for (place, row) in rows.iter().enumerate() {
-        row.draw(&mut out, TOP + ROW * (real(place as u64) + 0.5), x);
+        row.draw(&mut out, (left, TOP + ROW * (real(place as u64) + 0.5)), x);
     }
     out.push_str("</svg>\n");
     Some(out)
 }
 
 impl Row<'_> {
-    fn draw(&self, out: &mut String, y: f64, x: impl Fn(u64) -> f64) {
+    fn draw(&self, out: &mut String, (left, y): (f64, f64), x: impl Fn(u64) -> f64) {
         let mut outages: Vec<(u64, &Fault)> =
             self.faults.iter().filter_map(|fault| Some((fault.outage_us()?, *fault))).collect();
         outages.sort_by_key(|(us, fault)| (*us, fault.number));
@@ -88,9 +93,9 @@ impl Row<'_> {
             out,
             "<path class=\"grid\" d=\"M{} {at}h{}\"/>\
              <text class=\"end\" x=\"{}\" y=\"{}\">{}<tspan class=\"dim\" dx=\"5\">{count}</tspan></text>",
-            px(LEFT),
+            px(left),
             px(WIDE),
-            px(LEFT - 10.0),
+            px(left - 10.0),
             px(y + 4.0),
             Escaped(&self.name),
             at = px(y)
@@ -103,7 +108,7 @@ impl Row<'_> {
                 px(x(median_us)),
                 px(y - ROW / 2.0 + 2.0),
                 px(ROW - 4.0),
-                px(LEFT + WIDE + RIGHT),
+                px(left + WIDE + RIGHT),
                 px(y + 4.0),
                 micros(median_us)
             );
@@ -126,7 +131,7 @@ impl Row<'_> {
                 "<circle class=\"{}\" cx=\"{at}\" cy=\"{y}\" r=\"{}\"><title>{}</title></circle>",
                 self.class,
                 px(RADIUS),
-                Escaped(format!("#{} {}: {}", fault.number, fault.what, micros(us)))
+                Escaped(format!("#{} {}: {}", ordinal(fault.number), fault.what, micros(us)))
             );
         }
         if !named {

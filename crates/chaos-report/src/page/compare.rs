@@ -1,30 +1,31 @@
-//! The page that shows two runs side by side.
+//! Shows two runs side by side: on a page of their own, or in the report of a run with faults.
 
 use super::{cell, close, head, note, open};
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Look};
-use crate::compare::{Comparison, Trend};
-use crate::run::Run;
+use crate::compare::{CALM_NAMES, Comparison, Figure, Trend, against_calm};
+use crate::run::results::Results;
+use crate::run::{Part, Run};
 use crate::text::{Escaped, put, px};
 
 /// Width of the plots of a timeline.
 const WIDE: f64 = 500.0;
 
-/// The names of the runs on the page.
-const NAMES: [&str; 2] = ["A", "B"];
-
 pub(crate) fn render(comparison: &Comparison) -> String {
     let mut out = String::with_capacity(1 << 18);
-    let runs = comparison.read_runs();
-    head(&mut out, "Comparison of two runs");
-    out.push_str(
-        "<header class=\"harness\">\n<div class=\"inner both\">\n<h1>Comparison of two runs</h1>\n",
+    let (runs, names) = (comparison.read_runs(), comparison.names());
+    let title = format!("Comparison: {} and {}", names[0], names[1]);
+    head(&mut out, &title);
+    put!(
+        out,
+        "<header class=\"harness\">\n<div class=\"inner both\">\n<h1>{}</h1>\n",
+        Escaped(title)
     );
-    for (name, run) in NAMES.into_iter().zip(comparison.runs()) {
+    for (name, run) in names.map(Escaped).into_iter().zip(comparison.runs()) {
         put!(
             out,
-            "<div><p class=\"why\"><b>{name}</b> {} on {}: <b>{}</b></p><p class=\"shows\">{}</p></div>\n",
+            "<div><p class=\"why\"><b>{name}</b>: {} on {}: <b>{}</b></p><p class=\"shows\">{}</p></div>\n",
             Escaped(&run.scenario),
             Escaped(&run.system),
             Escaped(&run.verdict),
@@ -33,10 +34,37 @@ pub(crate) fn render(comparison: &Comparison) -> String {
     }
     out.push_str("</div>\n</header>\n<main class=\"both\">\n");
     figures(&mut out, comparison);
-    all_outages(&mut out, runs);
-    timelines(&mut out, runs);
+    all_outages(&mut out, runs, names);
+    open(&mut out, "timelines", "Timelines");
+    timelines(&mut out, runs, names);
+    close(&mut out);
     out.push_str("</main>\n</body>\n</html>\n");
     out
+}
+
+/// The section of a report that compares a run with its calm run.
+pub(super) fn calm_and_chaos(out: &mut String, calm: &Part<Run>, chaos: &Run) {
+    open(out, "calm", "Calm and chaos");
+    out.push_str(
+        "<p class=\"lead\">The same load ran for the same time on two new clusters: without faults (calm), and with them (chaos). \
+         The rest of this page shows the run with faults.</p>\n",
+    );
+    let both = chaos.results.calm.as_deref().into_iter().chain([&chaos.results]);
+    if let Some(percent) = both.filter_map(Results::busy_percent).max() {
+        let why = format!("other programs used {percent} % of the processor time");
+        note(out, &format!("{why}, so no figure is called better or worse"));
+    }
+    table(out, &against_calm(&chaos.results), CALM_NAMES);
+    match calm {
+        Ok(calm) => {
+            for why in calm.damage() {
+                note(out, &format!("calm run: {why}"));
+            }
+            timelines(out, [calm, chaos], CALM_NAMES);
+        }
+        Err(why) => note(out, why),
+    }
+    close(out);
 }
 
 fn figures(out: &mut String, comparison: &Comparison) {
@@ -44,14 +72,22 @@ fn figures(out: &mut String, comparison: &Comparison) {
     for why in comparison.notes() {
         note(out, why);
     }
-    out.push_str(
-        "<table class=\"figures-of-both stack\">\n<thead><tr><th>Figure</th><th>A</th><th>B</th><th>B compared with A</th></tr></thead>\n<tbody>\n",
+    table(out, &comparison.shown(), comparison.names());
+    put!(out, "<p class=\"lead\">{}</p>\n", comparison.limits());
+    close(out);
+}
+
+fn table(out: &mut String, figures: &[Figure], names: [&str; 2]) {
+    let [first, second] = names.map(|name| Escaped(name).to_string());
+    put!(
+        out,
+        "<table class=\"figures-of-both stack\">\n<thead><tr><th>Figure</th><th>{first}</th><th>{second}</th><th>{second} compared with {first}</th></tr></thead>\n<tbody>\n"
     );
-    for figure in comparison.figures() {
+    for figure in figures {
         let [before, after] = figure.values();
         put!(out, "<tr><th scope=\"row\">{}</th>", figure.title);
-        cell(out, "A", "number", before);
-        cell(out, "B", "number", after);
+        cell(out, &first, "number", before);
+        cell(out, &second, "number", after);
         let class = match figure.verdict {
             Trend::Better => "better",
             Trend::Worse => "worse",
@@ -60,20 +96,19 @@ fn figures(out: &mut String, comparison: &Comparison) {
         cell(out, "Difference", class, figure.difference());
         out.push_str("</tr>\n");
     }
-    put!(out, "</tbody></table>\n<p class=\"lead\">{}</p>\n", comparison.limits());
-    close(out);
+    out.push_str("</tbody></table>\n");
 }
 
 /// The outages of both runs on one time axis, with two rows for each kind of fault.
-fn all_outages(out: &mut String, runs: [&Run; 2]) {
+fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     open(out, "outages", "Write outages by kind of fault");
     let mut kinds: Vec<&str> = runs.into_iter().flat_map(|run| run.results.kinds()).collect();
     kinds.sort_unstable();
     kinds.dedup();
     let rows = kinds.into_iter().flat_map(|kind| {
-        [(NAMES[0], runs[0], "outage"), (NAMES[1], runs[1], "outage second")].map(
+        [(names[0], runs[0], "outage"), (names[1], runs[1], "outage second")].map(
             |(name, run, class)| Row {
-                name: format!("{} {name}", kind.replace('_', " ")),
+                name: format!("{name}: {}", kind.replace('_', " ")),
                 class,
                 faults: run.results.with_outage(kind),
             },
@@ -87,15 +122,14 @@ fn all_outages(out: &mut String, runs: [&Run; 2]) {
 }
 
 /// Both timelines, with the same scales.
-fn timelines(out: &mut String, runs: [&Run; 2]) {
-    open(out, "timelines", "Timelines");
+fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     legend::paragraph(out, &runs);
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");
     for (place, run) in runs.into_iter().enumerate() {
         let look = Look { wide: WIDE, prefix: ["a-", "b-"][place], scales };
         let rows = timeline::rows(run, look);
-        let name = NAMES[place];
+        let name = Escaped(names[place]);
         put!(
             out,
             "<figure><figcaption><b>{name}</b></figcaption><div class=\"wide\"><svg class=\"chart side\" viewBox=\"0 0 {} {}\" role=\"img\" \
@@ -107,5 +141,4 @@ fn timelines(out: &mut String, runs: [&Run; 2]) {
         );
     }
     out.push_str("</div>\n");
-    close(out);
 }

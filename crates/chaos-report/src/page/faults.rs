@@ -1,7 +1,7 @@
 //! The table of faults, with the effect of each fault on the cluster.
 
 use super::{NO_VALUE, cell, close, open};
-use crate::run::results::{Fault, Results};
+use crate::run::results::{Fault, Results, ordinal};
 use crate::text::{self, Escaped, micros, put, px, real};
 
 /// Maximum number of rows in the table. If there are more faults, faults without an effect take
@@ -54,7 +54,7 @@ fn row(out: &mut String, results: &Results, fault: &Fault, longest: u64) {
     let until =
         fault.until_mono_us.unwrap_or(fault.at_mono_us).saturating_sub(results.begun_mono_us);
     let end_us = until.max(at_us.saturating_add(fault.gap_us.unwrap_or(0)));
-    let number = fault.number;
+    let number = ordinal(fault.number);
     put!(
         out,
         "<tr id=\"fault-{number}\" data-a=\"{}\" data-b=\"{}\">",
@@ -95,7 +95,7 @@ fn duration(us: Option<u64>) -> String {
 /// The length of the outage, with a bar that compares it with the longest one.
 fn outage(fault: &Fault, longest: u64) -> String {
     if let (Some(other), true) = (fault.same_outage_as, fault.is_confirmed()) {
-        return format!("same outage as #{other}");
+        return format!("same outage as #{}", ordinal(other));
     }
     let Some(outage_us) = fault.outage_us() else {
         let is_none = fault.is_confirmed() && fault.pause_us.is_some();

@@ -21,6 +21,9 @@ pub(super) fn section(out: &mut String, run: &Run) {
     }
     out.push_str("<div class=\"together\">\n");
     legend::paragraph(out, &[run]);
+    out.push_str(
+        "<p class=\"lead only-narrow\">Scroll the timeline sideways to see the whole run →</p>\n",
+    );
     out.push_str("<div class=\"wide\">\n");
     out.push_str(&timeline::draw(run));
     out.push_str(

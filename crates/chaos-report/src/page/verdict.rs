@@ -1,9 +1,11 @@
 //! The top of the page: the verdict, a violation in words, the main figures, and the checks.
 
 use super::{cell, close, open};
+use crate::compare::CALM_CHECK;
 use crate::run::Run;
 use crate::run::history::History;
 use crate::run::results::{Claim, Results};
+use crate::run::span::Span;
 use crate::text::{self, Escaped, count, micros, put};
 use crate::violation::{account, found, in_short, title};
 
@@ -19,9 +21,10 @@ impl Headline {
     /// Tells an unsafe cluster from a slow one, as the terminal does. Both have the verdict `FAIL`.
     pub(super) fn of(results: &Results) -> Self {
         let never_healthy = |claim: &Claim| {
-            claim.words == "recovered"
-                && claim.verdict == "fail"
-                && claim.evidence.starts_with("the cluster did not become healthy")
+            let is_late = claim.words == "recovered"
+                && claim.evidence.starts_with("the cluster did not become healthy");
+            // A calm run has no expected times.
+            claim.verdict == "fail" && (is_late || claim.words == CALM_CHECK)
         };
         let (word, class, sign) = match (results.verdict.as_str(), results.code) {
             ("FAIL", Some(5)) => ("UNSAFE", "fail", "✗"),
@@ -161,7 +164,7 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
     if let Ok(states) = &run.states {
         tiles.push((states.leader_changes().to_string(), "leader changes"));
     }
-    tiles.push((micros(run.span.length_us), "duration"));
+    tiles.push((micros(Span::of(results).length_us), "duration"));
     out.push_str("<ul class=\"tiles\">\n");
     for (value, name) in tiles {
         put!(out, "<li><b>{value}</b><span>{name}</span></li>\n");

@@ -38,8 +38,8 @@ struct EventLine {
 }
 
 /// Fields that the page leaves out, because every event has them or because they do not help a
-/// reader.
-const PLAIN: [&str; 4] = ["wall", "src", "pid", "config"];
+/// reader. The `number` of a fault counts from 0, unlike the numbers on the page.
+const PLAIN: [&str; 5] = ["wall", "src", "pid", "config", "number"];
 
 pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     let mut events = Events { shown: Vec::new(), count: 0 };

@@ -64,6 +64,11 @@ pub(crate) struct Results {
     /// The numbers of lines in some files of the run.
     #[serde(default)]
     pub(crate) lines: BTreeMap<String, u64>,
+    #[serde(default)]
+    writes_lost: Option<u64>,
+    /// The results of the same load without faults, if the run was compared with them.
+    #[serde(default)]
+    pub(crate) calm: Option<Box<Results>>,
 }
 
 /// A check of the run, and its result.
@@ -247,6 +252,11 @@ impl Results {
         outages
     }
 
+    /// The number of lost writes. Earlier versions have it only in the report of the list client.
+    pub(crate) fn writes_lost(&self) -> Option<u64> {
+        self.writes_lost.or_else(|| self.lists.as_ref()?.verify.as_ref()?.get("lost")?.as_u64())
+    }
+
     /// The faults of this kind that have an outage of their own.
     pub(crate) fn with_outage(&self, kind: &str) -> Vec<&Fault> {
         self.faults.iter().filter(|it| it.kind == kind && it.outage_us().is_some()).collect()
@@ -278,6 +288,11 @@ impl Results {
         }
         kinds
     }
+}
+
+/// The number of a fault for readers, who count from 1. The files of a run count from 0.
+pub(crate) fn ordinal(number: u64) -> u64 {
+    number.saturating_add(1)
 }
 
 impl Fault {

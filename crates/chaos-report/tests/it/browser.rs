@@ -98,12 +98,12 @@ fn it_opens_in_a_browser() {
     assert!(seen.dom.contains("data-all=\"0 0 3000 "));
 
     // A link to a fault zooms to it as well. The keyboard reaches the link of each fault.
-    let act = "<script>document.querySelector('#fault-0 a').click();\
+    let act = "<script>document.querySelector('#fault-1 a').click();\
         document.body.dataset.near = document.querySelector('svg.z').getAttribute('viewBox');\
         document.body.dataset.focus = document.activeElement.hash + ' ' + location.hash;</script></body>";
     let seen = open(&browser, dir.path(), &page.replace("</body>", act));
     assert!(seen.dom.contains("data-near=\"600 0 1300 "), "{:?}", seen.dom.find("data-near"));
-    assert!(seen.dom.contains("data-focus=\"#fault-0 #fault-0\""));
+    assert!(seen.dom.contains("data-focus=\"#fault-1 #fault-1\""));
 
     // Checks the test itself: it must notice a page that sends a request and throws an error.
     let bad = page.replace(
@@ -153,7 +153,7 @@ fn the_address_of_a_fault_shows_it() {
     let dir = copy();
     let path = dir.path().join("report.html");
     report(dir.path());
-    let seen = visit(&browser, dir.path(), &format!("file://{}#fault-0", path.display()));
+    let seen = visit(&browser, dir.path(), &format!("file://{}#fault-1", path.display()));
     assert!(seen.dom.contains("viewBox=\"600 0 1300 "), "the timeline shows 0.6 s to 1.9 s");
     assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
 }

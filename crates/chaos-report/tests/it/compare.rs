@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use chaos_report::{Comparison, Trend};
 use serde_json::{Value, json};
 
-use crate::support::{between, copy, results, set_results};
+use crate::support::{between, copy, report, results, set_results};
 
 /// A run with this number of faults, whose outages take about `outage_us`.
 fn run(faults: u64, outage_us: u64, change: impl Fn(&mut Value)) -> tempfile::TempDir {
@@ -43,14 +43,15 @@ fn clear_differences_are_better_or_worse() {
     });
     let comparison = compared(&before, &after);
     let said = |name| trend(&comparison, name);
-    assert_eq!(said("write_outages"), (Trend::NotCompared, String::new()));
+    assert_eq!(said("write_outages"), (Trend::NotCompared, "+0 %".to_owned()));
     assert_eq!(said("median_outage_us"), (Trend::Worse, "70 times worse".to_owned()));
     assert_eq!(said("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
     // 45 operations per second of each type of clients, and then 5 and 45.
     assert_eq!(said("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
-    assert_eq!(said("latency_p50_us"), (Trend::Same, "no clear difference".to_owned()));
+    assert_eq!(said("latency_p50_us"), (Trend::Same, "+4 %, within noise".to_owned()));
     assert_eq!(said("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
     assert_eq!(comparison.runs()[1].system, "etcd");
+    assert_eq!(comparison.names(), ["raft", "etcd"]);
     assert!(comparison.notes().is_empty(), "{:?}", comparison.notes());
 }
 
@@ -96,16 +97,20 @@ fn a_run_with_only_a_verdict_can_be_compared() {
 #[test]
 fn the_page_shows_both_runs_on_the_same_axes() {
     let short = run(8, 13_000, |_| ());
-    let long = run(8, 25_000, |results| results["ended_mono_us"] = 5_009_000_000_u64.into());
+    let long = run(8, 25_000, |results| {
+        results["ended_mono_us"] = 5_009_000_000_u64.into();
+        results["system"] = "etcd".into();
+    });
     let file = long.path().join("compare.html");
     let comparison = compared(&short, &long);
     comparison.write(&file).unwrap();
     let page = std::fs::read_to_string(&file).unwrap();
     let scale = |name: &str| between(&page, &format!("Timeline of {name}: "), "<rect").to_owned();
-    assert!(scale("A").starts_with("3.00 s") && scale("B").starts_with("9.00 s"));
+    assert!(scale("raft").starts_with("3.00 s") && scale("etcd").starts_with("9.00 s"));
     assert_eq!(page.matches("viewBox=\"0 0 9000 ").count() % 2, 0);
     let outages = between(&page, "<svg class=\"chart outages\"", "</svg>");
-    assert!(outages.contains(">kill A<") && outages.contains(">kill B<"));
+    assert!(outages.contains(">raft: kill<") && outages.contains(">etcd: kill<"));
+    assert!(page.contains("<th>raft</th><th>etcd</th><th>etcd compared with raft</th>"));
     let ids: Vec<&str> =
         page.split(" id=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
     assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), ids.len(), "an identifier occurs twice");
@@ -129,11 +134,12 @@ fn figures_of_a_damaged_file_are_left_out() {
     std::fs::write(&path, lines[..lines.len() - 2].join("\n")).unwrap();
     let comparison = compared(&whole, &cut);
     assert_eq!(changes(&comparison), ["1", "-"]);
-    assert_eq!(comparison.notes(), ["B: states.jsonl: 2 missing lines"]);
+    let name = comparison.names()[1].to_owned();
+    assert_eq!(comparison.notes(), [format!("{name}: states.jsonl: 2 missing lines")]);
     std::fs::remove_file(&path).unwrap();
     let comparison = compared(&cut, &whole);
     assert_eq!(changes(&comparison), ["-", "1"]);
-    assert!(comparison.notes()[0].starts_with("A: states.jsonl cannot be read: "));
+    assert!(comparison.notes()[0].starts_with(&format!("{name}: states.jsonl cannot be read: ")));
 }
 
 #[test]
@@ -141,9 +147,61 @@ fn a_busy_machine_allows_no_verdict() {
     let before = run(10, 13_000, |_| ());
     let after = run(10, 1_250_000, |results| {
         results["registers"]["ops_per_s"] = 1.0.into();
+        results["system"] = "etcd".into();
         results["environment"]["other_programs"] = "63 % of the processor time".into();
     });
     let comparison = compared(&before, &after);
     assert!(comparison.figures().iter().all(|it| it.verdict == Trend::NotCompared));
-    assert!(comparison.notes()[0].starts_with("B: other programs used 63 % of the processor time"));
+    assert!(comparison.notes()[0].starts_with("etcd: other programs used 63 % of the processor"));
+    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times", "the ratio is still shown");
+}
+
+#[test]
+fn the_runs_are_named_after_their_difference() {
+    let usual = run(3, 13_000, |_| ());
+    let names = |other: &tempfile::TempDir| compared(other, &usual).names().join(" ");
+    assert_eq!(names(&run(0, 0, |_| ())), "calm chaos");
+    let renamed = run(3, 13_000, |results| results["scenario"] = "<b>\"mine".into());
+    assert_eq!(names(&renamed), "<b>\"mine three-secon…");
+    assert_eq!(names(&usual), "first second");
+    let file = usual.path().join("compare.html");
+    compared(&renamed, &usual).write(&file).unwrap();
+    assert!(!std::fs::read_to_string(file).unwrap().contains("\"mine"), "a name is text");
+}
+
+#[test]
+fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
+    let calm = run(0, 0, |results| {
+        results["registers"]["latency_us"]["mean"] = 1_000.into();
+        results["lists"]["longest_gap_us"] = 8_000.into();
+    });
+    let chaos = run(8, 13_000, |chaos| {
+        chaos["registers"]["latency_us"]["mean"] = 1_250.into();
+        chaos["writes_lost"] = 7.into();
+        chaos["calm"] = results(calm.path());
+    });
+    let figures = chaos_report::calm_figures(&results(chaos.path()).to_string());
+    let rows =
+        figures.iter().map(|it| [it.title, &it.values().join("|"), &it.difference()].join("|"));
+    let expected = [
+        "requests per second|90|90|+0 %, within noise",
+        "average latency|1.00 ms|1.25 ms|+25 %, within noise",
+        "latency p99|2.88 ms|2.88 ms|+0 %, within noise",
+        "longest time without a write|8.00 ms|240 ms|30 times",
+        "writes lost|0|7|",
+    ];
+    assert_eq!(rows.collect::<Vec<_>>(), expected);
+
+    let section = |page: &str| between(page, "<section id=\"calm\"", "</section>").to_owned();
+    let without_files = section(&report(chaos.path()));
+    assert!(without_files.contains("1.25 ms") && without_files.contains("the calm run is missing"));
+    std::fs::rename(calm.path(), chaos.path().join("calm")).unwrap();
+    let page = report(chaos.path());
+    assert!(section(&page).contains("Timeline of calm: 3.00 s with 0 faults"));
+    assert!(section(&page).contains("Timeline of chaos: 3.00 s with 8 faults"));
+    if let Some(browser) = crate::browser::chromium() {
+        crate::browser::widths(&browser, chaos.path(), &page);
+    } else {
+        crate::browser::skipped();
+    }
 }

@@ -17,8 +17,8 @@ fn an_outage_of_two_faults_counts_once() {
     set_results(dir.path(), &results);
     let page = report(dir.path());
     assert_eq!(dots(&page), 2);
-    let row = between(&page, "<tr id=\"fault-3\"", "</tr>");
-    assert!(row.contains(">same outage as #1</td>"), "{row}");
+    let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
+    assert!(row.contains(">same outage as #2</td>"), "{row}");
     assert!(page.contains("<b>240 ms</b><span>median write outage</span>"), "of 30 and 240 ms");
 }
 

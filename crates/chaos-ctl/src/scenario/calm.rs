@@ -1,0 +1,74 @@
+//! The calm run of `--against-calm`: the same load on a second new cluster, without faults.
+//!
+//! It follows the run with faults, because only then is the duration known: each fault waits for the
+//! cluster. Its files are in a directory inside the directory of that run.
+
+use std::path::Path;
+use std::time::Duration;
+
+use chaos_report::CALM_DIR;
+
+use super::{EndedRun, MARK, Run};
+use crate::events::{Event, Format, Shown, micros};
+use crate::exit::{Failure, Verdict};
+use crate::process::run_dir::RunDir;
+use crate::process::signals::Signals;
+use crate::verdict::results::Results;
+
+impl Run {
+    /// Runs the calm run, and adds it to the results of the run with faults.
+    pub(super) async fn compare_with_calm(&self, chaos: &mut EndedRun, mut signals: Signals) {
+        let calm = match chaos.lasted {
+            _ if signals.has_arrived() => {
+                Err(Failure::new(Verdict::Interrupted, "interrupted before its start"))
+            }
+            None => {
+                let what = "not started, because the run with faults ended early";
+                Err(Failure::new(Verdict::Inconclusive, what))
+            }
+            Some(lasted) => self.run_calm(chaos, lasted).await,
+        };
+        chaos.results.add_calm(calm);
+    }
+
+    async fn run_calm(&self, chaos: &mut EndedRun, lasted: Duration) -> Result<Results, Failure> {
+        // If this program is killed during the calm run, the findings so far stay, and are no pass.
+        let mut so_far = chaos.results.clone();
+        so_far.add_calm(Err(Failure::new(Verdict::Inconclusive, "it has not ended")));
+        let not_written = |failure| Failure { code: Verdict::Internal, ..failure };
+        so_far.write(&chaos.dir.join("results.json")).map_err(not_written)?;
+
+        let duration = Duration::from_millis(micros(lasted).div_ceil(1000).max(1));
+        let time = Shown(micros(self.scenario.warmup.0 + duration)).rounded();
+        let text = format!("calm run: the same load without faults, for about {time}");
+        let journal = chaos.supervisor.journal();
+        journal.say(&format!("\n{text}"));
+        if self.feed.is_some() {
+            // The live page shows only the run with faults, and waits for the verdict.
+            journal.record(&Event::note("the verdict follows after the calm run"));
+        }
+        let calm = Self {
+            scenario: self.scenario.calm(duration),
+            dir: chaos.dir.join(CALM_DIR),
+            output: Format::Silent,
+            feed: None,
+            ..self.clone()
+        };
+        let mut ended = Box::pin(calm.execute(&self.scenario)).await?;
+        if let Err(failure) = ended.results.write(&ended.dir.join("results.json")) {
+            ended.results.not_written(&failure);
+        }
+        Ok(ended.results)
+    }
+}
+
+/// Removes the calm run of an earlier run in this directory, if there is one.
+pub(super) fn remove_earlier(dir: &Path) -> Result<(), Failure> {
+    let dir = dir.join(CALM_DIR);
+    if !std::fs::read_to_string(dir.join("cluster.yaml")).is_ok_and(|it| it.starts_with(MARK)) {
+        return Ok(());
+    }
+    let _lock = RunDir::at(&dir).lock()?;
+    std::fs::remove_dir_all(&dir)
+        .map_err(|error| Failure::usage(format!("could not remove {}: {error}", dir.display())))
+}

@@ -1,0 +1,54 @@
+//! The list of checks in the terminal, for `run` and `verify`.
+
+use chaos_report::title;
+
+use crate::output::TextWidth;
+
+/// The mark of a check that does not apply to the run.
+pub(crate) const NOT_EXERCISED: &str = "skipped";
+
+/// The column of the names of the checks.
+const NAMES: usize = 9;
+
+/// How much the terminal shows of the results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ResultDetail {
+    /// The answer, and the evidence for problems.
+    Short,
+    /// All figures and all evidence.
+    Full,
+}
+
+/// A check as the terminal shows it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ShownCheck<'a> {
+    /// The result, in at most seven characters.
+    pub(crate) mark: &'static str,
+    pub(crate) claim: &'a str,
+    pub(crate) evidence: &'a str,
+    /// Whether the check keeps the run from passing.
+    pub(crate) is_problem: bool,
+}
+
+/// The problems with their evidence, and then the other checks. In the short form, the other checks
+/// with the same mark share a line.
+pub(crate) fn check_lines(
+    checks: &[ShownCheck<'_>],
+    detail: ResultDetail,
+    width: TextWidth,
+) -> String {
+    let line = |mark: &str, text: &str| width.fold(&format!("{mark:<NAMES$}{text}"), NAMES);
+    let mut checks = checks.to_vec();
+    checks.sort_by_key(|check| (!check.is_problem, check.mark));
+    let is_short = |check: &ShownCheck<'_>| detail == ResultDetail::Short && !check.is_problem;
+    let mut lines = Vec::new();
+    for group in checks.chunk_by(|one, next| is_short(one) && one.mark == next.mark) {
+        let names: Vec<&str> = group.iter().map(|check| title(check.claim)).collect();
+        lines.push(line(group[0].mark, &names.join(", ")));
+        if !is_short(&group[0]) {
+            let indent = NAMES + 2;
+            lines.push(width.fold(&format!("{:indent$}{}", "", group[0].evidence), indent));
+        }
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,143 @@
+//! Says what each fault of a scenario cost, while the run goes on. The sentences follow from the same
+//! measurements and rules as the results at the end.
+
+use std::path::Path;
+
+use super::fault_results;
+use super::outages::Timeline;
+use super::results::FaultResult;
+use crate::faults::record::{FaultRecord, Outcome, RecoveryTime};
+use crate::process::live_gaps::LiveGaps;
+
+/// A fault can share its outage with this number of earlier faults. Older faults and their gaps are
+/// left out, so that the work for a fault does not grow during a long run.
+const EARLIER_MAX: u32 = 8;
+
+/// Knows which faults have been told.
+#[derive(Debug)]
+pub(crate) struct Narrator {
+    gaps: LiveGaps,
+    /// The number of faults that have been told. Faults are told in the order in which they began.
+    told: u32,
+}
+
+impl Narrator {
+    /// `log` is the log of the list client.
+    pub(crate) fn new(log: &Path) -> Self {
+        Self { gaps: LiveGaps::open(log), told: 0 }
+    }
+
+    /// Whether this fault has been told.
+    pub(crate) fn has_told(&self, fault: &FaultResult) -> bool {
+        fault.number < self.told
+    }
+
+    /// The faults whose cost has become known since the last call.
+    pub(crate) fn news(
+        &mut self,
+        ended: &[FaultRecord],
+        active: &[&FaultRecord],
+    ) -> Vec<FaultResult> {
+        if !self.gaps.read() {
+            return Vec::new();
+        }
+        let from = self.told;
+        let record = |number| ended.iter().rfind(|record| record.number == Some(number));
+        while record(self.told).and_then(over_at).is_some_and(|us| us < self.gaps.complete_us) {
+            self.told += 1;
+        }
+        if from == self.told {
+            return Vec::new();
+        }
+        // The time before the first fault shows which gaps are usual.
+        let oldest = from.saturating_sub(EARLIER_MAX);
+        let [first_us, oldest_us] =
+            [0, oldest].map(|number| record(number).map_or(0, |it| it.at_us));
+        let load = &mut self.gaps.load;
+        let started_us = load.started_mono_us;
+        load.gaps.retain(|gap| {
+            !(first_us + 1..oldest_us).contains(&(started_us + gap.at_us + gap.length_us))
+        });
+        let kept = ended.iter().filter(|it| it.number.is_some_and(|it| it == 0 || oldest <= it));
+        // An active fault has no outcome yet, and may already be the cause of an outage.
+        let active =
+            active.iter().map(|it| FaultRecord { outcome: Outcome::Installed, ..(*it).clone() });
+        let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
+        let mut results = fault_results::of(&records, Some(&Timeline::of(load)));
+        results.retain(|result| (from..self.told).contains(&result.number));
+        results
+    }
+}
+
+/// When a fault that has ended was over. `None` while the cluster recovers from it.
+fn over_at(record: &FaultRecord) -> Option<u64> {
+    match record.whole {
+        RecoveryTime::At(us) => Some(us),
+        RecoveryTime::NotYet if record.outcome != Outcome::Skipped => None,
+        RecoveryTime::NotYet | RecoveryTime::Overtaken => record.until_us.or(Some(record.at_us)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+    use crate::NodeId;
+
+    const MS: u64 = 1000;
+
+    /// The leader is killed at each full second, and the cluster is healthy 600 ms later.
+    fn kill(number: u32) -> FaultRecord {
+        let at_us = u64::from(number + 1) * 1000 * MS;
+        FaultRecord {
+            at_us,
+            until_us: Some(at_us + 500 * MS),
+            whole: RecoveryTime::At(at_us + 600 * MS),
+            led: true,
+            after: Some((NodeId(2), 2)),
+            outcome: Outcome::Installed,
+            ..FaultRecord::new(Some(number), "kill", [NodeId(1)].into())
+        }
+    }
+
+    fn line(complete_ms: u64, gaps_ms: &[(u64, u64)]) -> String {
+        let gap = |(at, length): &(u64, u64)| serde_json::json!({"at_us": at * MS, "length_us": length * MS});
+        let gaps: Vec<_> = gaps_ms.iter().map(gap).collect();
+        let line = serde_json::json!({
+            "started_mono_us": 0, "complete_us": complete_ms * MS, "outage_min_us": 20 * MS, "gaps": gaps,
+        });
+        format!("{line}\n")
+    }
+
+    #[test]
+    fn a_fault_is_told_once_when_its_outage_is_known() {
+        let mut log = tempfile::NamedTempFile::new().unwrap();
+        let mut narrator = Narrator::new(log.path());
+        let mut told = |text: &str, ended: &[FaultRecord]| {
+            log.write_all(text.as_bytes()).unwrap();
+            narrator
+                .news(ended, &[])
+                .iter()
+                .map(FaultResult::sentence)
+                .collect::<Vec<_>>()
+                .join("|")
+        };
+        let mut ended = vec![kill(0)];
+        assert_eq!(told(&line(1000, &[]), &ended), "", "the clients still wait");
+        let next = line(1900, &[(1000, 800)]);
+        let (begin, end) = next.split_at(30);
+        assert_eq!(told(&format!("{{\"level\":\"progress\"}}\n{begin}"), &ended), "");
+        assert_eq!(told(end, &ended), "n1 killed; writes stopped for 800 ms; n2 leads");
+        assert_eq!(told(&line(1950, &[]), &ended), "");
+        for number in 1..30 {
+            let (at, length) = (u64::from(number + 1) * 1000, u64::from(number) + 10);
+            ended.push(FaultRecord { whole: RecoveryTime::NotYet, ..kill(number) });
+            assert_eq!(told(&line(at + 700, &[(at, length)]), &ended), "", "not healthy yet");
+            *ended.last_mut().unwrap() = kill(number);
+            let expected = format!("n1 killed; writes stopped for {length} ms; n2 leads");
+            assert_eq!(told(&line(at + 900, &[]), &ended), expected);
+        }
+        assert!(narrator.gaps.load.gaps.len() <= 10, "old gaps are forgotten");
+    }
+}

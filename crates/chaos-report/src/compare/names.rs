@@ -1,0 +1,28 @@
+//! Names two runs after the first property in which they differ.
+
+use super::{CALM_NAMES, RunSummary};
+use crate::run::results::Results;
+
+/// The maximum length of a name in characters, so that a table with both names fits 80 columns.
+const LENGTH_MAX: usize = 12;
+
+pub(super) fn of(runs: &[RunSummary; 2], results: [&Results; 2]) -> [String; 2] {
+    let [calm, chaos] = CALM_NAMES;
+    let dir = |run: &RunSummary| run.dir.file_name().unwrap_or_default().display().to_string();
+    let properties = [
+        runs.each_ref().map(|run| run.system.clone()),
+        results.map(|it| if it.faults.is_empty() { calm } else { chaos }.to_owned()),
+        runs.each_ref().map(|run| run.scenario.clone()),
+        runs.each_ref().map(dir),
+    ];
+    let mut names = properties.into_iter().map(|both| both.map(shortened));
+    let names = names.find(|[one, other]| one != other && !one.is_empty() && !other.is_empty());
+    names.unwrap_or_else(|| ["first", "second"].map(str::to_owned))
+}
+
+fn shortened(name: String) -> String {
+    if name.chars().count() <= LENGTH_MAX {
+        return name;
+    }
+    name.chars().take(LENGTH_MAX - 1).chain(['…']).collect()
+}
