@@ -29,12 +29,13 @@ const CONTENT: &str = r#"<main>
 <p id="cost" class="none" role="status">No fault yet</p>
 <ul class="tiles">
 <li id="state"><b>The cluster is starting</b><span>state of the cluster</span></li>
-<li><b id="rate">no load</b><span>answers per second</span></li>
+<li><b id="rate">no load</b><span>requests per second</span></li>
 <li><b id="p99">–</b><span>latency p99</span></li>
 <li><b id="errors">0 / 0</b><span>failed / unknown</span></li>
 <li><b id="age">0 s</b><span>run time</span></li>
 </ul>
-<section aria-label="Faults"><p class="acts">"#;
+<section id="actions" aria-label="Load and faults"><p class="acts">
+<button type="button" id="load" hidden disabled></button> "#;
 
 /// Returns a page that shows the current state of a cluster and has buttons to inject faults and to
 /// heal them.
@@ -44,8 +45,8 @@ const CONTENT: &str = r#"<main>
 ///
 /// * `{"mono_us":…,"status":{…}}` contains the texts of the page. `cluster` is the state of the
 ///   cluster, `fault` says what the latest fault was and what it cost, and each of them has a `tone`
-///   (`good`, `bad` or `neutral`) and a `text`. `nodes` has a row for each node: its id `node`, a
-///   `text`, and the actions `acts` that are useful now. `acts` lists the useful actions on the whole
+///   (`good`, `degraded`, `bad` or `neutral`) and a `text`. `nodes` has a row for each node: its id
+///   `node`, a `text`, and the actions `acts` that are useful now. `acts` lists the useful actions on the whole
 ///   cluster, for example `kill leader`. `own_load` tells whether the load of the page runs; it is
 ///   `null` if the page cannot start one;
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
@@ -96,11 +97,10 @@ pub fn dashboard_page(token: &str) -> String {
         );
     }
     out.push_str(
-        "<button type=\"button\" id=\"load\" hidden disabled></button></p>\n\
-         <p class=\"hint\" id=\"lab\" hidden>To cut links, start the cluster with <code>up --lab</code>.</p>\n\
+        "<span class=\"hint\" id=\"lab\" hidden>To cut links, start the cluster with <code>up --lab</code>.</span></p>\n\
          <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n\
-         <section aria-label=\"Nodes\"><h2>Nodes</h2><table id=\"nodes\"><tbody></tbody></table></section>\n\
-         <section aria-label=\"Timeline\"><svg id=\"live\" class=\"chart\" role=\"img\" \
+         <section id=\"members\" aria-label=\"Nodes\"><h2>Nodes</h2><table id=\"nodes\"><tbody></tbody></table></section>\n\
+         <section id=\"history\" aria-label=\"Timeline\"><svg id=\"live\" class=\"chart\" role=\"img\" \
          aria-label=\"timeline of the last minutes\"></svg>\n\
          <p class=\"hint\">L: leader, F: follower, C: candidate, N: learner, x: down, P: paused, S: no answer</p></section>\n\
          <section aria-label=\"Events\"><h2>Events</h2><table class=\"events\"><tbody id=\"log\"></tbody></table></section>\n\

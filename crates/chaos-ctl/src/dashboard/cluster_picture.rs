@@ -8,8 +8,8 @@ use serde::Serialize;
 use super::words;
 use crate::events::{Event, StateLine};
 
-/// A leader that does not answer a single request may only be slow. It counts as the leader for this
-/// time, in microseconds.
+/// A node that does not answer a single request may only be slow. It counts as up, and a leader as
+/// the leader, for this time in microseconds.
 const SILENCE_MAX_US: u64 = 1_000_000;
 
 /// How the page presents a text.
@@ -18,6 +18,8 @@ const SILENCE_MAX_US: u64 = 1_000_000;
 pub(super) enum Tone {
     /// The cluster works.
     Good,
+    /// The cluster works, but not all its nodes are up.
+    Degraded,
     /// The cluster does not accept writes.
     Bad,
     #[default]
@@ -64,6 +66,8 @@ struct NodeReport {
     term: u64,
     /// Learners do not vote.
     votes: bool,
+    /// When the node last answered. `None` if it has not answered since it was down or paused.
+    answered_us: Option<u64>,
 }
 
 impl ClusterPicture {
@@ -84,9 +88,18 @@ impl ClusterPicture {
     /// Takes the states of all nodes into account.
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine]) {
         let report = |it: &StateLine| {
-            let before = self.nodes.get(&it.node).is_none_or(|before| before.votes);
-            let votes = if it.role.is_empty() { before } else { it.role != "learner" };
-            (it.node, NodeReport { state: it.state, role: it.role, term: it.term, votes })
+            let before = self.nodes.get(&it.node);
+            let voted = before.is_none_or(|before| before.votes);
+            let votes = if it.role.is_empty() { voted } else { it.role != "learner" };
+            let answered_us = match it.state {
+                "up" => Some(now_us),
+                "silent" => before.and_then(|before| before.answered_us),
+                _ => None,
+            };
+            (
+                it.node,
+                NodeReport { state: it.state, role: it.role, term: it.term, votes, answered_us },
+            )
         };
         self.nodes = states.iter().map(report).collect();
         self.now_us = now_us;
@@ -129,7 +142,15 @@ impl ClusterPicture {
             return Headline { tone: Tone::Neutral, text: "The cluster is stopping".to_owned() };
         }
         if let Some((leader, term)) = self.leader {
-            return Headline { tone: Tone::Good, text: format!("n{leader} leads (term {term})") };
+            let leads = format!("n{leader} leads (term {term})");
+            let answers = self.nodes.values().filter_map(|it| it.answered_us);
+            let up = answers.filter(|at| self.now_us.saturating_sub(*at) < SILENCE_MAX_US).count();
+            let all = self.nodes.len();
+            return if up == all {
+                Headline { tone: Tone::Good, text: leads }
+            } else {
+                Headline { tone: Tone::Degraded, text: format!("{leads}; {up} of {all} nodes up") }
+            };
         }
         if self.nodes.is_empty() {
             return Headline { tone: Tone::Neutral, text: "The cluster is starting".to_owned() };
@@ -232,6 +253,22 @@ mod tests {
         picture.note(&Event::Stop { reason: "SIGINT".to_owned() });
         assert_eq!(picture.headline().text, "The cluster is stopping");
         assert!(picture.acts().is_empty() && picture.rows().is_empty());
+    }
+
+    #[test]
+    fn a_cluster_is_degraded_until_all_nodes_are_up() {
+        let mut picture = ClusterPicture::default();
+        for state in ["down", "paused", "silent"] {
+            let text = seen(&mut picture, 1000, &[(state, "", 0), ("up", "leader", 4), THIRD]);
+            assert_eq!(text, "n2 leads (term 4); 2 of 3 nodes up");
+            assert_eq!(picture.headline().tone, Tone::Degraded, "{state}");
+        }
+        seen(&mut picture, 2000, &[THIRD, ("up", "leader", 4), THIRD]);
+        assert_eq!(picture.headline().tone, Tone::Good);
+        for (at_ms, tone) in [(2100, Tone::Good), (3000, Tone::Degraded)] {
+            seen(&mut picture, at_ms, &[("silent", "", 0), ("up", "leader", 4), THIRD]);
+            assert_eq!(picture.headline().tone, tone, "a node may be slow once");
+        }
     }
 
     #[test]

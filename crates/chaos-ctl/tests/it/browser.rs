@@ -82,8 +82,8 @@ impl Browser {
         }
     }
 
-    /// Opens a page on a screen of this width.
-    pub(crate) fn open(&mut self, url: &str, width: u32) -> Tab {
+    /// Opens a page on a screen of this width and height.
+    pub(crate) fn open(&mut self, url: &str, [width, height]: [u32; 2]) -> Tab {
         let target = self.command(None, "Target.createTarget", &json!({"url": "about:blank"}));
         let params = json!({"targetId": target["targetId"], "flatten": true});
         let session = self.command(None, "Target.attachToTarget", &params);
@@ -91,8 +91,7 @@ impl Browser {
         for domain in ["Runtime.enable", "Log.enable", "Page.enable"] {
             self.command(Some(&tab), domain, &json!({}));
         }
-        let screen =
-            json!({"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 600});
+        let screen = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600});
         self.command(Some(&tab), "Emulation.setDeviceMetricsOverride", &screen);
         self.command(Some(&tab), "Page.navigate", &json!({"url": url}));
         tab

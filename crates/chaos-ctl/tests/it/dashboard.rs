@@ -169,9 +169,11 @@ fn the_page_says_what_a_fault_has_cost() {
     let page = Page::of(&mut child);
     let url = format!("http://{}/?token={}", page.address, page.token);
     let mut browser = Browser::start(&program, &stage.path("browser"));
-    let tabs = [1400, 390].map(|width| browser.open(&url, width));
+    // On a laptop with 768 rows of pixels, the browser leaves about 650 of them to the page.
+    let tabs = [[1366, 650], [390, 900]].map(|size| browser.open(&url, size));
     let [wide, narrow] = &tabs;
 
+    browser.text(wide, "button", |first| first == "start a load");
     browser.click(wide, "#load");
     browser.text(narrow, "#rate", |text| text.parse::<u64>().is_ok_and(|rate| 0 < rate));
     browser.text(wide, "#load", |text| text == "stop the load");
@@ -184,6 +186,13 @@ fn the_page_says_what_a_fault_has_cost() {
     browser.text(narrow, "#cost", is_whole);
     let leader = browser.text(wide, "#state b", |text| text.contains(" leads (term "));
     assert!(!leader.starts_with(killed), "{cost}, but {leader}");
+    browser.text(wide, "#state.degraded b", |text| text.ends_with("; 2 of 3 nodes up"));
+    browser.text(wide, "header.degraded #verdict", |text| text == "DEGRADED");
+    wait_for("the whole chart in the window", || {
+        let fits = "document.querySelector('#live .fault') && \
+            document.querySelector('#live').getBoundingClientRect().bottom <= innerHeight";
+        (browser.value(wide, fits) == true).then_some(())
+    });
 
     // Without a majority, both pages say so. A node that is down can only be started.
     browser.click(wide, "[data-do=kill][data-target=leader]");
@@ -198,6 +207,7 @@ fn the_page_says_what_a_fault_has_cost() {
     browser.text(wide, "#cost", |text| text.contains("; writes stopped for "));
     browser.click(wide, "[data-do=heal][data-target=all]");
     browser.text(narrow, "#nodes", |text| !text.contains("down") && text.contains("leader"));
+    browser.text(wide, "header.pass #verdict", |text| text == "LIVE");
     browser.click(narrow, "#load");
     browser.text(wide, "#load", |text| text == "start a load");
     for tab in &tabs {

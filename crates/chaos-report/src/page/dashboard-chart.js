@@ -114,7 +114,7 @@ function liveChart(svg) {
   function throughput(y) {
     const rate = function (it) { return it.ok * 1e6 / it.length_us; };
     const most = Math.max.apply(null, samples.map(rate).concat(1));
-    head(y - 6, 'Answers per second');
+    head(y - 6, 'Requests per second');
     side(y + 10, Math.round(most)); side(y + 106, 0);
     well(y, 110);
     make(svg, 'path', { class: 'ok', d: steps(function (it) { return y + 110 - rate(it) / most * 106; }, true, y + 110) });

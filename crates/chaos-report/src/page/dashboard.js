@@ -3,7 +3,7 @@
  * The live page: it shows what the runner says, and sends the user's commands. The runner writes the
  * sentences, so that this script only places them.
  *
- * @typedef {{tone: 'good'|'bad'|'neutral', text: string}} Headline
+ * @typedef {{tone: 'good'|'degraded'|'bad'|'neutral', text: string}} Headline
  * @typedef {{cluster: Headline, fault: ?Headline, nodes: {node: number, text: string, acts: string[]}[],
  *   acts: string[], own_load: ?boolean}} Status
  */
@@ -12,6 +12,8 @@
   /** The labels of the actions on a node. */
   const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'cut off', heal: 'heal' };
   const HARMFUL = ['kill', 'pause', 'partition'];
+  /** The class and the word of the header for each tone of the cluster. */
+  const HEADER = { good: ['pass', 'LIVE'], degraded: ['degraded', 'DEGRADED'], bad: ['fail', 'NO LEADER'], neutral: ['harness', 'LIVE'] };
   const token = encodeURIComponent(document.documentElement.dataset.token);
   const by = function (id) { return document.getElementById(id); };
   const chart = liveChart(by('live'));
@@ -44,8 +46,7 @@
   function onStatus(next) {
     if (isOver) return;
     status = next;
-    by('strip').className = next.cluster.tone === 'bad' ? 'fail' : next.cluster.tone === 'good' ? 'pass' : 'harness';
-    by('verdict').textContent = next.cluster.tone === 'bad' ? 'NO LEADER' : 'LIVE';
+    [by('strip').className, by('verdict').textContent] = HEADER[next.cluster.tone];
     by('state').className = next.cluster.tone;
     by('state').firstElementChild.textContent = next.cluster.text;
     if (next.fault) {
