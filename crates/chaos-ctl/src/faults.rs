@@ -142,10 +142,7 @@ impl FaultInjector {
         if injected.is_ok() {
             self.measure_random(before, draw.fault.kind());
         }
-        if self.supervisor.fault_timer.count() {
-            let text = "that was the last fault; the cluster keeps running".to_owned();
-            self.supervisor.journal().record(&Event::note(text));
-        }
+        self.supervisor.count_random_fault()?;
         match injected {
             // The supervisor starts the node again.
             Ok(Some(Undo::Kill) | None) => Ok(()),

@@ -126,7 +126,14 @@ impl Run {
         }
         let (extra, system) = (capabilities.extra.clone(), capabilities.system.clone());
         let other_ports = self.other_ports();
-        let setup = ClusterSetup { bin: self.bin.clone(), fresh, extra, system, other_ports };
+        let setup = ClusterSetup {
+            bin: self.bin.clone(),
+            fresh,
+            extra,
+            system,
+            other_ports,
+            ..ClusterSetup::default()
+        };
         let setup_clients = ClientSetup {
             program: client,
             config: config.path.clone(),

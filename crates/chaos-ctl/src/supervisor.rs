@@ -199,6 +199,15 @@ impl Supervisor {
         &self.cluster
     }
 
+    /// Counts a random fault that took place, and announces if it was the last one.
+    pub(crate) fn count_random_fault(&mut self) -> Result<(), Failure> {
+        if self.fault_timer.count() {
+            self.cluster.end_random_faults()?;
+            self.journal.record(&Event::note("that was the last fault; the cluster keeps running"));
+        }
+        Ok(())
+    }
+
     /// The event log of the run.
     pub(crate) fn journal(&mut self) -> &mut Journal {
         &mut self.journal

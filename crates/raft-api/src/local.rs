@@ -8,6 +8,7 @@
 pub mod ports;
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use std::{fs, io};
 
 use serde::Deserialize;
@@ -94,6 +95,8 @@ fn begins_with(file: &Path, marks: &[&str]) -> bool {
 #[derive(Deserialize)]
 struct RunState {
     runner: RunnerProcess,
+    #[serde(default)]
+    fault_period_max_us: Option<u64>,
 }
 
 #[derive(Deserialize, PartialEq)]
@@ -107,10 +110,22 @@ struct RunnerProcess {
 
 /// Whether `chaos-ctl` or `raft-server --dev` currently runs this cluster.
 pub fn is_run(config: &ClusterConfig) -> bool {
-    let state = fs::read_to_string(home(config).join("state.json")).ok();
+    state_of_runner(&home(config)).is_some()
+}
+
+/// Internal to `raft-client bench`. The longest planned time between two random faults, if
+/// `chaos-ctl` runs the cluster with this [`home`] and will inject more of them.
+#[doc(hidden)]
+pub fn fault_period_max(home: &Path) -> Option<Duration> {
+    state_of_runner(home)?.fault_period_max_us.map(Duration::from_micros)
+}
+
+/// The state file, if its runner is alive.
+fn state_of_runner(home: &Path) -> Option<RunState> {
+    let state = fs::read_to_string(home.join("state.json")).ok();
     // The parser for YAML also reads JSON.
     let state: Option<RunState> = state.and_then(|text| serde_yaml::from_str(&text).ok());
-    state.is_some_and(|RunState { runner }| RunnerProcess::of(runner.pid) == Some(runner))
+    state.filter(|RunState { runner, .. }| RunnerProcess::of(runner.pid).as_ref() == Some(runner))
 }
 
 /// Records that this process runs the cluster, for [`is_run`]. It is internal to the project.

@@ -56,7 +56,7 @@ pub use keys::{KeyChoice, Sizes};
 pub use latency::{Bin, Latency};
 pub use operation::{Kind, Mix, MixError};
 pub use progress::Progress;
-pub use report::{sparkline, text};
+pub use report::{brief, detailed, sparkline, text};
 pub use run::Bench;
 pub use stall::Stall;
 pub use summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};

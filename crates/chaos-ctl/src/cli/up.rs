@@ -201,6 +201,7 @@ impl UpArgs {
             fresh: self.fresh,
             extra,
             other_ports,
+            fault_period_max: random.as_ref().map(RandomFaults::period_max),
             ..ClusterSetup::default()
         };
         let dashboard = match self.dashboard {

@@ -6,6 +6,7 @@ use std::fs;
 use std::io;
 use std::net::{TcpListener, ToSocketAddrs as _};
 use std::path::{Component, Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use futures_util::future::select_all;
@@ -14,6 +15,7 @@ use raft_api::cluster::{ClusterConfig, NodeConfig};
 use tokio::runtime::Handle;
 
 use crate::NodeId;
+use crate::events::micros;
 use crate::exit::Failure;
 use crate::observe::system::System;
 use crate::process::node_process::{Exit, Process, Recipe, end_groups};
@@ -36,6 +38,7 @@ pub(crate) struct Cluster {
     ready: bool,
     first_leader: Option<(u64, u64)>,
     problems: Vec<String>,
+    fault_period_max: Option<Duration>,
     // Fields are dropped in this order: first the spawner, with which all children die, then the
     // lock.
     spawner: Spawner,
@@ -57,6 +60,8 @@ pub(crate) struct ClusterSetup {
     /// The advice for the case that another process uses a port: how the user of this command can
     /// choose other ports.
     pub(crate) other_ports: &'static str,
+    /// The longest planned time between two random faults. A bench reads it from the state file.
+    pub(crate) fault_period_max: Option<Duration>,
 }
 
 /// Additional arguments and environment of one node.
@@ -109,6 +114,7 @@ impl Cluster {
             ready: false,
             first_leader: None,
             problems: Vec::new(),
+            fault_period_max: setup.fault_period_max,
             spawner,
             _lock: lock,
         })
@@ -237,6 +243,12 @@ impl Cluster {
         self.write_state()
     }
 
+    /// Records that no random fault will follow.
+    pub(crate) fn end_random_faults(&mut self) -> Result<(), Failure> {
+        self.fault_period_max = None;
+        self.renew_state()
+    }
+
     /// Kills all remaining processes of the nodes. Returns the processes that are still alive.
     pub(crate) async fn end_leftovers(&mut self) -> Vec<i32> {
         let latest: Vec<ProcessIdentity> = self.latest.values().cloned().collect();
@@ -267,6 +279,7 @@ impl Cluster {
             ready: self.ready,
             first_leader: self.first_leader,
             problems: self.problems.clone(),
+            fault_period_max_us: self.fault_period_max.map(micros),
             config: self.config.path.clone(),
             nodes: nodes.collect(),
         };

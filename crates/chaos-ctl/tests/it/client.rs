@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::readme::{commands, shell};
 use super::servers::built;
-use super::stage::{Stage, finish, text};
+use super::stage::{Stage, finish, text, wait_for};
 
 fn client(stage: &Stage, args: &[&str]) -> Output {
     let mut command = Command::new(built("raft-client"));
@@ -96,6 +96,34 @@ fn a_server_that_is_stopped_holds_up_no_command() {
         drop(stopped);
     }
     assert!(stage.run(&["down"]).status.success());
+}
+
+/// A short bench must not pass for a run with faults. After the last fault, a longer run would not
+/// help.
+#[test]
+fn a_bench_says_that_it_missed_the_faults() {
+    let stage = Stage::new();
+    let server = built("raft-server");
+    let bench = |faults: &[&str], is_ready: &dyn Fn() -> bool| {
+        let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
+        assert!(stage.run(&[&up, faults].concat()).status.success());
+        wait_for("the last fault", || is_ready().then_some(()));
+        let output = client(&stage, &["bench", "-n", "20", "--wait", "1m"]);
+        assert!(stage.run(&["down"]).status.success());
+        assert!(output.status.success(), "{output:?}");
+        text(&output.stdout)
+    };
+    let report = bench(&["--kill-interval", "10m"], &|| true);
+    assert!(report.contains("\nno fault fell into this run"), "{report}");
+    assert!(report.contains(" -z 21m and without -n\n"), "{report}");
+
+    let is_over = || {
+        let events = std::fs::read_to_string(stage.path(".raft/test/events.jsonl")).unwrap();
+        events.contains("that was the last fault")
+    };
+    let report =
+        bench(&["--kill-interval", "10m", "--first", "1ms", "--max-faults", "1"], &is_over);
+    assert!(!report.contains("no fault"), "{report}");
 }
 
 /// The commands in docs/client.md must succeed.

@@ -68,6 +68,8 @@ fn old_spellings_work_and_are_hidden() {
         ("raft-server disk-probe", "--json", "-o json", "cluster.yaml"),
         ("raft-client upgrade", "--json", "-o json", "-f nowhere"),
         ("raft-client bench", "--json", "-o json", "-f nowhere"),
+        ("raft-client bench", "--system raft", "--target raft", "-f nowhere"),
+        ("raft-client bench", "--outages-from 1s", "--gaps-from 1s", "-f nowhere"),
         ("raft-client", "get-config", "member list", "-f nowhere --json"),
         ("raft-client", "get-config", "config get", "-f nowhere --json"),
         ("raft-client", "get-leader", "leader", "-f nowhere --json"),

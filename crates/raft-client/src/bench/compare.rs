@@ -167,6 +167,7 @@ impl Comparison {
         }
         let both = [before, after];
         let rate = ComparisonRow::new("op/s", Unit::Rate, both.map(|run| run.ops_per_s));
+        let rate = rate.with_label("requests per second".to_owned());
         let mut rows = vec![rate.measured_with(before.measured().min(after.measured()))];
         rows.extend(outages(both));
         rows.extend(counts(both));
@@ -225,6 +226,14 @@ impl Comparison {
 
     fn worse_rows(&self) -> impl Iterator<Item = &ComparisonRow> {
         self.rows.iter().filter(|row| row.trend(self.noise) == Trend::Worse)
+    }
+
+    /// Internal to the program `raft-client`. Removes the values that are 0 in both runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_zeros(mut self) -> Self {
+        self.rows.retain(|row| 0.0 < row.before || 0.0 < row.after);
+        self
     }
 
     /// Formats the comparison as a table.
@@ -347,8 +356,8 @@ fn outages(both: [&Run; 2]) -> Vec<ComparisonRow> {
     for (name, class) in classes {
         let [Some(before), Some(after)] = both.map(class) else { continue };
         let figures = [
-            ("away", "downtime (total)", [before.total_us, after.total_us]),
-            ("longest", "downtime (longest)", [before.longest_us, after.longest_us]),
+            ("away", "outages (total)", [before.total_us, after.total_us]),
+            ("longest", "outages (longest)", [before.longest_us, after.longest_us]),
         ];
         let row = |(what, label, pair): (&str, &str, [u64; 2])| {
             let row =
@@ -443,11 +452,11 @@ mod tests {
         let rows: Vec<&str> = text.lines().collect();
         let expected = [
             "                              before       after    change",
-            "op/s                             970         980     +1.1%",
-            "write downtime (total)        511 ms      511 ms     +0.0%",
-            "write downtime (longest)      361 ms      361 ms     +0.0%",
-            "read downtime (total)              0           0     +0.0%",
-            "read downtime (longest)            0           0     +0.0%",
+            "requests per second              970         980     +1.1%",
+            "write outages (total)         511 ms      511 ms     +0.0%",
+            "write outages (longest)       361 ms      361 ms     +0.0%",
+            "read outages (total)               0           0     +0.0%",
+            "read outages (longest)             0           0     +0.0%",
             "failed                             0           0     +0.0%",
             "unknown                            1           1     +0.0%",
             "dropped                            0           0     +0.0%",
@@ -474,8 +483,8 @@ mod tests {
     #[test]
     fn what_was_not_done_is_worse() {
         let changes: [(&str, Change); 4] = [
-            ("read downtime (total)", |json| json["reads"]["total_us"] = 900_000.into()),
-            ("write downtime (longest)", |json| json["writes"]["longest_us"] = 500_000.into()),
+            ("read outages (total)", |json| json["reads"]["total_us"] = 900_000.into()),
+            ("write outages (longest)", |json| json["writes"]["longest_us"] = 500_000.into()),
             ("failed", |json| json["failed"] = 5.into()),
             ("dropped", |json| json["dropped"] = 900.into()),
         ];
@@ -509,7 +518,7 @@ mod tests {
         let compared = |after: &Run| Comparison::of(&few(100.0), after, 0.03).unwrap();
         let slower = compared(&few(40.0));
         let text = slower.text();
-        let row = "op/s                             100          40  too few to tell\n";
+        let row = "requests per second              100          40  too few to tell\n";
         assert!(
             text.contains(row) && !text.contains("-60.0%") && !text.contains("WORSE"),
             "{text}"

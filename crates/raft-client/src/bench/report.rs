@@ -1,11 +1,17 @@
 //! The report for people. It has at most 80 columns and shows only measured values.
 
+mod answer;
+mod brief;
 mod chart;
 #[cfg(test)]
 pub(super) mod example;
+#[cfg(test)]
+mod tests;
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
+
+use raft_api::fold::fold;
 
 use super::cpu::NodeCpu;
 use super::expect::carries;
@@ -18,6 +24,7 @@ use crate::numbers::{
     as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
 };
 
+pub use brief::brief;
 pub use chart::sparkline;
 
 /// Minimum number of values above a percentile. With fewer values the report marks the percentile.
@@ -26,74 +33,119 @@ const VALUES_ABOVE_MIN: f64 = 10.0;
 /// Maximum number of gaps and of failovers that the report lists.
 const LINES_MAX: usize = 10;
 
+/// The width of a terminal.
+const COLUMNS: usize = 80;
+
 /// Formats the whole report.
 pub fn text(summary: &Summary) -> String {
+    detailed(summary, "")
+}
+
+/// Internal to the program `raft-client`. Formats the whole report. `remarks` are lines that the
+/// report shows before its last figures.
+#[doc(hidden)]
+pub fn detailed(summary: &Summary, remarks: &str) -> String {
     let mut out = String::new();
-    write_report(&mut out, summary).expect("a string takes all");
+    write_report(&mut out, summary, remarks).expect("a string takes all");
     out
 }
 
-fn write_report(out: &mut String, summary: &Summary) -> fmt::Result {
-    heading(out, summary)?;
+fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
+    folded(out, 12, |out| heading(out, summary).and_then(|()| load(out, &summary.load)))?;
     counts(out, summary)?;
+    folded(out, 4, |out| problems(out, summary))?;
+    answers_without_effect(out, summary)?;
     services(out, summary)?;
     chart::availability(out, summary)?;
     failovers(out, summary)?;
     let (writes, reads) = (summary.writes, summary.reads);
-    gaps(out, "gaps      ", &summary.gaps, writes.or(reads))?;
+    gaps(out, "outages", &summary.gaps, writes.or(reads))?;
     if writes.is_some() {
-        gaps(out, "read gaps ", &summary.read_gaps, reads)?;
+        gaps(out, "outages of reads", &summary.read_gaps, reads)?;
     }
     latencies(out, summary)?;
     chart::histogram(out, &summary.histogram, &summary.latency_us)?;
     chart::throughput(out, summary)?;
     cost(out, summary)?;
-    errors(out, summary)?;
-    if let Some(verify) = &summary.verify {
-        verification(out, summary, verify)?;
+    failed_attempts(out, summary)?;
+    ending(out, summary, remarks)
+}
+
+/// Writes a part of the report, and folds its long lines between words.
+fn folded(
+    out: &mut String,
+    indent: usize,
+    write: impl FnOnce(&mut String) -> fmt::Result,
+) -> fmt::Result {
+    let mut part = String::new();
+    write(&mut part)?;
+    part.lines().try_for_each(|line| writeln!(out, "{}", fold(line, COLUMNS, indent)))
+}
+
+/// The end of every report: the errors, the checks of the run, and the answer.
+fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
+    let mut checks = String::new();
+    folded(&mut checks, 4, |out| {
+        if !summary.messages.is_empty() {
+            writeln!(out, "the first operations that did not succeed")?;
+        }
+        for message in &summary.messages {
+            writeln!(out, "  {message}")?;
+        }
+        if let Some(verify) = &summary.verify {
+            verification(out, summary, verify)?;
+        }
+        if let Some(error) = &summary.history_error {
+            writeln!(out, "the history is incomplete: {error}")?;
+        }
+        Ok(())
+    })?;
+    checks.push_str(remarks);
+    if !checks.is_empty() {
+        write!(out, "\n{checks}")?;
     }
-    if let Some(error) = &summary.history_error {
-        writeln!(out, "\nthe history is incomplete: {error}")?;
-    }
-    Ok(())
+    answer::write(out, summary)
 }
 
 fn heading(out: &mut String, summary: &Summary) -> fmt::Result {
     let Summary { load, cluster, .. } = summary;
-    let Load { mix, concurrency, key_bytes, value_bytes_min, value_bytes_max, .. } = load;
-    let Load { keys, key_choice, seed, connections, pipeline, .. } = load;
+    let Load { mix, concurrency, seed, pipeline, .. } = load;
+    let workers = match pipeline {
+        0 | 1 => format!("c={concurrency}"),
+        _ => format!("c={concurrency} x {pipeline} on streams"),
+    };
+    let how = match (load.rate_per_s, &load.arrivals) {
+        (Some(rate), Some(arrivals)) => format!("open loop, {rate}/s {arrivals}"),
+        _ => "closed loop".to_owned(),
+    };
+    writeln!(out, "raft-bench  {mix}  {workers}  {how}  seed {seed}")?;
+    let Cluster { name, nodes, up, leader, term, .. } = cluster;
+    writeln!(
+        out,
+        "cluster     {name}  at the start: {up}/{nodes} up, leader n{leader}, term {term}"
+    )
+}
+
+/// The settings of the load that the heading leaves out.
+fn load(out: &mut String, load: &Load) -> fmt::Result {
+    let Load { key_bytes, value_bytes_min, value_bytes_max, key_choice, connections, .. } = load;
     let sizes = if value_bytes_min == value_bytes_max {
         format!("{value_bytes_min}")
     } else {
         format!("{value_bytes_min}-{value_bytes_max}")
     };
-    let (keys, plural) = (grouped(*keys), if *connections == 1 { "" } else { "s" });
-    let workers = match pipeline {
-        0 | 1 => format!("c={concurrency}"),
-        _ => format!("c={concurrency} x {pipeline} on streams"),
-    };
-    writeln!(out, "raft-bench  {mix}  {workers}  keys {key_bytes} B, values {sizes} B")?;
-    writeln!(
-        out,
-        "            {keys} keys {key_choice}  {connections} connection{plural}  seed {seed}"
-    )?;
-    let how = match (load.rate_per_s, &load.arrivals) {
-        (Some(rate), Some(arrivals)) => format!("open loop, {rate}/s {arrivals}"),
-        _ => "closed loop".to_owned(),
-    };
-    let Cluster { name, nodes, up, leader, term, .. } = cluster;
-    writeln!(
-        out,
-        "cluster     {name}  at the start: {up}/{nodes} up, leader n{leader}, term {term}  {how}"
-    )?;
+    let (keys, plural) = (grouped(load.keys), if *connections == 1 { "" } else { "s" });
+    write!(out, "load        {keys} keys of {key_bytes} B, {key_choice}  values {sizes} B")?;
+    writeln!(out, "  {connections} connection{plural}")?;
     if load.consistency != "linearizable" || load.read_from != "leader" {
         writeln!(out, "reads       {}, from {}", load.consistency, load.read_from)?;
     }
-    writeln!(out, "{}", "-".repeat(76))
+    Ok(())
 }
 
+/// Programs read the line that begins with `ok`, so its format must not change.
 fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
-    let Summary { ok, failed, unknown, retries, duplicates, elapsed, ops_per_s, .. } = summary;
+    let Summary { ok, failed, unknown, retries, elapsed, ops_per_s, .. } = summary;
     let counts = format!(
         "ok {}   failed {}   unknown {}   retried {}",
         grouped(*ok),
@@ -106,13 +158,17 @@ fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
         _ => seconds(*elapsed),
     };
     let rate = format!("{took}   {} op/s", grouped(rounded(*ops_per_s)));
+    writeln!(out, "{}\n  {counts:<50}{rate:>24}", "-".repeat(76))
+}
+
+/// The reasons not to trust the figures or the cluster.
+fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.interrupted {
         writeln!(out, "  the run was interrupted")?;
     }
     if summary.gave_up {
         writeln!(out, "  the run ended early: the cluster acknowledged nothing any more")?;
     }
-    writeln!(out, "  {counts:<50}{rate:>24}")?;
     stalls(out, summary)?;
     for sign in &summary.forgotten {
         let has_lost_entries = show_lost_entries(std::slice::from_ref(sign));
@@ -123,20 +179,28 @@ fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
         let dropped = grouped(summary.dropped);
         writeln!(out, "  {dropped} dropped: no worker was free in time to send them")?;
     }
-    if 0 < *duplicates {
-        let writes = if *duplicates == 1 { "write was" } else { "writes were" };
+    if summary.ok == 0 {
+        writeln!(out, "  the cluster acknowledged nothing")?;
+    } else if let Some(last) = summary.gaps.last().filter(|gap| gap.leader_after == 0) {
+        let what = if summary.writes.is_some() { "write" } else { "read" };
+        writeln!(out, "  no {what} was completed in the last {} of the run", span(last.length))?;
+    }
+    Ok(())
+}
+
+/// The successful operations that changed nothing or found nothing.
+fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
+    if 0 < summary.duplicates {
+        let writes = if summary.duplicates == 1 { "write was" } else { "writes were" };
         writeln!(
             out,
             "  {} repeated {writes} recognised by the session, not applied again",
-            grouped(*duplicates)
+            grouped(summary.duplicates)
         )?;
     }
     for OpSummary { op, in_vain, ok, .. } in summary.ops.iter().filter(|op| 0 < op.in_vain) {
         let what = if *op == "get" { "found no value" } else { "found another value" };
         writeln!(out, "  {} of {} {op}s {what}", grouped(*in_vain), grouped(*ok))?;
-    }
-    if *ok == 0 {
-        return writeln!(out, "  the cluster acknowledged nothing");
     }
     Ok(())
 }
@@ -167,7 +231,7 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     for (name, service) in [("writes", summary.writes), ("reads", summary.reads)] {
         let Some(service) = service else { continue };
-        let Service { available, outages, longest, total, unasked, .. } = service;
+        let Service { available, unasked, .. } = service;
         let one = name.trim_end_matches('s');
         let Some(available) = available else {
             writeln!(out, "  {name:<7}no {one}s were sent, so their availability is unknown")?;
@@ -175,11 +239,7 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
         };
         // The percentage is rounded down, so 100 % means no outage at all.
         let percent = (available * 10_000.0).floor() / 100.0;
-        let what = match outages {
-            0 => "no outage".to_owned(),
-            1 => format!("1 outage of {}", span(longest)),
-            _ => format!("{outages} outages, longest {}, together {}", span(longest), span(total)),
-        };
+        let what = outages_in_words(&service);
         writeln!(out, "  {name:<7}available {percent:.2}%   {what}")?;
         if !unasked.is_zero() {
             let unasked = span(unasked);
@@ -191,7 +251,16 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     let (gap, changes) = (milliseconds(summary.longest_gap), summary.leader_changes);
     let what = if summary.writes.is_some() { "write" } else { "read" };
-    writeln!(out, "  longest time without an acknowledged {what} {gap}   leader changes {changes}")
+    writeln!(out, "  longest time without a {what} {gap}   leader changes {changes}")
+}
+
+fn outages_in_words(service: &Service) -> String {
+    let (longest, total) = (span(service.longest), span(service.total));
+    match service.outages {
+        0 => "no outage".to_owned(),
+        1 => format!("1 outage of {longest}"),
+        outages => format!("{outages} outages, longest {longest}, together {total}"),
+    }
 }
 
 fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
@@ -318,7 +387,8 @@ fn gaps(
     if gaps.is_empty() {
         return Ok(());
     }
-    writeln!(out, "\n{title}  at       length     leader        term")?;
+    writeln!(out, "\n{title} without a failover")?;
+    writeln!(out, "            at       length     leader        term")?;
     if LINES_MAX < gaps.len() {
         gaps.sort_by_key(|gap| std::cmp::Reverse(gap.length));
         gaps.truncate(LINES_MAX);
@@ -341,7 +411,7 @@ fn gaps(
     Ok(())
 }
 
-fn errors(out: &mut String, summary: &Summary) -> fmt::Result {
+fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
     if !summary.errors.is_empty() {
         let recovered = summary.failed + summary.unknown == 0;
         let how = if recovered { ", all repeated successfully" } else { "" };
@@ -361,36 +431,24 @@ fn errors(out: &mut String, summary: &Summary) -> fmt::Result {
         }
         writeln!(out, "{line}")?;
     }
-    if !summary.messages.is_empty() {
-        writeln!(out, "\nthe first operations that did not succeed")?;
-    }
-    for message in &summary.messages {
-        writeln!(out, "  {message}")?;
-    }
     Ok(())
 }
 
 fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> fmt::Result {
     let verdict = match verify {
         Verification::Done(verdict) => verdict,
-        Verification::Undone(why) => return writeln!(out, "\nverify      not possible: {why}"),
+        Verification::Undone(why) => return writeln!(out, "verify      not possible: {why}"),
     };
     let VerifyResult { checked, lost, applied_twice, unexpected, unknown_applied, .. } = verdict;
     if *checked + verdict.reads == 0 {
-        writeln!(out, "\nverify      no write was acknowledged, so there is nothing to verify")?;
+        writeln!(out, "verify      no write was acknowledged, so there is nothing to verify")?;
     }
     let (checked, lost, twice) = (grouped(*checked), grouped(*lost), grouped(*applied_twice));
     if summary.ops.iter().any(|op| op.op == "append") {
-        writeln!(
-            out,
-            "\nverify {checked} acknowledged writes: {lost} lost, {twice} applied twice"
-        )?;
+        writeln!(out, "verify {checked} acknowledged writes: {lost} lost, {twice} applied twice")?;
     } else {
         // An overwritten value cannot be checked, and a repeated put leaves no trace.
-        writeln!(
-            out,
-            "\nverify the last acknowledged write to each of {checked} keys: {lost} lost"
-        )?;
+        writeln!(out, "verify the last acknowledged write to each of {checked} keys: {lost} lost")?;
     }
     if 0 < summary.warmup_writes {
         writeln!(out, "  {} of these writes are from the warm-up", grouped(summary.warmup_writes))?;
@@ -409,125 +467,4 @@ fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> f
         writeln!(out, "  {finding}")?;
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::super::Stall;
-    use super::example::{MS, latency, summary};
-    use super::*;
-
-    #[test]
-    fn a_run_with_an_outage() {
-        let expected = "\
-raft-bench  put=80,get=20  c=10  keys 16 B, values 128 B
-            10 000 keys zipf:0.99  4 connections  seed 7
-cluster     demo  at the start: 3/3 up, leader n2, term 1  closed loop
-----------------------------------------------------------------------------
-  the run was interrupted
-  ok 11 644   failed 0   unknown 1   retried 61            12.0 s   970 op/s
-  3 repeated writes were recognised by the session, not applied again
-  writes available 96.97%   2 outages, longest 361 ms, together 511 ms
-  reads  available 100.00%   no outage
-  longest time without an acknowledged write 361 ms   leader changes 1
-
-availability  1 cell = 100 ms   # ok  + below half  . part outage  X none
-     0s ##############################.XXX######  ^ 3.02 s KILL n2 leader
-     4s ##############################...#######
-     8s #######################################.
-    12s X
-
-failovers   at  leader term   by         detect  elect redirect  outage retries
-                                             ms     ms       ms      ms
-    1   3.02 s  n2>n3  1>2    kill         12.3    318     30.7     361      61
-
-gaps        at       length     leader        term
-        7.09 s       150 ms     n2            1
-        11.9 s       110 ms     n2 > none     1, not ended
-
-latency ms       p50     p90     p99   p99.9  p99.99     max    mean          n
-  put           8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      9 644
-   corrected    8.47    15.7    34.4    ~412  ~1 300   1 362    10.3      9 700
-   steady       8.47    15.7    34.4   ~41.0  ~1 300   1 362    10.3      5 002
-  get           8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      2 000
-  round trip    8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      5 000
-
-  up to ms     4 |####                               8.6%
-             6.3 |########                          17.2%
-              10 |################################  68.7%  p50
-              16 |##                                 5.5%  p90
-           2 500 |                                  <0.1%  p99 p99.9 p99.99 max
-
-  op/s, 500 ms a bar  ██████▂█████████████████  min 240  max 1 000
-
-cpu us/op   client 34.4   leader n3 68.7
-
-failed attempts
-  30 connection lost  2 not leader
-
-the first operations that did not succeed
-  the write may or may not be done: no answer in time after 5s
-
-verify the last acknowledged write to each of 9 644 keys: 1 lost
-  1 200 of these writes are from the warm-up
-verify 2 000 reads: 0 stale or wrong
-  applied writes with an unknown outcome: 1
-  worker 3: acknowledged write 17 is lost
-";
-        let shown = text(&summary());
-        assert_eq!(shown, expected, "{shown}");
-        assert!(shown.lines().all(|line| line.chars().count() <= 80));
-    }
-
-    /// The report must not blame the cluster for a pause of the benchmark.
-    #[test]
-    fn a_bench_that_stood_still() {
-        let mut summary = summary();
-        let one = Stall { at: MS(3_050), length: MS(310), asleep: false };
-        summary.stalls = vec![one, Stall { at: MS(9_000), length: MS(260), asleep: false }];
-        let shown = text(&summary);
-        for part in [
-            "\n  THE BENCH WAS PAUSED 2 times, longest 310 ms at 3.05 s\n",
-            "\n     0s ##############################.zzz######  ^ 3.02 s KILL n2 leader",
-        ] {
-            assert!(shown.contains(part), "{part}: {shown}");
-        }
-        assert!(shown.lines().all(|line| line.chars().count() <= 80), "{shown}");
-        summary.stalls = vec![Stall { at: MS(500), length: MS(7_200_000), asleep: true }];
-        let shown = text(&summary);
-        assert!(
-            shown.contains("\n    its machine was suspended; latencies and outages exclude it"),
-            "{shown}"
-        );
-    }
-
-    /// The report marks a percentile if too few values support it.
-    #[test]
-    fn a_short_run() {
-        let mut summary = summary();
-        summary.ops[1].latency_us.count = 999;
-        let text = text(&summary);
-        let row = text.lines().find(|line| line.starts_with("  get ")).unwrap();
-        assert!(row.contains("  15.7   ~34.4    ~361  ~1 300   1 362"), "{row}");
-    }
-
-    /// The report of an open loop shows how late operations were sent, and how many were dropped.
-    #[test]
-    fn an_open_loop() {
-        let mut summary = summary();
-        summary.load.rate_per_s = Some(5000.0);
-        summary.load.arrivals = Some("poisson".into());
-        summary.dropped = 1_200;
-        summary.schedule_lag_us = Some(Latency { count: 11_644, p50: 40, ..Latency::default() });
-        summary.ops[0].service_us = Some(latency(9_644, 300_000));
-        let text = text(&summary);
-        for part in [
-            "open loop, 5000/s poisson",
-            "1 200 dropped: no worker was free in time to send them",
-            "\n  waited for a free worker, before the first attempt\n                0.04",
-            "\n   service      8.47",
-        ] {
-            assert!(text.contains(part), "{part}: {text}");
-        }
-    }
 }

@@ -5,6 +5,7 @@ mod explain;
 mod keys;
 mod live;
 mod lookout;
+mod missed_faults;
 mod options;
 mod screen;
 
@@ -55,7 +56,8 @@ impl BenchArguments {
             let message = "--tui needs a terminal on standard error".to_owned();
             return Err(Failure::usage(message, Some(hint)));
         }
-        let preparing = Bench::prepare_with(options, target.certificate.clone(), plan, self.wait());
+        let preparing =
+            Bench::prepare_with(options, target.certificate.clone(), plan.clone(), self.wait());
         let mut bench = tokio::select! {
             bench = preparing => bench.map_err(|error| self.blame(error))?,
             () = signals.next() => {
@@ -79,34 +81,29 @@ impl BenchArguments {
             .map_err(|error| Failure::internal(format!("could not open the screen: {error}")))?;
         let lookout = Lookout::new(bench.client().cloned());
         let gaps = bench.watch_gaps();
-        let running = bench.run();
+        let (running, region) = (bench.run(), live::Region::default());
+        let told = (!self.tui()).then_some(format);
         let mut summary = tokio::select! {
             summary = running => summary,
-            never = live::show(watch, goal, lookout, screen, format) => match never {},
+            never = live::show(watch, goal, lookout, screen, &region, format) => match never {},
             never = live::tell_gaps(gaps) => match never {},
-            never = obey(&mut signals, &stop_handle, (!self.tui()).then_some(format)) => match never {},
+            never = obey(&mut signals, &stop_handle, &region, told) => match never {},
         };
+        drop(region); // The report takes the place of the progress.
         signals.keys = None; // The shell needs the terminal again.
         let after = baselines.judge(&mut summary, baseline.as_ref())?;
+        let missed = missed_faults::remark(&plan, &summary);
         let (data, note) = if format == Format::Json {
-            let is_well = after.verdict == Verdict::Done && after.saved;
-            (as_json(&summary)?, (!is_well).then(|| after.text.clone()))
+            json_report(&summary, &after, missed)?
         } else {
-            (bench::text(&summary) + &after.text, None)
+            let report = if baselines.has_details { bench::detailed } else { bench::brief };
+            (report(&summary, &(after.text.clone() + &missed.unwrap_or_default())), None)
         };
         let verdict = summary.verdict().max(after.verdict);
         if format == Format::Json && verdict != Verdict::Done {
             complain(&failure(verdict, &summary, &after).to_string());
         }
-        // The reader of the report may stall. A signal ends this wait too.
-        let printed = tokio::task::spawn_blocking(move || emit(data.as_bytes()));
-        let verdict = tokio::select! {
-            printed = printed => {
-                printed.map_err(|error| Failure::internal(error.to_string()))??;
-                verdict
-            }
-            () = signals.next() => verdict.max(Verdict::Interrupted),
-        };
+        let verdict = verdict.max(print(data, &mut signals).await?);
         Ok(Done { note, code: verdict.exit_code(), ..Done::default() })
     }
 }
@@ -115,6 +112,32 @@ impl BenchArguments {
     /// The data for the full screen.
     fn view(&self, bench: &Bench) -> View {
         View::new(bench.cluster().name.clone(), self.interval(), Box::new(bench.watch_faults()))
+    }
+}
+
+/// The report as JSON, and the note that follows it if the run has a problem. `missed` is the remark
+/// about missed faults.
+fn json_report(
+    summary: &Summary,
+    after: &Afterwards,
+    missed: Option<String>,
+) -> Result<(String, Option<String>), Failure> {
+    if let Some(missed) = missed {
+        say(Format::Json, "note", missed.trim_end());
+    }
+    let is_well = after.verdict == Verdict::Done && after.saved;
+    Ok((as_json(summary)?, (!is_well).then(|| after.text.clone())))
+}
+
+/// Prints the report. Its reader may stall, so a signal ends this wait too.
+async fn print(report: String, signals: &mut Signals) -> Result<Verdict, Failure> {
+    let printed = tokio::task::spawn_blocking(move || emit(report.as_bytes()));
+    tokio::select! {
+        printed = printed => {
+            printed.map_err(|error| Failure::internal(error.to_string()))??;
+            Ok(Verdict::Done)
+        }
+        () = signals.next() => Ok(Verdict::Interrupted),
     }
 }
 
@@ -244,7 +267,12 @@ impl Signals {
 /// Obeys signals. The first signal stops the load. The second signal, or the end of a time limit,
 /// gives up the operations that are still under way. Later signals end the verification. If only
 /// the verification is left, the first signal ends it.
-async fn obey(signals: &mut Signals, stop_handle: &StopHandle, told: Option<Format>) -> Infallible {
+async fn obey(
+    signals: &mut Signals,
+    stop_handle: &StopHandle,
+    region: &live::Region,
+    told: Option<Format>,
+) -> Infallible {
     signals.next().await;
     if stop_handle.is_reading_back() {
         stop_handle.leave();
@@ -253,7 +281,7 @@ async fn obey(signals: &mut Signals, stop_handle: &StopHandle, told: Option<Form
     let words = "interrupted: waiting for open operations. Interrupt again to give them up";
     match told {
         Some(Format::Json) => say(Format::Json, "note", words),
-        Some(_) => complain(&format!("\n{words}")),
+        Some(_) => complain(&region.replace_with(words)),
         None => (), // The screen shows it.
     }
     stop_handle.stop();
@@ -289,11 +317,7 @@ fn warn_of_debug_builds(bench: &Bench, format: Format) {
         (false, true) => "THIS CLIENT IS A DEBUG BUILD",
         (false, false) => return,
     };
-    say(
-        format,
-        "warning",
-        &format!("*** {what}, so the cluster is slower than usual. Build with --release. ***"),
-    );
+    say(format, "warning", &format!("*** {what}. Use --release for true figures. ***"));
 }
 
 fn warn_of_replacement(plan: &Plan, format: Format) {

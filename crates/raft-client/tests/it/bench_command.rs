@@ -46,6 +46,30 @@ fn a_verified_bench_finds_what_a_cluster_loses_or_repeats() {
     }
 }
 
+/// Both reports end with the answer, and have the line that programs read.
+#[test]
+fn details_come_on_request() {
+    let fakes = Fakes::start(1);
+    for more in [None, Some("--details")] {
+        let addr = fakes.addr(1);
+        let bench = ["--endpoints", &*addr, "bench", "-n", "200"];
+        let output = run(&[&bench[..], more.as_slice()].concat());
+        let report = stdout(&output);
+        assert_eq!(report.contains("\nlatency ms "), more.is_some(), "{report}");
+        assert!(report.contains("\n  ok 200   failed 0   unknown 0   retried "), "{report}");
+        let answer = report.rsplit("\n\n").next().unwrap();
+        let names: Vec<_> = answer.lines().filter_map(|line| line.split("  ").next()).collect();
+        let expected = [
+            "successful requests",
+            "requests per second",
+            "average latency",
+            "p99 latency",
+            "outages",
+        ];
+        assert_eq!(names, expected, "{report}");
+    }
+}
+
 /// The report has the JSON format, with fewer writes than workers and with empty values.
 #[test]
 fn a_bench_reports_json() {
@@ -158,7 +182,7 @@ fn a_bench_gives_up_when_the_cluster_is_gone_for_good() {
     fakes.script(1, [Act::Hang; 1000]);
     // The run waits neither for the timeout of a write nor for a second attempt.
     let bench = ["bench", "-c", "2", "-t", "10m", "--op-deadline", "10m", "--give-up", "300ms"];
-    let output = run(&[&["--endpoints", &*addr][..], &bench].concat());
+    let output = run(&[&["--endpoints", &*addr][..], &bench, &["--details"]].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     assert!(stdout(&output).contains("the run ended early"), "{}", stdout(&output));
     assert!(stdout(&output).contains("ok 0   failed 0   unknown 2"), "{}", stdout(&output));
@@ -230,13 +254,13 @@ fn refusals_are_no_outage() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Refuse(Refusal::TooLarge); 1000]);
-    let bench = ["bench", "-c", "1", "-n", "1000"];
+    let bench = ["bench", "-c", "1", "-n", "1000", "--details"];
     let output = run(&[&["--endpoints", &*addr][..], &bench].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     let report = stdout(&output);
     assert!(report.contains("ok 0   failed 1 000   unknown 0"), "{report}");
     assert!(report.contains("\n  the cluster acknowledged nothing\n"), "{report}");
-    assert!(!report.contains("gaps"), "{report}");
+    assert!(!report.contains("without a failover"), "{report}");
 }
 
 /// Very short timeouts apply only to the writes. The client still finds the cluster and reads the

@@ -106,11 +106,11 @@ fn a_key_ends_the_run_and_the_terminal_is_as_before() {
         assert!(!terminal.echoes(), "nothing is shown of what is typed");
         terminal.press(key);
         terminal.await_text("\x1b[?1049l");
-        terminal.await_text("cpu us/op");
+        terminal.await_text("p99 latency");
         assert_eq!(terminal.child.wait().unwrap().code(), Some(130));
         assert!(terminal.echoes(), "as before");
         let (_, after) = terminal.seen.split_once("\x1b[?1049l").unwrap();
-        for part in ["the run was interrupted", "latency ms", "failed 0   unknown 0"] {
+        for part in ["the run was interrupted", "average latency", "failed 0   unknown 0"] {
             assert!(after.contains(part), "{part} in {after}");
         }
     }

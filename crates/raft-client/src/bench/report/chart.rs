@@ -87,7 +87,7 @@ pub(super) fn throughput(out: &mut String, summary: &Summary) -> fmt::Result {
     let whole = summary.elapsed.as_millis() / cell.as_millis();
     let whole = usize::try_from(whole).unwrap_or(usize::MAX);
     let mut cells = cells(slots, width);
-    cells.resize(whole.min(CELLS_MAX.max(cells.len())), 0);
+    cells.resize(whole, 0);
     if cells.len() < 4 {
         return Ok(());
     }
@@ -110,46 +110,71 @@ fn seconds_short(span: Duration) -> String {
 /// The possible widths of a cell, in slots of a tenth of a second.
 const WIDTHS: [usize; 9] = [1, 2, 5, 10, 20, 50, 100, 300, 600];
 
-/// The smallest width of a cell with which the run has at most `cells_max` cells. A very long run
-/// has more cells.
+/// The smallest width of a cell with which the run has at most `cells_max` cells. The cells of a
+/// very long run have whole minutes.
 fn cell_slots(elapsed: Duration, cells_max: usize) -> usize {
-    let slots = usize::try_from(elapsed.as_millis() / SLOT.as_millis()).unwrap_or(usize::MAX);
+    let slots = elapsed.as_millis().div_ceil(SLOT.as_millis());
+    let slots = usize::try_from(slots).unwrap_or(usize::MAX);
     let fits = |width: &&usize| slots.div_ceil(**width) <= cells_max;
-    WIDTHS.iter().find(fits).copied().unwrap_or(600)
+    WIDTHS.iter().find(fits).copied().unwrap_or_else(|| slots.div_ceil(cells_max * 600) * 600)
 }
 
 /// Number of cells in a line of the map.
 const LINE: usize = 40;
 
-/// Maximum number of lines of the map. A very long run has more lines.
+/// Maximum number of lines of the map.
 const LINES: usize = 6;
 
 /// Maximum number of faults that are named beside a line of the map.
-const FAULTS_MAX: usize = 4;
+pub(super) const FAULTS_MAX: usize = 4;
 
 /// Number of columns beside a line of the map.
 const BESIDE: usize = 30;
 
-/// Maximum number of bars of the throughput. A very long run has more bars.
-const CELLS_MAX: usize = 100_000;
+/// The limits of a map.
+#[derive(Clone, Copy)]
+struct MapSize {
+    lines_max: usize,
+    /// Maximum number of faults that are named beside a line.
+    faults_max: usize,
+}
 
 /// Draws a map of the times with and without successful operations, and names the faults beside it.
 /// Only runs with an outage or a fault have this map. If a run has writes and reads, the reads get
 /// their own map if they had an outage.
 pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
-    let all = outages(&summary.gaps, summary.writes.or(summary.reads));
+    let size = MapSize { lines_max: LINES, faults_max: FAULTS_MAX };
+    first_map(out, summary, size)?;
     let reads = outages(&summary.read_gaps, summary.reads.filter(|_| summary.writes.is_some()));
-    let Slices { slots, read_slots, .. } = &*summary.slices;
-    if !all.is_empty() || !summary.events.is_empty() {
-        let mut slots = slots.clone();
-        if summary.writes.is_some() {
-            for (all, reads) in slots.iter_mut().zip(read_slots) {
-                *all = all.saturating_sub(*reads);
-            }
-        }
-        map(out, summary, "availability ", &slots, &all)?;
+    if reads.is_empty() {
+        return Ok(());
     }
-    if reads.is_empty() { Ok(()) } else { map(out, summary, "reads        ", read_slots, &reads) }
+    map(out, summary, "reads        ", &summary.slices.read_slots, &reads, size)
+}
+
+/// Draws the first map of [`availability`] in a single line.
+pub(super) fn availability_in_a_line(
+    out: &mut String,
+    summary: &Summary,
+    faults_max: usize,
+) -> fmt::Result {
+    first_map(out, summary, MapSize { lines_max: 1, faults_max })
+}
+
+/// Draws the map of the writes, or of the reads in a run without writes.
+fn first_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result {
+    let all = outages(&summary.gaps, summary.writes.or(summary.reads));
+    if all.is_empty() && summary.events.is_empty() {
+        return Ok(());
+    }
+    let Slices { slots, read_slots, .. } = &*summary.slices;
+    let mut slots = slots.clone();
+    if summary.writes.is_some() {
+        for (all, reads) in slots.iter_mut().zip(read_slots) {
+            *all = all.saturating_sub(*reads);
+        }
+    }
+    map(out, summary, "availability ", &slots, &all, size)
 }
 
 /// Draws the map of a class of operations.
@@ -159,8 +184,9 @@ fn map(
     title: &str,
     slots: &[u32],
     outages: &[(Duration, Duration)],
+    size: MapSize,
 ) -> fmt::Result {
-    let width = cell_slots(summary.elapsed, LINE * LINES);
+    let width = cell_slots(summary.elapsed, LINE * size.lines_max);
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
     let mut counts = cells(slots, width);
     // Adds the cells after the last successful operation.
@@ -190,7 +216,7 @@ fn map(
         }
         let end = start + cell * u32::try_from(LINE).unwrap_or(u32::MAX);
         let events = summary.events.iter().filter(|it| start <= it.at && it.at < end);
-        let mut aside = aside(events).into_iter();
+        let mut aside = aside(events, size.faults_max).into_iter();
         let first = aside.next().unwrap_or_default();
         let line = format!("  {:>4.0}s {marks:<40}  {first}", start.as_secs_f64());
         writeln!(out, "{}", line.trim_end())?;
@@ -202,9 +228,9 @@ fn map(
 }
 
 /// The lines beside a line of the map. They name its faults.
-fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>) -> Vec<String> {
+fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
     let mut lines = Vec::new();
-    for fault in faults.by_ref().take(FAULTS_MAX) {
+    for fault in faults.by_ref().take(faults_max) {
         let mut line = format!("^ {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
             if BESIDE <= line.len() + word.len() {
@@ -216,6 +242,7 @@ fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>) -> Vec<String> {
     }
     match faults.count() {
         0 => (),
+        all if lines.is_empty() => lines.push(format!("faults: {all}")),
         more => lines.push(format!("  and {more} more")),
     }
     lines
@@ -288,6 +315,6 @@ mod tests {
     #[test]
     fn cells_are_as_fine_as_fits() {
         let slots = |seconds| cell_slots(Duration::from_secs(seconds), 50);
-        assert_eq!([slots(1), slots(5), slots(6), slots(60), slots(3600)], [1, 1, 2, 20, 600]);
+        assert_eq!([slots(1), slots(5), slots(6), slots(60), slots(3600)], [1, 1, 2, 20, 1200]);
     }
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use raft_api::Verdict;
+use raft_api::fold::fold;
 use raft_client::bench::{
     self, CompareError, Comparison, Ending, Expectation, Kept, Plan, Run, Summary,
 };
@@ -35,9 +36,11 @@ pub(super) struct Baselines<'a> {
     pub(super) against: Option<&'a str>,
     pub(super) noise: f64,
     pub(super) expectations: &'a [Expectation],
+    /// Whether a comparison also lists the values that are 0 in both runs.
+    pub(super) has_details: bool,
 }
 
-/// The output after the report.
+/// What is known only after the run: the remarks for the report, and their verdict.
 pub(super) struct Afterwards {
     pub(super) text: String,
     /// The worst result: an expectation that was not met or could not be checked, or a file that
@@ -53,7 +56,16 @@ impl Afterwards {
     }
 
     fn say(&mut self, line: std::fmt::Arguments<'_>) {
-        writeln!(self.text, "{line}").expect("a string takes all");
+        writeln!(self.text, "{}", fold(&line.to_string(), 80, 4)).expect("a string takes all");
+    }
+
+    /// Names a place in one line, so that it can be copied. A place in the current directory gets
+    /// its shorter, relative path.
+    fn name_place(&mut self, words: &str, path: &Path) {
+        let here = std::env::current_dir().unwrap_or_default();
+        let near = path.strip_prefix(here).ok().filter(|near| near.file_name().is_some());
+        writeln!(self.text, "{words} {}", near.unwrap_or(path).display())
+            .expect("a string takes all");
     }
 
     fn could_not_write(&mut self, path: &Path, error: &std::io::Error) {
@@ -197,7 +209,9 @@ impl Baselines<'_> {
                         // The report of this run shows its own lost writes.
                         Ending::Inconclusive | Ending::Unsafe => after.find(Verdict::Inconclusive),
                     }
-                    after.say(format_args!("\n{}", comparison.text().trim_end()));
+                    let shown =
+                        if self.has_details { comparison } else { comparison.without_zeros() };
+                    after.text.push_str(&shown.text());
                 }
                 Err(why) => {
                     after.find(Verdict::TooSlow);
@@ -217,7 +231,7 @@ impl Baselines<'_> {
         if let Some((wanted, made)) = place {
             let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
             match written {
-                Ok(dir) => after.say(format_args!("saved {}", dir.display())),
+                Ok(dir) => after.name_place("saved", &dir),
                 Err(error) => after.could_not_write(&wanted, &error),
             }
         }
@@ -236,7 +250,7 @@ impl Baselines<'_> {
             let again = if path.exists() { " instead of an older run" } else { "" };
             match save(&path, summary) {
                 Ok(()) => {
-                    after.say(format_args!("saved as {name}{again}: {}", path.display()));
+                    after.name_place(&format!("saved as {name}{again}:"), &path);
                     let undone = summary.failed + summary.unknown + summary.dropped;
                     if 0 < undone {
                         after.say(format_args!(

@@ -47,7 +47,7 @@ co (coordinated omission)
 const OUTAGE: &str = "\
 outage
   A time in which at least one operation was open, but none succeeded. It lasts
-  at least --gaps-from (100 ms) and at least 20 times the median interval
+  at least --outages-from (100 ms) and at least 20 times the median interval
   between two successful operations. Writes and reads have separate outages. A
   refusal (for example, of a value that is too large) is an answer. An
   operation is open from the moment it is sent. Before that, it may wait for a
@@ -68,9 +68,9 @@ failover
               none.
   at          When the leader was lost: at the fault, if a chaos run reports
               one, or else at the last operation that the leader completed.
-  detect      From there to the first failed attempt. - if no attempt failed.
-  elect       From there to the first answer with the new term.
-  redirect    From there to the first completed operation.
+  detect      From the loss to the first failed attempt. - if none failed.
+  elect       From the end of detect to the first answer with the new term.
+  redirect    From the end of elect to the first completed operation.
   outage      The time without a completed operation.
   retries     The failed attempts in this time.
 ";

@@ -1,6 +1,7 @@
 //! Shows the progress of a run: some lines that are updated in place on a terminal, or a new line
 //! for each interval in a file or pipe.
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::fmt::Write as _;
 use std::io;
@@ -41,9 +42,9 @@ pub(super) struct Goal {
 
 /// The lines that are updated in place. Dropping the region erases them.
 #[derive(Default)]
-struct Region {
+pub(super) struct Region {
     /// The number of lines on the terminal.
-    lines: usize,
+    lines: Cell<usize>,
 }
 
 /// Shows the progress on standard error until this future is dropped. Uses the full screen if it is
@@ -53,12 +54,12 @@ pub(super) async fn show(
     goal: Goal,
     mut lookout: Lookout,
     screen: Option<Screen>,
+    region: &Region,
     format: Format,
 ) -> Infallible {
     if let Some(screen) = screen {
         return screen.show(watch, goal, lookout).await;
     }
-    let mut region = Region::default();
     let is_terminal = Terminal::of(&io::stderr()).is_some();
     let every = if is_terminal { ON_A_TERMINAL } else { ELSEWHERE };
     let mut ticks = interval_at(Instant::now() + QUIET, every);
@@ -228,18 +229,24 @@ fn bar(part: f64) -> String {
 impl Region {
     /// Replaces the lines on the terminal. Cuts lines that are too long, because a folded line would
     /// take two rows.
-    fn draw(&mut self, text: &str, terminal: Terminal, headline: &Headline) -> String {
-        let mut drawn = back(self.lines);
-        self.lines = 0;
-        for line in text.lines() {
+    fn draw(&self, text: &str, terminal: Terminal, headline: &Headline) -> String {
+        let mut drawn = back(self.lines.replace(text.lines().count()));
+        for (row, line) in text.lines().enumerate() {
             // Erasing the rest of a full line would erase its last character.
             let cut: String = line.chars().take(terminal.columns - 1).collect();
-            let is_alarm = self.lines == 0 && headline.is_alarm;
+            let is_alarm = row == 0 && headline.is_alarm;
             let line = if is_alarm { terminal.paint(Colour::Red, &cut) } else { cut };
             push(&mut drawn, format_args!("{line}\x1b[K\n"));
-            self.lines += 1;
         }
         drawn + ERASE_BELOW
+    }
+
+    /// The output that shows a message in the place of the lines. The next lines appear below it.
+    pub(super) fn replace_with(&self, message: &str) -> String {
+        match self.lines.take() {
+            0 => format!("\n{message}"), // The terminal may have printed `^C`.
+            lines => back(lines) + ERASE_BELOW + message,
+        }
     }
 }
 
@@ -253,8 +260,8 @@ fn back(lines: usize) -> String {
 
 impl Drop for Region {
     fn drop(&mut self) {
-        if 0 < self.lines {
-            let erase = back(self.lines) + ERASE_BELOW;
+        if 0 < self.lines.get() {
+            let erase = back(self.lines.get()) + ERASE_BELOW;
             drop(io::Write::write_all(&mut Stderr, erase.as_bytes()));
         }
     }
@@ -298,7 +305,7 @@ mod tests {
     /// Draws these moments one after the other on a terminal, and returns its screen.
     fn drawn(moments: &[Progress], columns: usize) -> String {
         let terminal = Terminal { columns, has_colours: true };
-        let mut region = Region::default();
+        let region = Region::default();
         let mut emulator = Emulator::new(columns);
         emulator.feed("$ raft-client bench\n");
         let mut before = Progress::default();
@@ -308,7 +315,7 @@ mod tests {
             emulator.feed(&region.draw(&picture, terminal, &headline));
             before = now.clone();
         }
-        region.lines = 0; // Nothing to erase on standard error.
+        region.lines.set(0); // Nothing to erase on standard error.
         emulator.text()
     }
 
@@ -335,6 +342,19 @@ mod tests {
         let elapsed = Duration::from_secs(70);
         let later = Progress { elapsed, reading_back: true, ..progress() };
         assert_eq!(bars(&later), bars(&progress()));
+    }
+
+    /// A message below the lines would move them, and the old lines would stay above the report.
+    #[test]
+    fn an_interruption_leaves_no_progress_on_the_screen() {
+        let (region, mut emulator) = (Region::default(), Emulator::new(80));
+        let terminal = Terminal { columns: 80, has_colours: false };
+        let draw = |text| region.draw(text, terminal, &Headline::default());
+        emulator.feed(&(draw("old\nold") + "^C"));
+        emulator.feed(&(region.replace_with("interrupted") + "\n"));
+        emulator.feed(&draw("new\nnew"));
+        region.lines.set(0); // Nothing to erase on standard error.
+        assert_eq!(emulator.text().trim_end(), "interrupted\nnew\nnew");
     }
 
     /// A folded line would move the region by one line with each update.

@@ -32,192 +32,248 @@ const REQUESTS: u64 = 10_000;
 /// The longest warm-up without `--warmup`.
 const WARMUP_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
+/// The headings of `--help`. `-h` shows only the options without a heading.
+const LOAD: &str = "Load";
+const DATA: &str = "Requests, keys and values";
+const LIMITS: &str = "Time limits";
+const CHECKS: &str = "Checks and comparisons";
+const REPORT: &str = "Report and files";
+
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
+#[command(override_usage = "raft-client bench [OPTIONS | COMMAND]")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct BenchArguments {
     #[command(subcommand)]
     pub(super) command: Option<BenchCommand>,
 
-    /// The system to load. For etcd, --endpoints has the addresses [default: 127.0.0.1:2379].
-    #[arg(long = "target", default_value = "raft", value_name = "SYSTEM")]
-    system: System,
-
-    /// Number of workers. Each worker has one open operation.
+    /// Number of workers
+    ///
+    /// Each worker has one open request.
     #[arg(short, long, default_value_t = 10, value_name = "N")]
     concurrency: u16,
+
+    /// Number of requests, such as 10k [default: 10000]
+    ///
+    /// With --duration or --until-faults, the default is unlimited.
+    #[arg(short = 'n', long, value_name = "N")]
+    requests: Option<Count>,
+
+    /// Run for this time, such as 30s or 2m
+    ///
+    /// The bench then waits up to 2 s for open requests. With --requests, the run ends at the limit
+    /// that it reaches first.
+    #[arg(short = 'z', long, value_name = "TIME", value_parser = time_to_wait)]
+    duration: Option<HumanDuration>,
+
+    /// Requests per second [default: as many as possible]
+    ///
+    /// The bench keeps this rate however slow the cluster is: an open loop. Latencies then begin
+    /// when a request is due. If the workers cannot keep up, the bench drops requests, and counts
+    /// them. Without --rate, each worker waits for an answer before it sends the next request.
+    #[arg(short, long, value_name = "N")]
+    rate: Option<Count>,
+
+    /// Kinds of requests, such as put=8,get=2 [default: put]
+    ///
+    /// The kinds are put, get, cas, append and propose. Each kind can have a weight.
+    #[arg(long, value_name = "KINDS", group = "workload")]
+    mix: Option<Mix>,
+
+    /// Read all writes back, and report lost writes
+    ///
+    /// The bench also reports repeated writes, and checks each get when its answer arrives. Each
+    /// worker then uses its own keys. Without --mix, the requests are appends, which reveal the
+    /// most errors.
+    #[arg(long)]
+    verify: bool,
+
+    /// Print the whole report: failovers, percentiles, charts
+    #[arg(long)]
+    details: bool,
+
+    /// The system to load. For etcd, --endpoints has the addresses [default: 127.0.0.1:2379].
+    #[arg(long, alias = "target", default_value = "raft", value_name = "SYSTEM")]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
+    system: System,
 
     /// Open operations of each worker. With more than one, writes go over one stream for each
     /// connection, instead of a call for each write.
     #[arg(long, default_value_t = 1, value_name = "N",
         value_parser = clap::value_parser!(u16).range(1..=4096))]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
     pipeline: u16,
 
-    /// Total number of operations, for example 500, 10k or 1m [default: 10000; with --duration or
-    /// --until-faults unlimited].
-    #[arg(short = 'n', long, value_name = "N")]
-    requests: Option<Count>,
-
-    /// Stop after this time, and wait up to 2 s for open operations. With --requests, the run ends
-    /// at the limit that it reaches first.
-    #[arg(short = 'z', long, value_name = "DURATION", value_parser = time_to_wait)]
-    duration: Option<HumanDuration>,
-
-    /// Stop one second after the leader or its term has changed this many times.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    until_faults: Option<u64>,
-
-    /// Start this many operations per second, however slow the cluster is: an open loop. Latencies
-    /// then begin when an operation is due. If the workers cannot keep up, the bench drops
-    /// operations, and counts them. Without --rate, each worker waits for an answer before it sends
-    /// the next operation.
-    #[arg(short, long, value_name = "N")]
-    rate: Option<Count>,
+    /// Connections to each node [default: one for each worker, at most 4].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
+    connections: Option<u16>,
 
     /// Intervals between the operations of --rate.
     #[arg(long, default_value = "constant", value_name = "HOW", requires = "rate")]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
     arrivals: Arrivals,
+
+    /// Stop one second after the leader or its term has changed this many times.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
+    until_faults: Option<u64>,
 
     /// Run the load for this long before the measurement [default: 2% of --duration, at
     /// most 2 s; without --duration none].
     #[arg(short, long, value_name = "DURATION")]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
     warmup: Option<HumanDuration>,
 
-    /// Before the run, send empty requests to the leader for this long. The report shows their
-    /// latency, which is the part of the network [default: 1s, if the option has no value].
-    #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1s",
-        value_parser = time_to_wait)]
-    calibrate: Option<HumanDuration>,
+    /// Seed for the kinds, keys and values [default: random; the report shows it].
+    #[arg(long, value_name = "N")]
+    #[arg(help_heading = LOAD, hide_short_help = true)]
+    seed: Option<u64>,
 
-    /// Kinds of operations with their weights: put, get, cas, append, propose [default: put].
-    #[arg(long, value_name = "KIND=WEIGHT,...", group = "workload")]
-    mix: Option<Mix>,
+    /// Same as --mix put.
+    #[arg(long, group = "workload")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
+    put: bool,
+
+    /// Same as --mix append: writes that add to a list, so that every write leaves a trace.
+    #[arg(long, group = "workload")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
+    append: bool,
+
+    /// Same as --mix propose: log entries that the store does not interpret.
+    #[arg(long, group = "workload", conflicts_with = "verify")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
+    propose: bool,
 
     /// Size of each value in bytes, for example 128, 4k or 1MiB, or a random size in a range, for
     /// example 64-1024.
     #[arg(long, default_value = "128", value_name = "SIZE")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
     value_size: Sizes,
 
     /// Minimum size of each key in bytes.
     #[arg(long, default_value_t = 16, value_name = "BYTES",
         value_parser = clap::value_parser!(u16).range(1..=1024))]
+    #[arg(help_heading = DATA, hide_short_help = true)]
     key_size: u16,
 
     /// Number of different keys.
     #[arg(long, default_value = "10k", value_name = "N")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
     keys: Count,
 
     /// Distribution of the keys: uniform, zipf, zipf:EXPONENT, or seq for one after the other.
     #[arg(long, default_value = "uniform", value_name = "HOW")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
     key_dist: KeyChoice,
-
-    /// Seed for the kinds, keys and values [default: random; the report shows it].
-    #[arg(long, value_name = "N")]
-    seed: Option<u64>,
 
     /// Required consistency of gets.
     #[arg(long, default_value = "linearizable", value_name = "HOW")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
     consistency: Freshness,
 
     /// Nodes that answer gets. Every node can give linearizable answers.
     #[arg(long, default_value = "leader", value_name = "NODES")]
+    #[arg(help_heading = DATA, hide_short_help = true)]
     read_from: Readers,
 
     /// Time limit of one attempt at an operation.
     #[arg(short = 't', long, default_value = "1s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
     /// Time limit of an operation, with all its attempts. With --rate, an operation that no worker
     /// could send within this time after it was due is dropped, and counted.
     #[arg(long, default_value = "30s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(help_heading = LIMITS, hide_short_help = true)]
     op_deadline: HumanDuration,
 
     /// End the run if the cluster has acknowledged nothing for this long.
     #[arg(long, default_value = "1m", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(help_heading = LIMITS, hide_short_help = true)]
     give_up: HumanDuration,
-
-    /// List all times without an acknowledged write of this length or longer. Such a time is an
-    /// outage if it is also 20 times longer than the usual interval between two writes.
-    #[arg(long, default_value = "100ms", value_name = "DURATION", value_parser = time_to_wait)]
-    gaps_from: HumanDuration,
 
     /// Time limit for finding the cluster before the run, and for each read of --verify.
     #[arg(long, default_value = "10s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
-
-    /// Connections to each node [default: one for each worker, at most 4].
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
-    connections: Option<u16>,
-
-    /// Same as --mix put.
-    #[arg(long, group = "workload")]
-    put: bool,
-
-    /// Same as --mix propose: log entries that the store does not interpret.
-    #[arg(long, group = "workload", conflicts_with = "verify")]
-    propose: bool,
-
-    /// Same as --mix append: writes that add to a list, so that every write leaves a trace.
-    #[arg(long, group = "workload")]
-    append: bool,
-
-    /// After the run, read back all acknowledged writes, and report lost and repeated writes. Also
-    /// check each get when its answer arrives. Each worker then uses its own keys. Without --mix,
-    /// the operations are appends, which reveal the most errors.
-    #[arg(long)]
-    verify: bool,
-
-    /// Record every operation in this file, as JSON lines for lin-check. Supports put, get and cas.
-    /// With --verify, each worker still uses its own keys.
-    #[arg(long, value_name = "FILE")]
-    history: Option<PathBuf>,
-
-    /// With --history: read every key once more at the end, so that the history shows the effect of
-    /// the last writes.
-    #[arg(long, requires = "history")]
-    final_reads: bool,
-
-    /// Length of the intervals in intervals.csv.
-    #[arg(long, default_value = "1s", value_name = "DURATION", value_parser = time_to_wait)]
-    interval: HumanDuration,
-
-    /// Show live figures on the whole screen.
-    #[arg(long)]
-    tui: bool,
 
     /// Exit with 6 if the run misses this expectation, for example p99<50ms, get.p99.9<=5ms,
     /// unavail<2s, errors<0.1%, lost=0 or ops>5000. Can be repeated.
     #[arg(long = "expect", value_name = "WHAT")]
+    #[arg(help_heading = CHECKS, hide_short_help = true)]
     expectations: Vec<Expectation>,
-
-    /// Directory for the files of the run: bench.json, intervals.csv, events.jsonl, and for each
-    /// kind of operation an .hlog and an .hgrm file. They replace the files of an older run
-    /// [default: a new directory in .raft/NAME/bench, if the cluster file is known].
-    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
-    out: Option<PathBuf>,
-
-    /// Write no files.
-    #[arg(long)]
-    no_files: bool,
 
     /// Save the figures of the run under this name, for --against.
     #[arg(long, value_name = "NAME", value_parser = baseline_name)]
+    #[arg(help_heading = CHECKS, hide_short_help = true)]
     save: Option<String>,
 
     /// Compare the run with a saved run, or with the run in a directory. Exits with 6 if a figure
     /// is worse by more than --noise.
     #[arg(long, value_name = "NAME|FILE")]
+    #[arg(help_heading = CHECKS, hide_short_help = true)]
     against: Option<String>,
 
     /// Ignore changes up to this percentage.
     #[arg(long, default_value = "3%", value_name = "PERCENT", value_parser = percent)]
+    #[arg(help_heading = CHECKS, hide_short_help = true)]
     noise: f64,
+
+    /// Record every operation in this file, as JSON lines for lin-check. Supports put, get and cas.
+    /// With --verify, each worker still uses its own keys.
+    #[arg(long, value_name = "FILE")]
+    #[arg(help_heading = CHECKS, hide_short_help = true)]
+    history: Option<PathBuf>,
+
+    /// With --history: read every key once more at the end, so that the history shows the effect of
+    /// the last writes.
+    #[arg(long, requires = "history")]
+    #[arg(help_heading = CHECKS, hide_short_help = true)]
+    final_reads: bool,
+
+    /// Show live figures on the whole screen.
+    #[arg(long)]
+    #[arg(help_heading = REPORT, hide_short_help = true)]
+    tui: bool,
+
+    /// Minimum length of an outage. An outage is also 20 times longer than the usual interval
+    /// between two writes.
+    #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(help_heading = REPORT, hide_short_help = true)]
+    outages_from: HumanDuration,
+
+    /// Before the run, send empty requests to the leader for this long. The report shows their
+    /// latency, which is the part of the network [default: 1s, if the option has no value].
+    #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1s",
+        value_parser = time_to_wait)]
+    #[arg(help_heading = REPORT, hide_short_help = true)]
+    calibrate: Option<HumanDuration>,
+
+    /// Length of the intervals in intervals.csv.
+    #[arg(long, default_value = "1s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(help_heading = REPORT, hide_short_help = true)]
+    interval: HumanDuration,
+
+    /// Directory for the files of the run: bench.json, intervals.csv, events.jsonl, and for each
+    /// kind of operation an .hlog and an .hgrm file. They replace the files of an older run
+    /// [default: a new directory in .raft/NAME/bench, if the cluster file is known].
+    #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
+    #[arg(help_heading = REPORT, hide_short_help = true)]
+    out: Option<PathBuf>,
+
+    /// Write no files.
+    #[arg(long)]
+    #[arg(help_heading = REPORT, hide_short_help = true)]
+    no_files: bool,
 }
 
 /// What can be done with runs besides making one.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum BenchCommand {
-    /// Compare two runs by their files. Exits with 6 if the second run is worse by more than --noise.
+    /// Compare two runs by their files
+    ///
+    /// Exits with 6 if the second run is worse by more than --noise.
     Compare {
         /// The first run: its directory, its bench.json, or the name from --save.
         before: String,
@@ -283,6 +339,7 @@ impl BenchArguments {
             against: self.against.as_deref(),
             noise: self.noise,
             expectations: &self.expectations,
+            has_details: self.details,
         }
     }
 
@@ -381,7 +438,7 @@ impl BenchArguments {
             operation_timeout: self.op_deadline.0,
             give_up: self.give_up.0,
             faults: self.until_faults,
-            gap_min: self.gaps_from.0,
+            gap_min: self.outages_from.0,
             interval: self.interval.0,
             verify: self.verify.then_some(self.wait.0),
             history: self.history.clone(),

@@ -1,0 +1,126 @@
+//! Tests of the whole report.
+
+use super::super::Stall;
+use super::example::{MS, latency, summary};
+use super::*;
+
+#[test]
+fn a_run_with_an_outage() {
+    let expected = "\
+raft-bench  put=80,get=20  c=10  closed loop  seed 7
+cluster     demo  at the start: 3/3 up, leader n2, term 1
+load        10 000 keys of 16 B, zipf:0.99  values 128 B  4 connections
+----------------------------------------------------------------------------
+  ok 11 644   failed 0   unknown 1   retried 61            12.0 s   970 op/s
+  the run was interrupted
+  no write was completed in the last 110 ms of the run
+  3 repeated writes were recognised by the session, not applied again
+  writes available 96.97%   2 outages, longest 361 ms, together 511 ms
+  reads  available 100.00%   no outage
+  longest time without a write 361 ms   leader changes 1
+
+availability  1 cell = 100 ms   # ok  + below half  . part outage  X none
+     0s ##############################.XXX######  ^ 3.02 s KILL n2 leader
+     4s ##############################...#######
+     8s #######################################.
+    12s X
+
+failovers   at  leader term   by         detect  elect redirect  outage retries
+                                             ms     ms       ms      ms
+    1   3.02 s  n2>n3  1>2    kill         12.3    318     30.7     361      61
+
+outages without a failover
+            at       length     leader        term
+        7.09 s       150 ms     n2            1
+        11.9 s       110 ms     n2 > none     1, not ended
+
+latency ms       p50     p90     p99   p99.9  p99.99     max    mean          n
+  put           8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      9 644
+   corrected    8.47    15.7    34.4    ~412  ~1 300   1 362    10.3      9 700
+   steady       8.47    15.7    34.4   ~41.0  ~1 300   1 362    10.3      5 002
+  get           8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      2 000
+  round trip    8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      5 000
+
+  up to ms     4 |####                               8.6%
+             6.3 |########                          17.2%
+              10 |################################  68.7%  p50
+              16 |##                                 5.5%  p90
+           2 500 |                                  <0.1%  p99 p99.9 p99.99 max
+
+  op/s, 500 ms a bar  ██████▂█████████████████  min 240  max 1 000
+
+cpu us/op   client 34.4   leader n3 68.7
+
+failed attempts
+  30 connection lost  2 not leader
+
+the first operations that did not succeed
+  the write may or may not be done: no answer in time after 5s
+verify the last acknowledged write to each of 9 644 keys: 1 lost
+  1 200 of these writes are from the warm-up
+verify 2 000 reads: 0 stale or wrong
+  applied writes with an unknown outcome: 1
+  worker 3: acknowledged write 17 is lost
+
+successful requests  11 644 of 11 645
+requests per second  970
+average latency      10.3 ms
+p99 latency          34.4 ms
+outages              2 outages, longest 361 ms, together 511 ms
+";
+    let shown = text(&summary());
+    assert_eq!(shown, expected, "{shown}");
+    assert!(shown.lines().all(|line| line.chars().count() <= 80));
+}
+
+/// The report must not blame the cluster for a pause of the benchmark.
+#[test]
+fn a_bench_that_stood_still() {
+    let mut summary = summary();
+    let one = Stall { at: MS(3_050), length: MS(310), asleep: false };
+    summary.stalls = vec![one, Stall { at: MS(9_000), length: MS(260), asleep: false }];
+    let shown = text(&summary);
+    for part in [
+        "\n  THE BENCH WAS PAUSED 2 times, longest 310 ms at 3.05 s\n",
+        "\n     0s ##############################.zzz######  ^ 3.02 s KILL n2 leader",
+    ] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+    assert!(shown.lines().all(|line| line.chars().count() <= 80), "{shown}");
+    summary.stalls = vec![Stall { at: MS(500), length: MS(7_200_000), asleep: true }];
+    let shown = text(&summary);
+    assert!(
+        shown.contains("\n    its machine was suspended; latencies and outages exclude it"),
+        "{shown}"
+    );
+}
+
+/// The report marks a percentile if too few values support it.
+#[test]
+fn a_short_run() {
+    let mut summary = summary();
+    summary.ops[1].latency_us.count = 999;
+    let text = text(&summary);
+    let row = text.lines().find(|line| line.starts_with("  get ")).unwrap();
+    assert!(row.contains("  15.7   ~34.4    ~361  ~1 300   1 362"), "{row}");
+}
+
+/// The report of an open loop shows how late operations were sent, and how many were dropped.
+#[test]
+fn an_open_loop() {
+    let mut summary = summary();
+    summary.load.rate_per_s = Some(5000.0);
+    summary.load.arrivals = Some("poisson".into());
+    summary.dropped = 1_200;
+    summary.schedule_lag_us = Some(Latency { count: 11_644, p50: 40, ..Latency::default() });
+    summary.ops[0].service_us = Some(latency(9_644, 300_000));
+    let text = text(&summary);
+    for part in [
+        "open loop, 5000/s poisson",
+        "1 200 dropped: no worker was free in time to send them",
+        "\n  waited for a free worker, before the first attempt\n                0.04",
+        "\n   service      8.47",
+    ] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+}
