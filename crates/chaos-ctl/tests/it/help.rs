@@ -51,6 +51,16 @@ fn the_short_help_of_the_server_fits_a_screen() {
     assert_short_help_fits("raft-server", 9);
 }
 
+#[test]
+fn the_short_help_of_the_client_fits_a_screen() {
+    assert_short_help_fits("raft-client", 22);
+}
+
+#[test]
+fn the_short_help_of_chaos_ctl_fits_a_screen() {
+    assert_short_help_fits("chaos-ctl", 30);
+}
+
 /// Each pair is a spelling and its older form. Both must have the same result, and help must show only
 /// the first.
 #[test]
