@@ -19,8 +19,9 @@ Commands:
   status          show the nodes; exit code 0 if the cluster is healthy, 8 if a node is missing,
                   3 if the cluster does not run
   logs [N]        show the logs of all nodes, or of node N
-  demo [OPTIONS]  run a separate cluster of three nodes under load, kill its leader ten times, and
-                  check the results with `chaos-ctl run kill-leader`; `demo --help` lists the options
+  demo [OPTIONS]  build the programs, load a separate cluster while its leader is killed ten times,
+                  load another one without faults, check both, and compare them;
+                  `demo --help` lists the options
   help            show this page
 
 NODE is a number, a list such as 1,3, or one of: leader, follower, any, minority, majority, all.

@@ -105,7 +105,6 @@ impl Run {
         let ids = highest_id(prepared_for);
         let dir = std::path::absolute(&self.dir).context("there is no current directory")?;
         let new_files = self.new_files(&dir);
-        let fresh = self.config.as_ref().is_none_or(|(_, fresh)| *fresh);
         let config = match &self.config {
             Some((config, _)) => config.clone(),
             None => self.write_cluster_file(ids)?,
@@ -124,16 +123,7 @@ impl Run {
             let extra = capabilities.extra.entry(crate::NodeId(id)).or_default();
             extra.env.extend(self.env.iter().cloned());
         }
-        let (extra, system) = (capabilities.extra.clone(), capabilities.system.clone());
-        let other_ports = self.other_ports();
-        let setup = ClusterSetup {
-            bin: self.bin.clone(),
-            fresh,
-            extra,
-            system,
-            other_ports,
-            ..ClusterSetup::default()
-        };
+        let setup = self.cluster_setup(&capabilities);
         let setup_clients = ClientSetup {
             program: client,
             config: config.path.clone(),
@@ -179,6 +169,17 @@ impl Run {
         let acted = engine.act().await;
         let ended = self.end(engine, acted, cpu, &dir).await?;
         Ok(EndedRun { _lock: lock.flatten(), ..ended })
+    }
+
+    fn cluster_setup(&self, capabilities: &Capabilities) -> ClusterSetup {
+        ClusterSetup {
+            bin: self.bin.clone(),
+            fresh: self.config.as_ref().is_none_or(|(_, fresh)| *fresh),
+            extra: capabilities.extra.clone(),
+            system: capabilities.system.clone(),
+            other_ports: self.other_ports(),
+            ..ClusterSetup::default()
+        }
     }
 
     /// The new files in the directory of the run, and in the run directory of an existing cluster.

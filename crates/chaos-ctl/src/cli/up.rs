@@ -40,6 +40,7 @@ const SETUP: &str = "Setup of the nodes";
 /// Without a cluster file, the command creates a cluster of three nodes in .raft/local. With
 /// --kill-interval, it kills random nodes.
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(super) struct UpArgs {
     #[command(flatten)]
     which: ClusterArgs,

@@ -89,8 +89,8 @@ impl ClusterPicture {
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine]) {
         let report = |it: &StateLine| {
             let before = self.nodes.get(&it.node);
-            let voted = before.is_none_or(|before| before.votes);
-            let votes = if it.role.is_empty() { voted } else { it.role != "learner" };
+            let was_voter = before.is_none_or(|before| before.votes);
+            let votes = if it.role.is_empty() { was_voter } else { it.role != "learner" };
             let answered_us = match it.state {
                 "up" => Some(now_us),
                 "silent" => before.and_then(|before| before.answered_us),

@@ -236,7 +236,7 @@ pub(super) mod tests {
         ]
     }
 
-    pub(in crate::verdict) fn results() -> Results {
+    fn faults() -> Vec<FaultResult> {
         let late = FaultResult {
             outage: None,
             gap_us: None,
@@ -252,6 +252,10 @@ pub(super) mod tests {
             ..fault(4, "clock", 1, 0)
         };
         let same = FaultResult { same_outage_as: Some(0), ..fault(1, "pause", 2, 37) };
+        vec![fault(0, "kill", 1, 37), same, fault(2, "power_loss", 2, 48), late, skipped]
+    }
+
+    pub(in crate::verdict) fn results() -> Results {
         let spread =
             Spread { count: 3, min_us: 2000, median_us: 37_000, p90_us: 48_000, max_us: 48_000 };
         let latency_us = Latency { p50: 5000, p99: 15_000, mean: 5500 };
@@ -279,13 +283,7 @@ pub(super) mod tests {
             why: "3 faults took effect under load, and all checks passed".to_owned(),
             code: 0,
             claims: checks(),
-            faults: vec![
-                fault(0, "kill", 1, 37),
-                same,
-                fault(2, "power_loss", 2, 48),
-                late,
-                skipped,
-            ],
+            faults: faults(),
             orders_by_hand: 0,
             gaps: Some(spread),
             leader_gaps: Some(Spread { count: 2, median_us: 48_000, ..spread }),

@@ -83,9 +83,15 @@ impl BenchArguments {
         let gaps = bench.watch_gaps();
         let (running, region) = (bench.run(), live::Region::default());
         let told = (!self.tui()).then_some(format);
+        let progress = async {
+            match screen {
+                Some(screen) => screen.show(watch, goal, lookout).await,
+                None => live::show(watch, goal, lookout, &region, format).await,
+            }
+        };
         let mut summary = tokio::select! {
             summary = running => summary,
-            never = live::show(watch, goal, lookout, screen, &region, format) => match never {},
+            never = progress => match never {},
             never = live::tell_gaps(gaps) => match never {},
             never = obey(&mut signals, &stop_handle, &region, told) => match never {},
         };

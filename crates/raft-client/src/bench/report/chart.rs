@@ -149,7 +149,8 @@ pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
     if reads.is_empty() {
         return Ok(());
     }
-    map(out, summary, "reads        ", &summary.slices.read_slots, &reads, size)
+    let slots = &summary.slices.read_slots;
+    map(out, summary, &MappedOperations { title: "reads        ", slots, outages: &reads }, size)
 }
 
 /// Draws the first map of [`availability`] in a single line.
@@ -174,18 +175,31 @@ fn first_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result 
             *all = all.saturating_sub(*reads);
         }
     }
-    map(out, summary, "availability ", &slots, &all, size)
+    map(
+        out,
+        summary,
+        &MappedOperations { title: "availability ", slots: &slots, outages: &all },
+        size,
+    )
+}
+
+/// The operations that one map shows.
+struct MappedOperations<'a> {
+    title: &'a str,
+    /// The number of successful operations in each slot.
+    slots: &'a [u32],
+    /// The start and the length of each outage.
+    outages: &'a [(Duration, Duration)],
 }
 
 /// Draws the map of a class of operations.
 fn map(
     out: &mut String,
     summary: &Summary,
-    title: &str,
-    slots: &[u32],
-    outages: &[(Duration, Duration)],
+    of: &MappedOperations<'_>,
     size: MapSize,
 ) -> fmt::Result {
+    let MappedOperations { title, slots, outages } = *of;
     let width = cell_slots(summary.elapsed, LINE * size.lines_max);
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
     let mut counts = cells(slots, width);

@@ -16,7 +16,6 @@ use super::super::format::Format;
 use super::super::output::{Stderr, complain};
 use super::super::terminal::{Colour, Terminal};
 use super::lookout::{Headline, Lookout};
-use super::screen::Screen;
 
 /// Time before the first output. Shorter runs show no progress.
 const QUIET: Duration = Duration::from_secs(2);
@@ -47,19 +46,14 @@ pub(super) struct Region {
     lines: Cell<usize>,
 }
 
-/// Shows the progress on standard error until this future is dropped. Uses the full screen if it is
-/// open.
+/// Shows the progress on standard error until this future is dropped.
 pub(super) async fn show(
     watch: impl Fn() -> Progress,
     goal: Goal,
     mut lookout: Lookout,
-    screen: Option<Screen>,
     region: &Region,
     format: Format,
 ) -> Infallible {
-    if let Some(screen) = screen {
-        return screen.show(watch, goal, lookout).await;
-    }
     let is_terminal = Terminal::of(&io::stderr()).is_some();
     let every = if is_terminal { ON_A_TERMINAL } else { ELSEWHERE };
     let mut ticks = interval_at(Instant::now() + QUIET, every);
