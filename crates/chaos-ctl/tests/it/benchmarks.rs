@@ -59,6 +59,8 @@ fn pages(root: &Path) -> [String; 2] {
 #[test]
 fn the_pages_show_the_figures_of_the_published_run() {
     printed("bench-pages", &["--check"]);
+    let about = &copy_of_pages().1["about"];
+    assert!(about["profile"] == "dist" && Some(7) <= about["rounds"].as_u64(), "{about:#}");
 }
 
 /// The ratio of the medians of these rounds would be 2.
