@@ -72,13 +72,7 @@ impl BenchArguments {
         warn_of_overrun(&bench, format);
         warn_of_strange_endpoints(&bench, format);
         let (stop_handle, watch) = (bench.stop_handle(), bench.watch());
-        if self.tui() {
-            signals.keys = keys::Keys::open();
-        }
-        let open = || Screen::open(self.view(&bench), signals.keys.as_ref());
-        let screen = self.tui().then(open).transpose();
-        let screen = screen
-            .map_err(|error| Failure::internal(format!("could not open the screen: {error}")))?;
+        let screen = self.tui().then(|| self.open_screen(&bench, &mut signals)).transpose()?;
         let lookout = Lookout::new(bench.client().cloned());
         let gaps = bench.watch_gaps();
         let (running, region) = (bench.run(), live::Region::default());
@@ -111,6 +105,13 @@ impl BenchArguments {
         }
         let verdict = verdict.max(print(data, &mut signals).await?);
         Ok(Done { note, code: verdict.exit_code(), ..Done::default() })
+    }
+
+    /// Opens the full screen of `--tui`, which also reads the keyboard.
+    fn open_screen(&self, bench: &Bench, signals: &mut Signals) -> Result<Screen, Failure> {
+        signals.keys = keys::Keys::open();
+        Screen::open(self.view(bench), signals.keys.as_ref())
+            .map_err(|error| Failure::internal(format!("could not open the screen: {error}")))
     }
 }
 
