@@ -32,7 +32,7 @@ pub(super) fn commands(document: &str) -> Vec<String> {
 enum Plan {
     /// Run the command with these replacements.
     Run(String),
-    /// Run the command until all other commands are done, and then interrupt it.
+    /// Run the command until the next cluster starts, and then interrupt it.
     Background(String),
     /// Run the command in the background until all other commands are done, as the shell does with
     /// `&`.
@@ -93,6 +93,14 @@ fn give_newcomers_ports(stage: &Stage) {
     std::fs::write(file, with_ports).unwrap();
 }
 
+/// Presses Ctrl-C for a command that runs a cluster.
+fn interrupt(chaos: Child) {
+    signal(&chaos, Signal::SIGINT);
+    let output = finish(chaos);
+    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    assert!(output.status.success(), "{out}{err}{}", output.status);
+}
+
 #[test]
 fn the_commands_of_the_readme_work() {
     let stage = Stage::new();
@@ -105,6 +113,9 @@ fn the_commands_of_the_readme_work() {
     let mut typed = 0;
     for command in commands("README.md") {
         typed += 1;
+        if command == "scripts/local-cluster.sh start" {
+            interrupt(background.take().expect("the README first shows random kills"));
+        }
         match plan(&command) {
             Plan::Itself => (),
             Plan::Beside(command) => beside.push(shell(&stage, bin, &command)),
@@ -122,9 +133,5 @@ fn the_commands_of_the_readme_work() {
         let output = finish(process);
         assert!(output.status.success(), "{}", text(&output.stderr));
     }
-    let chaos = background.expect("the README shows how to run a cluster that is killed at random");
-    signal(&chaos, Signal::SIGINT);
-    let output = finish(chaos);
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
-    assert!(output.status.success(), "{out}{err}{}", output.status);
+    assert!(background.is_none(), "the README starts a cluster with the script");
 }
