@@ -29,7 +29,7 @@ use crate::plan::{Fault, MembershipChange, Plan, Scenario};
 use crate::process::cpu_time::CpuTime;
 use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
-use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
+use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster, check_dir};
 use crate::process::signals::Signals;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
@@ -82,6 +82,9 @@ struct EndedRun {
 /// The first words of the cluster file. They identify a directory that this command created.
 const MARK: &str = "# Written by `chaos-ctl run`";
 
+/// The hint if the directory contains files of the user.
+const OTHER_DIR: &str = "choose a new or empty directory with --dir";
+
 /// How long the clients may take to read all keys back.
 const READING_MAX: Duration = Duration::from_mins(10);
 
@@ -89,6 +92,9 @@ impl Run {
     /// Runs the scenario. No process is left, in whatever way the run ends. If the run cannot begin,
     /// no new file is left either.
     pub(crate) async fn run(self) -> Result<Verdict, Failure> {
+        if self.against_calm {
+            check_dir(&self.dir.join(chaos_report::CALM_DIR), MARK, OTHER_DIR)?;
+        }
         // A signal at any time of the run with faults must prevent the calm run.
         let signals = self.against_calm.then(Signals::listen).transpose();
         let signals = signals.context("could not listen for signals")?;
@@ -316,7 +322,8 @@ impl Run {
              [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: 8MiB, trailing: {trailing}}}\nstorage: \
              {{dir: 'n{{id}}', segment: 2MiB}}\nrunner:\n  logs: {{dir: logs}}\n{stop}"
         );
-        ScratchCluster { dir: &self.dir, mark: MARK, yaml: &yaml, name: &self.scenario.name, ids }
+        let name = &self.scenario.name;
+        ScratchCluster { dir: &self.dir, mark: MARK, hint: OTHER_DIR, yaml: &yaml, name, ids }
             .write()
     }
 
@@ -478,7 +485,7 @@ fn check_run_dir(dir: &Path) -> Result<(), Failure> {
     if !unused && !dir.join("scenario.yaml").is_file() {
         let what =
             format!("{} is not empty, and was not created by `chaos-ctl run`", dir.display());
-        return Err(Failure::usage(what).hint("choose a new or empty directory with --dir"));
+        return Err(Failure::usage(what).hint(OTHER_DIR));
     }
     Ok(())
 }

@@ -137,7 +137,19 @@ pub fn record_run(config: &ClusterConfig) -> io::Result<()> {
         return Ok(());
     };
     let runner = format!(r#"{{"pid": {pid}, "start_ticks": {start_ticks}, "boot": "{boot}"}}"#);
-    fs::write(home(config).join("state.json"), format!("{{\"runner\": {runner}}}\n"))
+    replace_file(&home(config).join("state.json"), &format!("{{\"runner\": {runner}}}\n"))
+}
+
+/// Writes a file so that it has either its old or its new content, for every reader and also if the
+/// disk is full. It is internal to the project.
+#[doc(hidden)]
+pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
+    let fresh = path.with_added_extension("new");
+    let replaced = fs::write(&fresh, text).and_then(|()| fs::rename(&fresh, path));
+    if replaced.is_err() {
+        drop(fs::remove_file(&fresh)); // The first error is the cause.
+    }
+    replaced
 }
 
 impl RunnerProcess {
@@ -167,6 +179,17 @@ mod tests {
         );
         fs::write(&file, yaml).unwrap();
         ClusterConfig::load(&file).unwrap()
+    }
+
+    #[test]
+    fn a_failed_replacement_keeps_the_old_content() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, fresh) = (dir.path().join("a.json"), dir.path().join("a.json.new"));
+        replace_file(&path, "old").unwrap();
+        std::os::unix::fs::symlink("missing/directory", &fresh).unwrap();
+        replace_file(&path, "new").unwrap_err();
+        assert_eq!(fs::read_to_string(&path).unwrap(), "old");
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     }
 
     #[test]

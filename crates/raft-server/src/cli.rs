@@ -229,7 +229,8 @@ impl Serve {
         logging::init(self.log_level, self.log_format)
             .map_err(|error| Failure { error, hint: None })?;
         let dial = ways(id, self.dial)?;
-        let config = if self.dev { dev::cluster() } else { load_config(self.config.as_deref()) }?;
+        let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
+        let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
         raise_file_limit();
         // One thread runs both the network and the replica. On a small machine, passing a request
         // to another core and back costs more than all the work for a small request.

@@ -153,7 +153,8 @@ pub(super) fn create_cluster(
         "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: {base}}}\nnodes: \
          [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n"
     );
-    ScratchCluster { dir: &dir, mark: MADE, yaml: &yaml, name, ids: nodes }.write()
+    let hint = "choose another directory in .raft with --name";
+    ScratchCluster { dir: &dir, mark: MADE, hint, yaml: &yaml, name, ids: nodes }.write()
 }
 
 fn offset_dir(config: &ClusterConfig, offset: u16) -> PathBuf {

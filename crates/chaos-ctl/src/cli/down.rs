@@ -87,7 +87,7 @@ async fn strangers(config: &ClusterConfig) -> Result<Option<String>, Failure> {
     };
     let (name, pids) = (&config.name, pids.join(", "));
     Ok(Some(format!(
-        "{nodes} of cluster {name} {verb} (pids, from Status: {pids}), not started by chaos-ctl: \
+        "{nodes} of cluster {name} {verb} (process ids: {pids}), not started by chaos-ctl: \
          stop them yourself"
     )))
 }

@@ -51,6 +51,8 @@ struct Then {
     logs: Option<LogSummary>,
     #[serde(default)]
     lines: BTreeMap<String, u64>,
+    /// The results of the calm run.
+    calm: Option<serde_json::Value>,
 }
 
 #[derive(Deserialize)]
@@ -121,7 +123,7 @@ impl VerifyArgs {
         let (mut told, judged) = then.check(&self.run);
         // If the calm run did not pass, its recorded result stays.
         for part in told.iter_mut().filter(|it| it.what == CALM_CHECK && it.code == Verdict::Done) {
-            *part = check_calm(&self.run.join(CALM_DIR));
+            *part = check_calm(&self.run.join(CALM_DIR), then.calm.as_ref());
         }
         let detail = if self.details { ResultDetail::Full } else { ResultDetail::Short };
         output.line(&shown(&told, &judged, detail, width));
@@ -133,9 +135,17 @@ impl VerifyArgs {
 }
 
 /// Checks the files of the calm run that a run was compared with.
-fn check_calm(dir: &Path) -> CheckedPart {
+/// `recorded` is the copy of its results in the results of that run.
+fn check_calm(dir: &Path, recorded: Option<&serde_json::Value>) -> CheckedPart {
+    let found = std::fs::read(dir.join("results.json")).unwrap_or_default();
+    let found: Option<serde_json::Value> = serde_json::from_slice(&found).ok();
+    let foreign = (found.as_ref() != recorded)
+        .then(|| (Verdict::Damaged, format!("{} belongs to another run", dir.display())));
     let (code, words) = match Then::read(dir) {
-        Ok(then) => then.gravest(&then.check(dir).0).unwrap_or((Verdict::Done, then.why)),
+        Ok(then) => {
+            let findings = then.gravest(&then.check(dir).0).into_iter().chain(foreign);
+            Verdict::gravest(findings).unwrap_or((Verdict::Done, then.why))
+        }
         Err(failure) => (Verdict::Damaged, format!("{:#}", failure.error)),
     };
     CheckedPart::new(code, CALM_CHECK, words)
@@ -189,8 +199,10 @@ impl Then {
         let before = (self.exit(), in_short(&self.why).to_owned());
         let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
             told.iter().partition(|it| it.is_recorded);
-        let words =
-            |it: &CheckedPart| (it.code, format!("{}: {}", title(&it.what), in_short(&it.words)));
+        let words = |it: &CheckedPart| {
+            let subject = if it.what == CALM_CHECK { "calm run" } else { title(&it.what) };
+            (it.code, format!("{subject}: {}", in_short(&it.words)))
+        };
         // Among equal findings, a new one comes first. The run has summed up those that it recorded.
         let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
         Verdict::gravest(now.chain([before]).chain(then))
@@ -288,6 +300,7 @@ mod tests {
     #[test]
     fn the_checks_fit_the_terminal() {
         let then = Then {
+            calm: None,
             scenario: "kill-leader".to_owned(),
             system: "raft".to_owned(),
             seed: 7,

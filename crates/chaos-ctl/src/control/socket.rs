@@ -233,8 +233,10 @@ fn nobody(run_dir: &RunDir, cluster: &str) -> Failure {
             format!("process {} runs cluster {cluster}, but takes no commands", runner.pid),
         )
         .hint("only clusters of `chaos-ctl up` take commands"),
-        None => Failure::new(Verdict::NotReady, format!("nothing runs for cluster {cluster}"))
-            .hint("start it with `chaos-ctl up`, or choose another cluster with -f FILE"),
+        None => {
+            Failure::new(Verdict::NotReady, format!("chaos-ctl does not run cluster {cluster}"))
+                .hint("start it with `chaos-ctl up`, or choose another cluster with -f FILE")
+        }
     }
 }
 
@@ -308,7 +310,7 @@ mod tests {
         in_runtime(async {
             let failure = ask(&run_dir, "test", &HEAL).await.unwrap_err();
             assert_eq!(failure.code, Verdict::NotReady);
-            assert_eq!(failure.error.to_string(), "nothing runs for cluster test");
+            assert_eq!(failure.error.to_string(), "chaos-ctl does not run cluster test");
             drop(CommandSocket::listen(&run_dir).unwrap());
 
             let other = Blocking::bind(run_dir.socket()).unwrap();

@@ -5,7 +5,6 @@
 //! first, by the age of the process. So to change the rate of a clock, this module writes a new
 //! offset many times a second.
 
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -109,9 +108,7 @@ fn offset_after(jump_s: i64, rate_percent: u32, elapsed: Duration) -> String {
 
 /// Replaces the file atomically, because the node reads it whenever it asks for the time.
 fn write_offset(file: &Path, offset: &str) -> io::Result<()> {
-    let fresh = file.with_extension("new");
-    fs::write(&fresh, format!("{offset}\n"))?;
-    fs::rename(fresh, file)
+    raft_api::local::replace_file(file, &format!("{offset}\n"))
 }
 
 #[cfg(test)]

@@ -114,9 +114,8 @@ impl SimulatedDisks {
         control.generation += 1;
         let text = serde_json::to_string(control).expect("plain data becomes JSON");
         // Replace the file atomically, so that the node never reads a part of it.
-        let (new, file) = (place.join("control.json.new"), place.join("control.json"));
-        let written = fs::write(&new, text).and_then(|()| fs::rename(&new, &file));
-        written.map_err(|error| {
+        let file = place.join("control.json");
+        raft_api::local::replace_file(&file, &text).map_err(|error| {
             Failure::usage(format!("could not write {}: {error}", file.display()))
         })?;
         Ok(control.generation)

@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use raft_api::cluster::ClusterConfig;
 pub(crate) use raft_api::local::ports::IDS_MAX;
 use raft_api::local::ports::{NONE_FREE, free_base};
+use raft_api::local::replace_file;
 
 use super::new_files::is_unused;
 use super::run_dir::RunDir;
@@ -20,6 +21,8 @@ pub(crate) struct ScratchCluster<'a> {
     pub(crate) dir: &'a Path,
     /// The first words of the cluster file. They identify a directory that this program created.
     pub(crate) mark: &'static str,
+    /// How the user can choose another directory.
+    pub(crate) hint: &'static str,
     /// The rest of the cluster file. `BASE_PORT` and `NAME` stand for the base of all ports and for
     /// the name of the cluster.
     pub(crate) yaml: &'a str,
@@ -33,37 +36,35 @@ pub(crate) struct ScratchCluster<'a> {
 impl ScratchCluster<'_> {
     /// Chooses free ports and writes the cluster file.
     pub(crate) fn write(&self) -> Result<ClusterConfig, Failure> {
-        let Self { dir, mark, yaml, name, ids } = *self;
+        let Self { dir, mark, hint, yaml, name, ids } = *self;
         fs::create_dir_all(dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
-        self.check_dir()?;
+        check_dir(dir, mark, hint)?;
         let path = dir.join("cluster.yaml");
         let base = free_base(ids).ok_or_else(|| Failure::usage(NONE_FREE))?;
         // Another runner may use this directory. Its lock protects its cluster file.
         drop(RunDir::at(dir).lock()?);
         let yaml = yaml.replace("BASE_PORT", &base.to_string()).replace("NAME", name);
-        fs::write(&path, format!("{mark}, and overwritten by the next one.\n{yaml}"))
+        replace_file(&path, &format!("{mark}, and overwritten by the next one.\n{yaml}"))
             .with_context(|| format!("could not write {}", path.display()))?;
         Ok(ClusterConfig::load(&path)?)
     }
+}
 
-    /// Refuses a directory that contains files of the user.
-    fn check_dir(&self) -> Result<(), Failure> {
-        let dir = self.dir.display();
-        let config = fs::read_to_string(self.dir.join("cluster.yaml")).unwrap_or_default();
-        if config.starts_with(self.mark) {
-            return Ok(());
-        }
-        let unused = is_unused(self.dir)
-            .map_err(|error| Failure::usage(format!("could not read {dir}: {error}")))?;
-        if !unused {
-            let what = self.mark.rsplit('`').nth(1).unwrap_or_default();
-            return Err(Failure::usage(format!(
-                "{dir} is not empty, and was not created by `{what}`"
-            ))
-            .hint("choose a new or empty directory with --dir"));
-        }
-        Ok(())
+/// Refuses a directory that contains files of the user.
+pub(crate) fn check_dir(dir: &Path, mark: &str, hint: &str) -> Result<(), Failure> {
+    let config = fs::read_to_string(dir.join("cluster.yaml")).unwrap_or_default();
+    if !dir.exists() || config.starts_with(mark) {
+        return Ok(());
     }
+    let name = dir.display();
+    let unused = is_unused(dir)
+        .map_err(|error| Failure::usage(format!("could not read {name}: {error}")))?;
+    if !unused {
+        let what = mark.rsplit('`').nth(1).unwrap_or_default();
+        let error = format!("{name} is not empty, and was not created by `{what}`");
+        return Err(Failure::usage(error).hint(hint));
+    }
+    Ok(())
 }

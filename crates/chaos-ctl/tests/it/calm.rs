@@ -75,6 +75,12 @@ fn the_same_load_runs_with_faults_and_without() {
 
     // The files of the calm run are checked again, too.
     expect(0, start(&stage, &["verify", "run"]));
+    std::fs::rename(stage.path("run/calm"), stage.path("own")).unwrap();
+    std::os::unix::fs::symlink(".", stage.path("run/calm")).unwrap();
+    let said = expect(10, start(&stage, &["verify", "run"]));
+    assert!(said.ends_with("  calm run: run/calm belongs to another run\n"), "{said}");
+    std::fs::remove_file(stage.path("run/calm")).unwrap();
+    std::fs::rename(stage.path("own"), stage.path("run/calm")).unwrap();
     let path = stage.path("run/calm/load/lists.json");
     let lists = std::fs::read_to_string(&path).unwrap();
     std::fs::write(&path, lists.replace("\"lost\":0", "\"lost\":7")).unwrap();
@@ -131,4 +137,7 @@ fn a_comparison_needs_faults_and_new_clusters() {
     let said = expect(2, start_run(&stage, KILL, &["--against-calm", "--config", "cluster.yaml"]));
     assert!(said.contains("--against-calm needs a new cluster"), "{said}");
     assert!(!stage.path("run").exists());
+    std::fs::create_dir_all(stage.path("run/calm/mine")).unwrap();
+    let said = expect(2, start_run(&stage, KILL, &["--against-calm"]));
+    assert!(said.contains("run/calm is not empty"), "{said}");
 }

@@ -144,7 +144,7 @@ fn nodes_that_were_started_by_hand_are_told_and_left_alone() {
         assert!(finish(node).status.success(), "down left it alone, so it could end cleanly");
     }
     assert_eq!(code(&down), 8, "{down:?}");
-    let expected = format!("(pids, from Status: n1 {}, n2 {})", pids[0], pids[1]);
+    let expected = format!("(process ids: n1 {}, n2 {})", pids[0], pids[1]);
     assert!(text(&down.stdout).contains(&expected), "{down:?}");
     assert_eq!(code(&stage.run(&["down"])), 0);
 }

@@ -229,10 +229,10 @@ fn orders_without_a_cluster_or_a_sense_are_refused() {
     };
     assert_eq!(
         refused(&["kill", "leader"], 3),
-        "error: nothing runs for cluster test\n\nhint: start it with `chaos-ctl up`, or choose another cluster with -f FILE\n"
+        "error: chaos-ctl does not run cluster test\n\nhint: start it with `chaos-ctl up`, or choose another cluster with -f FILE\n"
     );
     let several = refused(&["kill", "n1", "n2", "--restart-after", "1s"], 3);
-    assert!(several.starts_with("error: nothing runs for cluster test"), "{several}");
+    assert!(several.starts_with("error: chaos-ctl does not run cluster test"), "{several}");
     for args in [
         &["kill"][..],
         &["kill", "somebody"],
@@ -251,7 +251,7 @@ fn orders_without_a_cluster_or_a_sense_are_refused() {
     fs::create_dir_all(stage.path(".raft/test")).unwrap();
     drop(std::os::unix::net::UnixListener::bind(stage.path(".raft/test/control.sock")).unwrap());
     let said = refused(&["heal"], 3);
-    assert!(said.starts_with("error: nothing runs for cluster test"), "{said}");
+    assert!(said.starts_with("error: chaos-ctl does not run cluster test"), "{said}");
 }
 
 /// Starts clients that write.

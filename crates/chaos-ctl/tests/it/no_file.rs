@@ -128,6 +128,11 @@ fn dev_refuses_other_clusters_and_their_files() {
     }
     assert_eq!(fs::read_dir(dir).unwrap().count(), 0);
     fs::create_dir_all(dir.join(".raft/dev-node/n1")).unwrap();
+    // Another node has locked the directory, and has not written its files yet.
+    let lock = fs::File::open(dir.join(".raft/dev-node")).unwrap();
+    lock.lock().unwrap();
+    assert!(refused(dir, "raft-server --dev").contains("already runs in this directory"));
+    lock.unlock().unwrap();
     assert!(refused(dir, "raft-server --dev").contains("was not created by --dev"));
 }
 

@@ -1,6 +1,6 @@
 //! `raft-server --dev`: a cluster of one node, for which the user writes no file.
 
-use std::fs;
+use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::Path;
 
@@ -16,27 +16,35 @@ const DIR: &str = ".raft/dev-node";
 
 /// Returns the cluster of this working directory, and lets clients find it while this process runs.
 /// The first start writes the cluster file. Later starts keep it, because the log records the addresses.
-pub(super) fn cluster() -> Result<ClusterConfig, Failure> {
+/// The returned file is the lock of the directory.
+pub(super) fn cluster() -> Result<(ClusterConfig, File), Failure> {
+    let lock = fs::create_dir_all(DIR).and_then(|()| File::open(DIR));
+    let lock = lock.map_err(|error| unwritable(&error))?;
+    lock.try_lock().map_err(|error| match error {
+        TryLockError::WouldBlock => already_running(),
+        TryLockError::Error(error) => unwritable(&error),
+    })?;
     let file = Path::new(DIR).join("cluster.yaml");
     if !fs::read(&file).is_ok_and(|text| text.starts_with(MADE_BY_DEV.as_bytes())) {
         create(&file)?;
     }
     let config = ClusterConfig::load(&file)?;
+    // `chaos-ctl up` can run the same cluster file.
     if local::is_run(&config) {
-        return Err(Failure {
-            error: "a node with --dev already runs in this directory".to_owned(),
-            hint: Some(
-                "`raft-client status` shows it. For a second node, use another directory"
-                    .to_owned(),
-            ),
-        });
+        return Err(already_running());
     }
     local::record_run(&config).map_err(|error| unwritable(&error))?;
     if let Ok(Some(unused)) = ClusterConfig::locate(None) {
         tracing::info!("--dev does not use the cluster file {}", unused.display());
     }
     tracing::info!("--dev: one node, for this machine only. Its data is in {DIR}, and stays there");
-    Ok(config)
+    Ok((config, lock))
+}
+
+fn already_running() -> Failure {
+    let hint = "`raft-client status` shows it. For a second node, use another directory";
+    let error = "a node with --dev already runs in this directory".to_owned();
+    Failure { error, hint: Some(hint.to_owned()) }
 }
 
 fn create(file: &Path) -> Result<(), Failure> {
@@ -55,7 +63,7 @@ fn create(file: &Path) -> Result<(), Failure> {
          storage: {{dir: 'n{{id}}'}}\n\
          runner: {{logs: {{dir: logs}}}}\n"
     );
-    fs::create_dir_all(DIR).and_then(|()| fs::write(file, yaml)).map_err(|error| unwritable(&error))
+    local::replace_file(file, &yaml).map_err(|error| unwritable(&error))
 }
 
 fn unwritable(error: &io::Error) -> Failure {
