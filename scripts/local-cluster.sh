@@ -4,34 +4,28 @@ set -euo pipefail
 
 usage() {
     cat <<'TEXT'
-Runs a cluster of the replicated key-value store on this machine.
-
 Usage: scripts/local-cluster.sh [COMMAND] [-f FILE]
 
-Commands:
-  start           build the programs, start the nodes in the background, and wait until the cluster
-                  is ready (default); exit code 8 if the cluster works, but a node has a problem
+Runs a cluster on this machine. `start` and `demo` build the programs first,
+unless RAFT_BIN=DIR names a directory that has them.
+
+  demo [OPTIONS]  load a separate cluster with and without kills of its leader,
+                  check both runs, and compare them; takes the options of
+                  `chaos-ctl run`, which `demo --help` lists
+  start           start the nodes in the background, and wait until they are
+                  ready (default); exit code 8 if a node has a problem
   start NODE      start a node that is down
   stop            stop all nodes
   kill NODE       end a node with SIGKILL; it stays down until `start NODE`
-  restart [NODE]  stop a node and start it again; without NODE, restart the whole cluster
-  clean [--yes]   list the files that the cluster has left; with --yes, remove them if it is stopped
-  status          show the nodes; exit code 0 if the cluster is healthy, 8 if a node is missing,
-                  3 if the cluster does not run
+  restart [NODE]  stop a node, or the whole cluster, and start it again
+  status          show the nodes; exit code 8 if one is missing, 3 if none runs
   logs [N]        show the logs of all nodes, or of node N
-  demo [OPTIONS]  build the programs, load a separate cluster while its leader is killed ten times,
-                  load another one without faults, check both, and compare them;
-                  `demo --help` lists the options
-  help            show this page
+  clean [--yes]   list the files of a stopped cluster; with --yes, remove them
 
-NODE is a number, a list such as 1,3, or one of: leader, follower, any, minority, majority, all.
+  -f FILE         cluster file, except for `demo` (default: the variable
+                  CLUSTER, or configs/cluster.yaml)
 
-Options:
-  -f FILE     cluster file (default: configs/cluster.yaml). The variable CLUSTER=FILE does the same.
-              `demo` does not use it
-  -h, --help  show this page
-
-The script needs Rust and a C linker. With RAFT_BIN=DIR it uses the programs in DIR and builds nothing.
+NODE: an id, a list such as 1,3, leader, follower, any, minority, majority, all
 TEXT
 }
 
@@ -187,6 +181,8 @@ demo() {
         if [[ -d $link && ! -L $link ]]; then mv "$link" "$link-$(date +%Y%m%d%H%M%S)"; fi
         ln -sfn "$home/.raft/run-kill-leader" "$link"
     fi
+    # chaos-ctl repeats its own path in the command that runs the demo again.
+    if [[ $home == "$PWD" ]]; then bin=${bin#"$PWD"/}; fi
     cd -- "$home"
     # `exec` gives Ctrl-C to chaos-ctl only, and its exit code to the caller.
     exec "$bin/chaos-ctl" run kill-leader ${place[@]+"${place[@]}"} ${rounds[@]+"${rounds[@]}"} --against-calm "$@"

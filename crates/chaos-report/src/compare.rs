@@ -232,16 +232,16 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     let plain = |name, title, both| Figure::new(name, title, both, Trend::NotCompared);
     let longer = |both| noisy(both, answered, Trend::Worse);
     let mut figures = vec![
-        plain("write_outages", "write outages", value(|it| Some(it.len() as u64))),
+        plain("write_outages", "faults with an outage", value(|it| Some(it.len() as u64))),
         Figure::new(
             "median_outage_us",
-            "median outage",
+            "median outage of a fault",
             value(|it| it.get(it.len() / 2).copied()),
             spread::medians(before, after),
         ),
         Figure::new(
             "longest_outage_us",
-            "longest outage",
+            "longest outage of a fault",
             value(|it| it.last().copied()),
             spread::longest(before, after),
         ),
@@ -250,8 +250,8 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
             let trend = noisy(rates, counts, Trend::Better);
             Figure::new("operations_per_s", "requests per second", rates, trend)
         },
-        Figure::new("latency_p50_us", "latency p50", p50, longer(p50)),
-        Figure::new("latency_p99_us", "latency p99", p99, longer(p99)),
+        Figure::new("latency_p50_us", "p50 latency", p50, longer(p50)),
+        Figure::new("latency_p99_us", "p99 latency", p99, longer(p99)),
         plain("leader_changes", "leader changes", leader_changes),
         Figure::new("latency_mean_us", "average latency", mean, longer(mean)),
         // A single value does not show how much equal runs differ.

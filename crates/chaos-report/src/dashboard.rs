@@ -30,7 +30,7 @@ const CONTENT: &str = r#"<main>
 <ul class="tiles">
 <li id="state"><b>The cluster is starting</b><span>state of the cluster</span></li>
 <li><b id="rate">no load</b><span>requests per second</span></li>
-<li><b id="p99">–</b><span>latency p99</span></li>
+<li><b id="p99">–</b><span>p99 latency</span></li>
 <li><b id="errors">0 / 0</b><span>failed / unknown</span></li>
 <li><b id="age">0 s</b><span>run time</span></li>
 </ul>

@@ -129,7 +129,7 @@ struct Arguments {
     #[arg(
         long,
         global = true,
-        value_name = "DURATION",
+        value_name = "TIME",
         value_parser = time_to_wait,
         env = "RAFT_TIMEOUT",
         hide_env_values = true,

@@ -123,6 +123,7 @@ fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
 
 /// Both timelines, with the same scales.
 fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
+    out.push_str("<p class=\"lead\">The charts show the read-write clients. The requests per second in the table are those of all clients.</p>\n");
     legend::paragraph(out, &runs);
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");

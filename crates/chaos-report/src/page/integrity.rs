@@ -63,12 +63,12 @@ fn reported(clients: &Clients) -> Vec<(&'static str, String)> {
         ("failed", count(clients.failed)),
         ("unknown outcome", count(clients.unknown)),
         ("retries", count(clients.retries)),
-        ("longest write outage", micros(clients.longest_gap_us)),
+        ("longest time without a write", micros(clients.longest_gap_us)),
     ];
     for (name, us) in &clients.latency_us {
         let name = match name.as_str() {
-            "p50" => "latency p50",
-            "p99" => "latency p99",
+            "p50" => "p50 latency",
+            "p99" => "p99 latency",
             _ => continue,
         };
         lines.push((name, us.map(micros).unwrap_or_default()));

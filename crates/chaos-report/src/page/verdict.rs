@@ -155,11 +155,11 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
     tiles.push((faults, "faults confirmed"));
     let outages = results.outages();
     if let (Some(median), Some(longest)) = (outages.get(outages.len() / 2), outages.last()) {
-        tiles.push((micros(*median), "median write outage"));
-        tiles.push((micros(*longest), "longest write outage"));
+        tiles.push((micros(*median), "median outage of a fault"));
+        tiles.push((micros(*longest), "longest outage of a fault"));
     }
     if let Some((_, length_us)) = run.history.as_ref().ok().and_then(History::silence) {
-        tiles.push((micros(length_us), "longest total outage"));
+        tiles.push((micros(length_us), "longest time without any answer"));
     }
     if let Ok(states) = &run.states {
         tiles.push((states.leader_changes().to_string(), "leader changes"));

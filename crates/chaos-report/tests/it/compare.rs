@@ -186,7 +186,7 @@ fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
     let expected = [
         "requests per second|90|90|+0 %, within noise",
         "average latency|1.00 ms|1.25 ms|+25 %, within noise",
-        "latency p99|2.88 ms|2.88 ms|+0 %, within noise",
+        "p99 latency|2.88 ms|2.88 ms|+0 %, within noise",
         "longest time without a write|8.00 ms|240 ms|30 times",
         "writes lost|0|7|",
     ];

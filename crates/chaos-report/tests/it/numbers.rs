@@ -65,8 +65,8 @@ fn the_median_gap_is_of_the_faults_that_bit() {
     assert_eq!(gaps, [30_000, 50_000, 240_000]);
     assert_eq!(results["gaps"]["median_us"], gaps[1], "and as the run itself says");
     let page = report(dir.path());
-    assert!(page.contains("<b>50.0 ms</b><span>median write outage</span>"));
-    assert!(page.contains("<b>240 ms</b><span>longest write outage</span>"));
+    assert!(page.contains("<b>50.0 ms</b><span>median outage of a fault</span>"));
+    assert!(page.contains("<b>240 ms</b><span>longest outage of a fault</span>"));
     assert!(page.contains("<b>3 of 4</b><span>faults confirmed</span>"));
     assert!(page.contains("<b>1</b><span>leader changes</span>"));
 }
@@ -86,7 +86,7 @@ fn the_longest_silence_is_that_of_the_history() {
         "between answers, of which the silence is what fills whole hundredths"
     );
     let page = report(crate::support::copy().path());
-    assert!(page.contains("<b>250 ms</b><span>longest total outage</span>"));
+    assert!(page.contains("<b>250 ms</b><span>longest time without any answer</span>"));
     assert!(page.contains("was 250 ms. It began at 0.99 s."));
 }
 

@@ -20,7 +20,7 @@ const SILENCE: Duration = Duration::from_millis(700);
 pub(crate) struct GetLeader {
     /// Wait up to this long for a leader that answers itself [default: wait for --timeout, until any
     /// node names the leader].
-    #[arg(long, value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
     wait: Option<HumanDuration>,
     /// Print a line with the time whenever the leader changes, or there is no leader any more.
     #[arg(long)]

@@ -46,7 +46,7 @@ pub(crate) struct StatusCommand {
     #[arg(long, conflicts_with_all = ["watch", "stages"])]
     memory: bool,
     /// Duration of the measurement [default: 5s].
-    #[arg(long = "for", value_name = "DURATION", requires = "stages", value_parser = time_to_wait)]
+    #[arg(long = "for", value_name = "TIME", requires = "stages", value_parser = time_to_wait)]
     window: Option<HumanDuration>,
 }
 

@@ -1,9 +1,10 @@
 //! The report that fits a screen: the counts, every sign of a problem, and the answer.
 
-use std::fmt;
+use std::fmt::{self, Write as _};
 
 use super::super::summary::Summary;
 use super::{COLUMNS, chart, counts, ending, folded, heading, problems};
+use crate::numbers::milliseconds;
 
 /// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
 const ROWS_MAX: usize = 20;
@@ -20,6 +21,11 @@ fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
     let (mut top, mut end) = (String::new(), String::new());
     folded(&mut top, 12, |out| heading(out, summary))?;
     counts(&mut top, summary)?;
+    // A failover is often too short to count as an outage.
+    if let Some(longest) = summary.failovers.iter().map(|it| it.outage).max() {
+        let (count, longest) = (summary.failovers.len(), milliseconds(longest));
+        writeln!(top, "  failovers {count}   the longest took {longest}")?;
+    }
     folded(&mut top, 4, |out| problems(out, summary))?;
     ending(&mut end, summary, remarks)?;
     for faults_max in (0..=chart::FAULTS_MAX).rev() {
@@ -73,11 +79,11 @@ raft-bench  put=80,get=20  c=10  closed loop  seed 7
 cluster     demo  at the start: 3/3 up, leader n2, term 1
 ----------------------------------------------------------------------------
   ok 11 644   failed 0   unknown 0   retried 61            12.0 s   970 op/s
+  failovers 1   the longest took 361 ms
 
 availability  1 cell = 500 ms   # ok  + below half  . part outage  X none
-     0s ######.#######.#########-                 ^ 0.02 s KILL n2 leader
-                                                  ^ 1.02 s KILL n2 leader
-                                                    and 10 more
+     0s ######.#######.#########-                 < 0.02 s KILL n2 leader
+                                                    and 11 more
 
 verify the last acknowledged write to each of 9 644 keys: 0 lost
   1 200 of these writes are from the warm-up

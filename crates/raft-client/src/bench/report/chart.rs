@@ -224,7 +224,8 @@ fn map(
                 (0, true) => 'X',
                 (0, false) => '-',
                 (_, true) => '.',
-                (count, false) if count * 2 < usual => '+',
+                // The last cell can be shorter than the others.
+                (count, false) if count * 2 < usual && from + cell <= summary.elapsed => '+',
                 _ => '#',
             });
         }
@@ -245,7 +246,7 @@ fn map(
 fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for fault in faults.by_ref().take(faults_max) {
-        let mut line = format!("^ {}", seconds(fault.at));
+        let mut line = format!("< {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
             if BESIDE <= line.len() + word.len() {
                 lines.push(std::mem::replace(&mut line, " ".to_owned()));
@@ -314,11 +315,11 @@ mod tests {
         let mut out = String::new();
         availability(&mut out, &summary).unwrap();
         let expected = "
-     0s ##############################.XXX######  ^ 1.10 s PARTITION follower
-                                                  ^ 1.20 s POWER LOSS n12
+     0s ##############################.XXX######  < 1.10 s PARTITION follower
+                                                  < 1.20 s POWER LOSS n12
                                                     follower
-                                                  ^ 1.30 s KILL n1 follower
-                                                  ^ 1.40 s FDS n3 follower
+                                                  < 1.30 s KILL n1 follower
+                                                  < 1.40 s FDS n3 follower
                                                     and 2 more
      4s ##############################...#######
 ";

@@ -20,7 +20,7 @@ load        10 000 keys of 16 B, zipf:0.99  values 128 B  4 connections
   longest time without a write 361 ms   leader changes 1
 
 availability  1 cell = 100 ms   # ok  + below half  . part outage  X none
-     0s ##############################.XXX######  ^ 3.02 s KILL n2 leader
+     0s ##############################.XXX######  < 3.02 s KILL n2 leader
      4s ##############################...#######
      8s #######################################.
     12s X
@@ -82,7 +82,7 @@ fn a_bench_that_stood_still() {
     let shown = text(&summary);
     for part in [
         "\n  THE BENCH WAS PAUSED 2 times, longest 310 ms at 3.05 s\n",
-        "\n     0s ##############################.zzz######  ^ 3.02 s KILL n2 leader",
+        "\n     0s ##############################.zzz######  < 3.02 s KILL n2 leader",
     ] {
         assert!(shown.contains(part), "{part}: {shown}");
     }

@@ -47,9 +47,9 @@ pub(crate) struct BenchArguments {
     #[command(subcommand)]
     pub(super) command: Option<BenchCommand>,
 
-    /// Number of workers
+    /// Number of concurrent requests
     ///
-    /// Each worker has one open request.
+    /// The bench runs this many workers, and each has one open request.
     #[arg(short, long, default_value_t = 10, value_name = "N")]
     concurrency: u16,
 
@@ -121,7 +121,7 @@ pub(crate) struct BenchArguments {
 
     /// Run the load for this long before the measurement [default: 2% of --duration, at
     /// most 2 s; without --duration none].
-    #[arg(short, long, value_name = "DURATION")]
+    #[arg(short, long, value_name = "TIME")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     warmup: Option<HumanDuration>,
 
@@ -178,23 +178,23 @@ pub(crate) struct BenchArguments {
     read_from: Readers,
 
     /// Time limit of one attempt at an operation.
-    #[arg(short = 't', long, default_value = "1s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(short = 't', long, default_value = "1s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
     /// Time limit of an operation, with all its attempts. With --rate, an operation that no worker
     /// could send within this time after it was due is dropped, and counted.
-    #[arg(long, default_value = "30s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(long, default_value = "30s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     op_deadline: HumanDuration,
 
     /// End the run if the cluster has acknowledged nothing for this long.
-    #[arg(long, default_value = "1m", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(long, default_value = "1m", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     give_up: HumanDuration,
 
     /// Time limit for finding the cluster before the run, and for each read of --verify.
-    #[arg(long, default_value = "10s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
 
@@ -239,19 +239,19 @@ pub(crate) struct BenchArguments {
 
     /// Minimum length of an outage. An outage is also 20 times longer than the usual interval
     /// between two writes.
-    #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
 
     /// Before the run, send empty requests to the leader for this long. The report shows their
     /// latency, which is the part of the network [default: 1s, if the option has no value].
-    #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1s",
+    #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "1s",
         value_parser = time_to_wait)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     calibrate: Option<HumanDuration>,
 
     /// Length of the intervals in intervals.csv.
-    #[arg(long, default_value = "1s", value_name = "DURATION", value_parser = time_to_wait)]
+    #[arg(long, default_value = "1s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     interval: HumanDuration,
 
