@@ -16,6 +16,8 @@ mod control;
 #[cfg(test)]
 mod dashboard;
 #[cfg(test)]
+mod data_wiped;
+#[cfg(test)]
 mod etcd;
 #[cfg(test)]
 mod help;
@@ -51,5 +53,3 @@ mod servers;
 mod stage;
 #[cfg(test)]
 mod tools;
-#[cfg(test)]
-mod wiped;

@@ -5,9 +5,9 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
+use super::data_wiped::wiped;
 use super::servers::{Node, built, server};
 use super::stage::{Stage, text, wait_for};
-use super::wiped::wiped;
 
 fn client(stage: &Stage, args: &[&str]) -> Output {
     let mut command = Command::new(built("raft-client"));
