@@ -167,11 +167,11 @@ def free_ports(count):
     """The first of `count` consecutive free ports, below the range that the system uses for connections."""
     step = 0
     while step < 500:
-        first = 12_000 + (os.getpid() * 31 + step * count) % 18_000
+        first = 12_000 + (os.getpid() * 31 + step * count) % 8_000
         if all(is_free(port) for port in range(first, first + count)):
             return first
         step += 1
-    raise Refused(f"could not find {count} consecutive free ports between 12000 and 30000")
+    raise Refused(f"could not find {count} consecutive free ports between 12000 and 20000")
 
 
 def is_free(port):

@@ -1,6 +1,7 @@
 //! Chooses the ports of a cluster on this machine. This module is internal to the project.
 
-use std::net::TcpListener;
+use std::net::{TcpListener, UdpSocket};
+use std::sync::{Mutex, PoisonError};
 
 /// The maximum number of nodes of a temporary cluster.
 pub const IDS_MAX: u16 = KIND - 5;
@@ -14,12 +15,11 @@ pub const NONE_FREE: &str = "no free ports from 7400 to 9800";
 /// The default base port, if the ports of this many nodes are free above it. Clients find these ports
 /// from every directory.
 pub fn usual_base(ids: u16) -> Option<u16> {
-    Some(7000).filter(|base| are_free(*base, ids))
+    Some(7000).filter(|base| reserve(*base, ids))
 }
 
 /// Finds a base port above which the ports of this many nodes are free. The search begins at a
-/// place that depends on the id of this process, so that two runs that start together do not race
-/// for the same ports.
+/// place that depends on the id of this process, so that runs seldom get the ports of the run before.
 pub fn free_base(ids: u16) -> Option<u16> {
     const BLOCKS: u16 = 8;
     let width = ids + 1;
@@ -31,12 +31,37 @@ pub fn free_base(ids: u16) -> Option<u16> {
         let place = (own + n) % places;
         7400 + place / slots * (3 * KIND) + place % slots * width
     });
-    bases.find(|base| are_free(*base, ids))
+    bases.find(|base| reserve(*base, ids))
 }
 
-/// Whether the ports of this many nodes are free above this base.
-fn are_free(base: u16, ids: u16) -> bool {
+/// Reserves the ports of this many nodes above this base until this process exits, if they are free.
+///
+/// The port of a node that is down or joins later looks free. So this process holds the UDP ports with
+/// the numbers of the peer ports, which other searches see, and which nodes do not need.
+fn reserve(base: u16, ids: u16) -> bool {
+    static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
+    let sockets = (1..=ids).map(|id| UdpSocket::bind(("127.0.0.1", base + id)));
+    let Ok(sockets) = sockets.collect::<Result<Vec<_>, _>>() else { return false };
     let kinds = [0, KIND, 2 * KIND].into_iter();
     let mut ports = kinds.flat_map(|kind| (1..=ids).map(move |id| base + kind + id));
-    ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+    let are_free = ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
+    if are_free {
+        RESERVED.lock().unwrap_or_else(PoisonError::into_inner).extend(sockets);
+    }
+    are_free
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ports_are_not_given_twice_although_no_node_listens() {
+        let mut ports = Vec::new();
+        for ids in [8, 8, 3, 1] {
+            let base = free_base(ids).unwrap();
+            assert!((1..=ids).all(|id| !ports.contains(&(base + id))), "{base}: {ports:?}");
+            ports.extend((1..=ids).map(|id| base + id));
+        }
+    }
 }
