@@ -1,5 +1,5 @@
-//! Checks nodes that were removed from the cluster: they must learn of the removal, and start no
-//! elections afterwards.
+//! Checks nodes that were removed from the cluster: they must learn of the removal, and stop
+//! starting elections.
 
 use std::time::{Duration, Instant};
 
@@ -18,27 +18,24 @@ pub(super) struct RemovedNode {
     told: Option<Told>,
 }
 
-/// When a node knew of its removal.
+/// Since when a node has known of its removal, and has started no election.
 #[derive(Clone, Copy, Debug)]
 struct Told {
     since: Instant,
     /// How many elections the node had started by then.
     elections: u64,
-    /// Whether the node says that it was removed. Otherwise, only its own log shows it.
-    is_certain: bool,
 }
 
 impl Told {
     fn by(status: &StatusResponse) -> Self {
-        let elections = elections_started(status);
-        Self { since: Instant::now(), elections, is_certain: status.removed }
+        Self { since: Instant::now(), elections: elections_started(status) }
     }
 
-    /// Whether the node did not know after all. Its log had the new configuration, but the node
-    /// could not know that this configuration was committed. Such a node may start an election, and
-    /// the members then tell it.
+    /// Whether the node has to learn of its removal again. That is no error of the node: it forgets
+    /// the removal when it restarts, and when a delayed message of a leader treats it as a member.
+    /// It then asks for votes, and the members tell it again.
     fn is_refuted_by(self, status: &StatusResponse) -> bool {
-        !self.is_certain && self.elections < elections_started(status)
+        self.elections != elections_started(status)
     }
 }
 
@@ -96,17 +93,14 @@ impl FaultInjector {
                     return Err(Failure::new(Verdict::NotRecovered, what));
                 }
                 (Some(told), Some(status)) if told.is_refuted_by(status) => {
-                    self.removed[place].told = None;
-                }
-                (Some(told), Some(status)) if WATCHED < told.since.elapsed() => {
-                    let later = elections_started(status).saturating_sub(told.elections);
-                    if 0 < later {
-                        let what = format!(
-                            "{} started {later} elections although it knew that it was removed",
-                            removed.node
-                        );
+                    if TOLD_MAX < removed.since.elapsed() {
+                        let what =
+                            format!("{id} still starts elections {TOLD_MAX:?} after its removal");
                         return Err(Failure::new(Verdict::NotRecovered, what));
                     }
+                    self.removed[place].told = Some(Told::by(status));
+                }
+                (Some(told), Some(_)) if WATCHED < told.since.elapsed() => {
                     self.supervisor.retire(removed.node).await?;
                     self.removed.remove(place);
                     continue;
@@ -148,16 +142,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_only_has_the_configuration_may_start_an_election() {
-        let status = |removed, campaigns_timeout| StatusResponse {
-            removed,
-            campaigns_timeout,
-            ..Default::default()
-        };
-        let assumed = Told::by(&status(false, 3));
-        assert!(!assumed.is_refuted_by(&status(false, 3)));
-        assert!(assumed.is_refuted_by(&status(true, 4)));
-        let told = Told::by(&status(true, 4));
-        assert!(!told.is_refuted_by(&status(true, 5)), "this election is an error of the node");
+    fn an_election_or_a_restart_begins_the_watch_again() {
+        let status = |campaigns_timeout| StatusResponse { campaigns_timeout, ..Default::default() };
+        let told = Told::by(&status(3));
+        assert_eq!([3, 4, 0].map(|count| told.is_refuted_by(&status(count))), [false, true, true]);
     }
 }
