@@ -1,7 +1,12 @@
-//! Tells the service manager when the node serves and when it stops. systemd expects this of a
-//! service with `Type=notify`. Without the environment variable `NOTIFY_SOCKET`, nothing is sent.
+//! Tells the service manager when the node serves and when it stops, as `sd_notify(3)` describes.
+//! systemd expects this of a service with `Type=notify`. Without the environment variable
+//! `NOTIFY_SOCKET`, nothing is sent.
 
-use sd_notify::NotifyState;
+use std::ffi::OsStr;
+use std::io;
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
@@ -9,16 +14,26 @@ use tokio_util::sync::CancellationToken;
 pub(super) async fn report_ready(serving: CancellationToken) {
     serving.cancelled().await;
     // The service manager may be slow to read, and this thread runs the node.
-    drop(spawn_blocking(|| report(NotifyState::Ready)).await);
+    drop(spawn_blocking(|| report("READY=1\n")).await);
 }
 
 /// Reports that the node begins to stop.
 pub(super) fn report_stopping() {
-    report(NotifyState::Stopping);
+    report("STOPPING=1\n");
 }
 
-fn report(state: NotifyState<'_>) {
-    if let Err(error) = sd_notify::notify(&[state]) {
+fn report(state: &str) {
+    let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else { return };
+    if let Err(error) = send(&socket, state) {
         tracing::warn!(%error, "could not reach the service manager at NOTIFY_SOCKET");
     }
+}
+
+/// `socket` is a path, or `@` and an abstract name. The crate sd-notify knows only paths.
+fn send(socket: &OsStr, state: &str) -> io::Result<()> {
+    let address = match socket.as_encoded_bytes().strip_prefix(b"@") {
+        Some(name) => SocketAddr::from_abstract_name(name)?,
+        None => SocketAddr::from_pathname(socket)?,
+    };
+    UnixDatagram::unbound()?.send_to_addr(state.as_bytes(), &address).map(drop)
 }

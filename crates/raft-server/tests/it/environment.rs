@@ -1,7 +1,8 @@
 //! What a service manager or a container platform sets for a node: its id, and a socket on which it
 //! reports its state.
 
-use std::os::unix::net::UnixDatagram;
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
@@ -44,20 +45,25 @@ async fn the_id_can_come_from_the_environment() {
 #[tokio::test]
 async fn the_service_manager_learns_when_a_node_serves_and_stops() {
     let mut cluster = Cluster::new(1);
-    let path = cluster.dir.path().join("notify");
-    let socket = UnixDatagram::bind(&path).unwrap();
-    socket.set_read_timeout(Some(PATIENCE)).unwrap();
-    let receive = || {
-        let mut message = [0; 64];
-        let len = socket.recv(&mut message).unwrap();
-        String::from_utf8(message[..len].to_vec()).unwrap()
-    };
-    let mut command = program(&cluster, "1");
-    command.env("NOTIFY_SOCKET", &path);
-    cluster.run(1, command);
-    assert_eq!(receive(), "READY=1\n");
-    assert!(cluster.log(1).contains("ready"), "{}", cluster.log(1));
-    cluster.signal(1, Signal::SIGTERM);
-    assert_eq!(receive(), "STOPPING=1\n");
-    assert!(cluster.ended(1).await.success());
+    let path = cluster.dir.path().join("notify").display().to_string();
+    for (name, address) in [
+        (path.clone(), SocketAddr::from_pathname(&path)),
+        (format!("@{path}"), SocketAddr::from_abstract_name(&path)),
+    ] {
+        let socket = UnixDatagram::bind_addr(&address.unwrap()).unwrap();
+        socket.set_read_timeout(Some(PATIENCE)).unwrap();
+        let receive = || {
+            let mut message = [0; 64];
+            let len = socket.recv(&mut message).unwrap();
+            String::from_utf8(message[..len].to_vec()).unwrap()
+        };
+        let mut command = program(&cluster, "1");
+        command.env("NOTIFY_SOCKET", name);
+        cluster.run(1, command);
+        assert_eq!(receive(), "READY=1\n");
+        assert!(cluster.log(1).contains("ready"), "{}", cluster.log(1));
+        cluster.signal(1, Signal::SIGTERM);
+        assert_eq!(receive(), "STOPPING=1\n");
+        assert!(cluster.ended(1).await.success());
+    }
 }
