@@ -147,6 +147,8 @@ pub(crate) struct NodeView {
     pub(crate) role: RoleName,
     pub(crate) term: Term,
     pub(crate) leader: Option<NodeId>,
+    /// Whether this node belongs to the cluster.
+    pub(crate) is_member: bool,
     /// Whether this node was a member and no longer is.
     pub(crate) removed: bool,
     /// The entry with the active configuration.
@@ -235,6 +237,7 @@ impl NodeView {
             term: node.term(),
             leader: node.leader(),
             removed: false,
+            is_member: false,
             members_as_of: Index(0),
         };
         view.among_members(node)
@@ -246,7 +249,9 @@ impl NodeView {
         // After a restart, a node no longer knows that its removal was committed.
         let left = !members.is_empty() && !members.contains(node.id());
         let members_as_of = node.membership_as_of().index;
-        Self { removed: left || node.is_removed(), members_as_of, ..self }
+        let removed = left || node.is_removed();
+        let is_member = !removed && node.membership().contains(node.id());
+        Self { is_member, removed, members_as_of, ..self }
     }
 }
 

@@ -8,21 +8,18 @@ use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
 use raft_api::pb::management_rpc_server::{self, ManagementRpcServer};
-use raft_core::RoleName;
 use raft_rpc::KeepAlive;
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
-use tonic_health::ServingStatus;
-use tonic_health::pb::health_server::{self, Health, HealthServer};
-use tonic_health::server::HealthReporter;
+use tonic_health::pb::health_server::{self, HealthServer};
 use tonic_reflection::pb::v1::server_reflection_server::SERVICE_NAME as REFLECTION;
 use tonic_reflection::pb::v1alpha::server_reflection_server::SERVICE_NAME as REFLECTION_ALPHA;
 
-use crate::handle::Handle;
 use crate::ports::Listeners;
 use crate::service::calls::Calls;
 use crate::service::forwarding::Forwarder;
+use crate::service::health::HealthService;
 use crate::service::kv::KvService;
 use crate::service::management::Management;
 use crate::service::peer::PeerDesk;
@@ -33,10 +30,6 @@ use crate::transport::places::Places;
 use crate::transport::security::Security;
 use crate::transport::socket::Socket;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
-
-/// The health service reports under this name whether the node leads, so that a load balancer can
-/// send writes to the leader.
-const LEADER_SERVICE: &str = "raft.Leader";
 
 /// The minimum of the size limit for clients' messages. It exceeds the largest command, so that a
 /// command that is slightly too large gets a specific error.
@@ -71,8 +64,7 @@ pub(crate) async fn serve_clients(
     stop: CancellationToken,
 ) {
     let message_max = CLIENT_MESSAGE_MIN.max(front.handle.command_bytes_max().saturating_mul(2));
-    let (reporter, health) = tonic_health::server::health_reporter();
-    let (routes, services) = client_services(&front, health, message_max, &stop);
+    let routes = client_services(&front, message_max, &stop);
     let options = raft_rpc::server::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -87,7 +79,6 @@ pub(crate) async fn serve_clients(
             patience: CLIENT_KEEPALIVE_TIMEOUT,
         },
     };
-    let handle = front.handle.clone();
     let incoming = accepted(port, ("clients", places), &front.node.security);
     let generation = Generation::new(stop.clone());
     let renewals = generation.renewals(&front.node.security);
@@ -96,22 +87,17 @@ pub(crate) async fn serve_clients(
         front: front.clone(),
         stop: generation.token(),
     };
-    let server = raft_rpc::server::serve_with_renewals(
+    raft_rpc::server::serve_with_renewals(
         incoming,
         (calls, routes),
         options,
         (stop.cancelled(), renewals),
-    );
-    tokio::join!(server, report_health(reporter, services, handle, stop.clone()));
+    )
+    .await;
 }
 
-/// Returns the routes to the services that tonic serves, and the names of all services for clients.
-fn client_services(
-    front: &ServiceContext,
-    health: HealthServer<impl Health>,
-    message_max: usize,
-    stop: &CancellationToken,
-) -> (Routes, Vec<&'static str>) {
+/// Returns the routes to the services that tonic serves.
+fn client_services(front: &ServiceContext, message_max: usize, stop: &CancellationToken) -> Routes {
     const COMPILED: &str = "the descriptors were compiled together with this program";
     /// Configures a service for compressed messages and for messages up to this size.
     macro_rules! limited {
@@ -131,14 +117,16 @@ fn client_services(
     let mut routes = Routes::builder();
     routes
         .add_service(limited!(ManagementRpcServer::new(Management { front: front.clone() })))
-        .add_service(limited!(ClusterRpcServer::new(Management { front: front.clone() })))
-        .add_service(limited!(health));
+        .add_service(limited!(ClusterRpcServer::new(Management { front: front.clone() })));
     if front.node.services == Services::WithKv {
         names.push(kv_server::SERVICE_NAME);
         let forwarder = Forwarder::new(front.clone(), message_max, stop.clone());
         routes.add_service(limited!(KvServer::new(KvService(Arc::new(forwarder)))));
     }
     names.extend([REFLECTION, REFLECTION_ALPHA]);
+    let (services, view) = (names.clone(), front.handle.watch());
+    let health = HealthService { services, view, stop: stop.clone() };
+    routes.add_service(limited!(HealthServer::new(health)));
     // Many tools only know the older name of the reflection service.
     let reflection = || {
         let reflection = tonic_reflection::server::Builder::configure()
@@ -153,7 +141,7 @@ fn client_services(
     };
     routes.add_service(limited!(reflection().build_v1().expect(COMPILED)));
     routes.add_service(limited!(reflection().build_v1alpha().expect(COMPILED)));
-    (routes.routes().prepare(), names)
+    routes.routes().prepare()
 }
 
 /// Serves peers until the node stops, with a limited number of connections.
@@ -217,34 +205,5 @@ impl Generation {
             let mut current = generation.current.lock().unwrap_or_else(PoisonError::into_inner);
             std::mem::replace(&mut *current, next).cancel();
         })
-    }
-}
-
-/// Updates the health service until `stop`. Every node serves all services, and the leader also
-/// serves the name for the leader.
-async fn report_health(
-    reporter: HealthReporter,
-    services: Vec<&'static str>,
-    handle: Handle,
-    stop: CancellationToken,
-) {
-    for service in &services {
-        reporter.set_service_status(service, ServingStatus::Serving).await;
-    }
-    let mut view = handle.watch();
-    loop {
-        let leads = view.borrow_and_update().role == RoleName::Leader;
-        let status = if leads { ServingStatus::Serving } else { ServingStatus::NotServing };
-        reporter.set_service_status(LEADER_SERVICE, status).await;
-        let changed = tokio::select! {
-            changed = view.changed() => changed.is_ok(),
-            () = stop.cancelled() => false,
-        };
-        if !changed {
-            break;
-        }
-    }
-    for service in services.into_iter().chain([LEADER_SERVICE, ""]) {
-        reporter.set_service_status(service, ServingStatus::NotServing).await;
     }
 }

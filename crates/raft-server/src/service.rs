@@ -5,6 +5,7 @@ pub(crate) mod backup;
 pub(crate) mod calls;
 pub(crate) mod cluster;
 pub(crate) mod forwarding;
+pub(crate) mod health;
 pub(crate) mod kv;
 mod leader_channel;
 pub(crate) mod management;

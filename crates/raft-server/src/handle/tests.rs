@@ -8,6 +8,7 @@ fn handle() -> (Handle, DriverChannels) {
         term: Term(1),
         leader: None,
         removed: false,
+        is_member: true,
         members_as_of: Index(1),
     };
     Handle::new(view, (1 << 20, u64::MAX), Arc::default())

@@ -11,8 +11,11 @@ use raft_api::pb::MemberRole::{Learner, Voter};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
 
-use crate::support::{Cluster, PATIENCE, server, until};
+use crate::support::{Cluster, PATIENCE, connect, server, until};
 
 #[expect(clippy::unwrap_used, reason = "a test may")]
 impl Cluster {
@@ -82,6 +85,12 @@ async fn every_founder_is_replaced() {
     cluster.join(2);
     cluster.join(3);
     until("n2 to wait", async || cluster.log(2).contains("waiting to join a cluster")).await;
+    let mut health = HealthClient::new(connect(&cluster.client_address(2)).await);
+    let of_kv = || HealthCheckRequest { service: "raft.v1.Kv".to_owned() };
+    assert_eq!(health.check(of_kv()).await.unwrap().get_ref().status(), ServingStatus::NotServing);
+    let mut health = HealthClient::new(connect(&cluster.client_address(1)).await);
+    let mut changes = health.watch(of_kv()).await.unwrap().into_inner();
+    assert_eq!(changes.message().await.unwrap().unwrap().status(), ServingStatus::Serving);
 
     let voters = |ids: &[u64]| ids.iter().map(|&id| cluster.member(id, Voter)).collect::<Vec<_>>();
     let answer = cluster.reconfigure(voters(&[1, 2, 3])).await;
@@ -99,6 +108,8 @@ async fn every_founder_is_replaced() {
     let answer = founder.set_configuration(request).await.unwrap().into_inner();
     assert!(answer.header.unwrap().success);
     until("n1 to be told", async || cluster.status(1).await.removed).await;
+    let change = timeout(PATIENCE, changes.message()).await.unwrap();
+    assert_eq!(change.unwrap().unwrap().status(), ServingStatus::NotServing);
     // The removed node refuses requests at once. It will never know a leader. If each request
     // waited for a leader, this loop would exceed the time limit.
     let turned_away = async {

@@ -135,7 +135,9 @@ async fn tells_its_health() {
         assert_eq!(status, tonic_health::pb::health_check_response::ServingStatus::Serving);
     }
     let unknown = tonic_health::pb::HealthCheckRequest { service: "no.such".to_owned() };
-    assert_eq!(health.check(unknown).await.unwrap_err().code(), tonic::Code::NotFound);
+    assert_eq!(health.check(unknown.clone()).await.unwrap_err().code(), tonic::Code::NotFound);
+    let answer = health.watch(unknown).await.unwrap().into_inner().message().await.unwrap();
+    assert_eq!(answer.unwrap().status().as_str_name(), "SERVICE_UNKNOWN");
 
     let mut client = reflection::server_reflection_client::ServerReflectionClient::new(channel);
     let list = reflection::ServerReflectionRequest {
