@@ -14,7 +14,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
 
-use futures_util::stream::{FuturesUnordered, StreamExt as _};
+use futures_util::stream::{self, StreamExt as _};
 use hyper::header::{self, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -31,6 +31,7 @@ use self::status_page::status_page;
 use crate::metrics::{Instruments, Surroundings};
 use crate::ports::Listeners;
 use crate::transport::PeerLink;
+use crate::transport::places::{Place, Places};
 
 /// A request to the driver for the state of the node.
 pub(crate) type Checkup = oneshot::Sender<Vitals>;
@@ -53,9 +54,12 @@ pub(crate) struct Vitals {
     pub(crate) status: Status,
 }
 
-/// The maximum number of open connections. Further connections wait until an open connection is
-/// closed.
+/// The maximum number of open connections. Further connections wait for a place.
 const CONNECTIONS_MAX: usize = 32;
+
+/// The time that a connection to a full port has for its request, which follows the connection at
+/// once. A probe behind a thousand idle connections then waits less than a second.
+const REQUEST_GRACE: Duration = Duration::from_millis(20);
 
 /// The maximum duration of a connection.
 const CONNECTION_MAX: Duration = Duration::from_secs(5);
@@ -136,15 +140,32 @@ pub(crate) fn start(
 
 async fn serve(node: NodeId, address: &str, patient: &Patient) {
     let listener = listen(node, address).await;
-    let mut connections = FuturesUnordered::new();
-    loop {
+    let places = Places::with_grace(CONNECTIONS_MAX, REQUEST_GRACE);
+    let accepted = stream::repeat(()).then(|()| accept(&listener, &places));
+    let conversations = accepted.for_each_concurrent(None, async |(stream, place)| {
         tokio::select! {
-            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
-                Ok((stream, _)) => connections.push(timeout(CONNECTION_MAX, converse(stream, patient))),
-                // There are no free file descriptors, or the client has already disconnected.
-                Err(_) => sleep(ASK_AGAIN).await,
-            },
-            Some(_) = connections.next() => (),
+            biased;
+            () = converse(stream, &place, patient) => (),
+            () = place.needed() => (),
+            () = sleep(CONNECTION_MAX) => (),
+        }
+    });
+    conversations.await;
+}
+
+/// Returns the next connection as soon as it has a place.
+async fn accept(listener: &Listeners, places: &Arc<Places>) -> (TcpStream, Place) {
+    let stream = loop {
+        match listener.accept().await {
+            Ok((stream, _)) => break stream,
+            // There are no free file descriptors, or the client has already disconnected.
+            Err(_) => sleep(ASK_AGAIN).await,
+        }
+    };
+    loop {
+        match places.take().await {
+            Some(place) => return (stream, place),
+            None => sleep(REQUEST_GRACE).await,
         }
     }
 }
@@ -174,8 +195,9 @@ async fn listen(node: NodeId, address: &str) -> Listeners {
 }
 
 /// Serves a connection with a single request.
-async fn converse(stream: TcpStream, patient: &Patient) {
+async fn converse(stream: TcpStream, place: &Place, patient: &Patient) {
     let service = service_fn(async |request: hyper::Request<hyper::body::Incoming>| {
+        place.keep();
         Ok::<_, Infallible>(patient.respond(request.method(), request.uri().path()).await)
     });
     let mut server = http1::Builder::new();

@@ -14,12 +14,11 @@ use std::time::Duration;
 use futures_util::Stream;
 use raft_rpc::tls::{TlsError, TlsStream};
 use tokio::net::TcpStream;
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::places::Places;
+use super::places::{Place, Places};
 use super::security::{NodeTls, Remote, Security};
 use super::socket::{MovableStream, Socket};
 use crate::fatal;
@@ -33,6 +32,8 @@ struct Door {
     places: Arc<Places>,
     throttle: LogThrottle<&'static str>,
     handshakes: Option<Handshakes>,
+    /// An accepted connection that has no place yet.
+    waiting: Option<(TcpStream, SocketAddr)>,
 }
 
 /// The channels to the thread for the handshakes. They have room for all places of the port.
@@ -46,7 +47,7 @@ struct Handshakes {
 struct Newcomer {
     stream: std::net::TcpStream,
     address: SocketAddr,
-    place: OwnedSemaphorePermit,
+    place: Place,
 }
 
 /// A connection after its handshake.
@@ -55,7 +56,7 @@ struct Admitted {
     /// `None` if the connection does not use TLS.
     tls: Option<Box<TlsStream<MovableStream>>>,
     remote: Remote,
-    place: OwnedSemaphorePermit,
+    place: Place,
     /// The generation of the certificates when the handshake began.
     generation: u64,
 }
@@ -66,10 +67,9 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// Returns the connections that a port accepts from `whom`. If there are no free places, new
-/// connections are closed at once. After an error, the port logs it and
-/// continues after a pause. Most errors concern a single connection, and a lack of file descriptors
-/// is temporary.
+/// Returns the connections that a port accepts from `whom`. A connection that gets no place is
+/// closed. After an error, the port logs it and continues after a pause. Most errors concern a single
+/// connection, and a lack of file descriptors is temporary.
 pub(crate) fn accepted(
     port: Listeners,
     (whom, places): (&'static str, Arc<Places>),
@@ -77,7 +77,8 @@ pub(crate) fn accepted(
 ) -> impl Stream<Item = io::Result<Socket>> + use<> {
     let start = |tls| Handshakes::start(Arc::clone(tls), (whom, Arc::clone(&places)));
     let handshakes = security.tls().map(start);
-    let door = Door { port, whom, places, throttle: LogThrottle::default(), handshakes };
+    let door =
+        Door { port, whom, places, throttle: LogThrottle::default(), handshakes, waiting: None };
     futures_util::stream::unfold(door, |mut door| async move {
         let socket = door.next().await;
         Some((socket, door))
@@ -89,12 +90,14 @@ impl Door {
         /// The pause avoids a busy loop while there are no free file descriptors.
         const PAUSE: Duration = Duration::from_millis(100);
         loop {
-            let Self { port, places, handshakes, .. } = self;
-            let accepted = tokio::select! {
-                accepted = port.accept() => accepted,
-                admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(places),
+            let Self { port, places, handshakes, waiting, .. } = self;
+            let is_waiting = waiting.is_some();
+            let received = tokio::select! {
+                accepted = port.accept(), if !is_waiting => accepted.map(|it| self.wait(it)).map(|()| None),
+                place = places.take(), if is_waiting => self.receive(place),
+                admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(),
             };
-            match accepted.and_then(|(stream, address)| self.receive(stream, address)) {
+            match received {
                 Ok(Some(socket)) => return Ok(socket),
                 Ok(None) => (),
                 Err(error) => {
@@ -107,20 +110,28 @@ impl Door {
         }
     }
 
-    /// Gives a place to the connection. Returns it, or passes it to the thread for the handshakes.
-    fn receive(&self, stream: TcpStream, address: SocketAddr) -> io::Result<Option<Socket>> {
-        let Some(place) = self.places.take() else {
-            if self.throttle.may("full") {
-                let (whom, places) = (self.whom, self.places.max);
-                tracing::warn!(whom, places, "too many connections: closing new ones");
-            }
+    /// Lets a new connection wait for a place.
+    fn wait(&mut self, connection: (TcpStream, SocketAddr)) {
+        let (whom, places) = (self.whom, self.places.max);
+        if self.places.taken() == places && self.throttle.may("full") {
+            tracing::warn!(
+                whom,
+                places,
+                "too many connections: closing silent ones, or else new ones"
+            );
+        }
+        self.waiting = Some(connection);
+    }
+
+    /// Gives the place to the waiting connection. Returns it, or passes it to the thread for the
+    /// handshakes.
+    fn receive(&mut self, place: Option<Place>) -> io::Result<Option<Socket>> {
+        let Some(((stream, address), place)) = self.waiting.take().zip(place) else {
             return Ok(None);
         };
         let Some(handshakes) = &self.handshakes else {
             let remote = Remote { address: Some(address), names: None };
-            return Ok(Some(
-                Socket::new(stream)?.accepted(remote, (place, Arc::clone(&self.places))),
-            ));
+            return Ok(Some(Socket::new(stream)?.accepted(remote, place)));
         };
         let newcomer = Newcomer { stream: stream.into_std()?, address, place };
         let begun = handshakes.begun.try_send(newcomer);
@@ -143,7 +154,7 @@ async fn admitted(handshakes: Option<&mut Handshakes>) -> Admitted {
 }
 
 impl Admitted {
-    fn into_socket(self, places: &Arc<Places>) -> io::Result<Socket> {
+    fn into_socket(self) -> io::Result<Socket> {
         let Self { stream, tls, remote, place, .. } = self;
         let socket = match tls {
             Some(mut tls) => {
@@ -152,7 +163,7 @@ impl Admitted {
             }
             None => Socket::new(TcpStream::from_std(stream)?)?,
         };
-        Ok(socket.accepted(remote, (place, Arc::clone(places))))
+        Ok(socket.accepted(remote, place))
     }
 }
 
@@ -196,8 +207,11 @@ async fn perform(
         let (tls, done, throttle) = (Arc::clone(tls), done.clone(), Arc::clone(&throttle));
         let places = Arc::clone(places);
         tasks.spawn(async move {
-            let address = newcomer.address;
-            let handshake = timeout(HANDSHAKE_MAX, admit(&tls, newcomer)).await;
+            let (address, needed) = (newcomer.address, newcomer.place.needed());
+            let handshake = tokio::select! {
+                handshake = timeout(HANDSHAKE_MAX, admit(&tls, newcomer)) => handshake,
+                () = needed => return places.note_silent(),
+            };
             let why = match handshake {
                 // If the channel is closed, the node is stopping.
                 Ok(Ok(admitted)) => return drop(done.send(admitted).await),
@@ -234,6 +248,7 @@ async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> 
     }
     let mut secured = tls.credentials().accept(Socket::prepared(stream)?).await?;
     let remote = Remote { address, names: Some(secured.remote_names().into()) };
+    place.keep();
     let stream = secured.get_mut().detach()?;
     Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, place, generation })
 }

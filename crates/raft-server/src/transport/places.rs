@@ -1,36 +1,104 @@
 //! Limits and counts the connections to a port.
+//!
+//! A connection is *silent* until the other end has sent a request or finished its handshake. A full
+//! port closes its oldest silent connection, so that idle connections keep nobody out.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, timeout};
+use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 /// The places for the connections to a port.
 #[derive(Debug)]
 pub(crate) struct Places {
     pub(crate) max: usize,
+    /// A connection keeps its place for at least this long.
+    grace: Duration,
     free: Arc<Semaphore>,
+    /// The silent connections by their numbers, each with its start and the signal that closes it.
+    silent_connections: Mutex<BTreeMap<u64, (Instant, CancellationToken)>>,
+    next_number: AtomicU64,
     refused: AtomicU64,
     silent: AtomicU64,
     /// The number of failed TLS handshakes.
     untrusted: AtomicU64,
 }
 
+/// The place of one connection. Dropping it frees the place.
+#[derive(Debug)]
+pub(crate) struct Place {
+    places: Arc<Places>,
+    number: u64,
+    close: CancellationToken,
+    _permit: OwnedSemaphorePermit,
+}
+
+/// The time that a connection to a full gRPC port has for its handshake: several round trips.
+const HANDSHAKE_GRACE: Duration = Duration::from_millis(250);
+
+/// The interval at which a full port looks for a connection to close.
+const LOOK_AGAIN: Duration = Duration::from_millis(10);
+
 impl Places {
-    /// Creates places for this number of simultaneous connections.
+    /// Creates places for this number of simultaneous gRPC connections.
     pub(crate) fn new(max: usize) -> Arc<Self> {
-        let max = max.min(Semaphore::MAX_PERMITS);
-        let (refused, silent, untrusted) = Default::default();
-        Arc::new(Self { max, free: Arc::new(Semaphore::new(max)), refused, silent, untrusted })
+        Self::with_grace(max, HANDSHAKE_GRACE)
     }
 
-    /// Takes a place for a new connection, or returns `None` if the connection must be refused.
-    pub(crate) fn take(&self) -> Option<OwnedSemaphorePermit> {
-        let place = Arc::clone(&self.free).try_acquire_owned().ok();
-        if place.is_none() {
-            self.refused.fetch_add(1, Ordering::Relaxed);
+    /// Creates places that a connection keeps for at least `grace`.
+    pub(crate) fn with_grace(max: usize, grace: Duration) -> Arc<Self> {
+        let max = max.min(Semaphore::MAX_PERMITS);
+        let free = Arc::new(Semaphore::new(max));
+        let (silent_connections, next_number, refused, silent, untrusted) = Default::default();
+        Arc::new(Self {
+            max,
+            grace,
+            free,
+            silent_connections,
+            next_number,
+            refused,
+            silent,
+            untrusted,
+        })
+    }
+
+    /// Takes a place for a new connection. If the port is full, waits until a silent connection has
+    /// given up its place. Returns `None` if the port is full and no connection is silent.
+    pub(crate) async fn take(self: &Arc<Self>) -> Option<Place> {
+        let permit = loop {
+            if let Ok(permit) = Arc::clone(&self.free).try_acquire_owned() {
+                break permit;
+            }
+            if !self.close_oldest_silent() {
+                self.refused.fetch_add(1, Ordering::Relaxed);
+                return None;
+            }
+            if let Ok(permit) = timeout(LOOK_AGAIN, Arc::clone(&self.free).acquire_owned()).await {
+                break permit.ok()?;
+            }
+        };
+        let number = self.next_number.fetch_add(1, Ordering::Relaxed);
+        let close = CancellationToken::new();
+        self.silent_connections().insert(number, (Instant::now(), close.clone()));
+        Some(Place { places: Arc::clone(self), number, close, _permit: permit })
+    }
+
+    /// Tells the oldest silent connection to close if its time is over. Returns whether there is one.
+    fn close_oldest_silent(&self) -> bool {
+        let connections = self.silent_connections();
+        let Some((began, close)) = connections.values().next() else { return false };
+        if self.grace <= began.elapsed() {
+            close.cancel();
         }
-        place
+        true
+    }
+
+    fn silent_connections(&self) -> MutexGuard<'_, BTreeMap<u64, (Instant, CancellationToken)>> {
+        self.silent_connections.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Notes that a connection is closed because the other end has not sent HTTP/2's connection
@@ -62,5 +130,57 @@ impl Places {
     /// The number of connections that were closed since the start, because they were silent.
     pub(crate) fn silent(&self) -> u64 {
         self.silent.load(Ordering::Relaxed)
+    }
+}
+
+impl Place {
+    /// The places of the same port.
+    pub(crate) fn places(&self) -> &Places {
+        &self.places
+    }
+
+    /// Notes that the connection is no longer silent, so that it keeps its place.
+    pub(crate) fn keep(&self) {
+        self.places.silent_connections().remove(&self.number);
+    }
+
+    /// Completes when the connection must close, because a new connection needs its place.
+    pub(crate) fn needed(&self) -> WaitForCancellationFutureOwned {
+        self.close.clone().cancelled_owned()
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        self.keep();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_full_port_closes_its_oldest_silent_connection() {
+        let grace = Duration::from_millis(30);
+        let (places, began) = (Places::with_grace(3, grace), Instant::now());
+        let active = places.take().await.unwrap();
+        active.keep();
+        let (older, newer) = (places.take().await.unwrap(), places.take().await.unwrap());
+        let (newest, ()) = tokio::join!(places.take(), async move {
+            older.needed().await;
+            drop(older);
+        });
+        assert!(grace <= began.elapsed());
+        assert!(
+            active.needed().now_or_never().is_none() && newer.needed().now_or_never().is_none()
+        );
+
+        newer.keep();
+        newest.as_ref().unwrap().keep();
+        assert!(places.take().await.is_none());
+        assert_eq!((places.taken(), places.refused()), (3, 1));
     }
 }

@@ -3,17 +3,16 @@
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use raft_rpc::tls::TlsStream;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::Sleep;
+use tokio::time::{Timeout, timeout};
+use tokio_util::sync::WaitForCancellationFutureOwned;
 
-use super::places::Places;
+use super::places::Place;
 use super::security::Remote;
 
 /// A connection without vectored writes. With vectored writes, h2 would use a system call of its
@@ -26,7 +25,7 @@ pub(crate) struct Socket {
     /// Set until the other end has sent HTTP/2's connection preface.
     preface: Option<Preface>,
     /// Counts the connection towards the maximum number of connections.
-    _place: Option<OwnedSemaphorePermit>,
+    place: Option<Place>,
 }
 
 #[derive(Debug)]
@@ -39,14 +38,14 @@ enum Stream {
 #[derive(Debug)]
 struct Preface {
     missing: usize,
-    give_up: Pin<Box<Sleep>>,
-    places: Arc<Places>,
+    /// Completes at the time limit, or when another connection needs the place.
+    give_up: Pin<Box<Timeout<WaitForCancellationFutureOwned>>>,
 }
 
 /// The length of HTTP/2's connection preface.
 const PREFACE: usize = 24;
 
-/// The time limit for the preface. Without it, silent connections could use up all places.
+/// The time limit for the preface.
 const PREFACE_PATIENCE: Duration = Duration::from_secs(10);
 
 impl Socket {
@@ -69,18 +68,14 @@ impl Socket {
     }
 
     fn of(stream: Stream) -> Self {
-        Self { stream, remote: Remote::default(), preface: None, _place: None }
+        Self { stream, remote: Remote::default(), preface: None, place: None }
     }
 
     /// Completes a socket that was accepted and not dialled.
-    pub(crate) fn accepted(
-        self,
-        remote: Remote,
-        (place, places): (OwnedSemaphorePermit, Arc<Places>),
-    ) -> Self {
-        let give_up = Box::pin(tokio::time::sleep(PREFACE_PATIENCE));
-        let preface = Some(Preface { missing: PREFACE, give_up, places });
-        Self { remote, preface, _place: Some(place), ..self }
+    pub(crate) fn accepted(self, remote: Remote, place: Place) -> Self {
+        let give_up = Box::pin(timeout(PREFACE_PATIENCE, place.needed()));
+        let preface = Some(Preface { missing: PREFACE, give_up });
+        Self { remote, preface, place: Some(place), ..self }
     }
 
     /// The other end, if the connection was accepted and not dialled.
@@ -108,12 +103,15 @@ impl AsyncRead for Socket {
             Stream::Plain(stream) => Pin::new(stream).poll_read(context, buffer),
             Stream::Tls(stream) => Pin::new(stream).poll_read(context, buffer),
         };
-        let Some(preface) = &mut self.preface else { return polled };
+        let Self { preface: Some(preface), place: Some(place), .. } = &mut *self else {
+            return polled;
+        };
         preface.missing = preface.missing.saturating_sub(buffer.filled().len() - before);
         if preface.missing == 0 {
+            place.keep();
             self.preface = None;
         } else if polled.is_pending() && preface.give_up.as_mut().poll(context).is_ready() {
-            preface.places.note_silent();
+            place.places().note_silent();
             return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
         polled

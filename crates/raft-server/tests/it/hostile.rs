@@ -2,6 +2,7 @@
 
 use raft_api::cluster::ClusterConfig;
 use raft_api::pb;
+use raft_api::pb::kv_client::KvClient;
 use raft_replica::LEVEL_MAX;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -143,6 +144,8 @@ async fn silent_connections_do_not_stop_a_node() {
             silent.push(TcpStream::connect(&address).await.unwrap());
         }
     }
+    // The silent connections keep no new client out.
+    let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
     for number in 0..40 {
         // Each write has 100 kB, so the log must open several new segments.
         let request = pb::PutRequest {

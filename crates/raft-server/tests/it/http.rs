@@ -120,10 +120,12 @@ async fn other_requests_are_refused() {
     let long = format!("GET /livez HTTP/1.1\r\nX: {}\r\n\r\n", "x".repeat(100_000));
     assert!(send(&cluster, 1, &long).is_none_or(|(code, _)| code == 431));
     assert!(send(&cluster, 1, "nonsense\r\n\r\n").is_none_or(|(code, _)| code == 400));
-    // Idle connections occupy all places for a while. Then the node closes them.
+    // The node does not wait for the time limit of idle connections, 5 s for every 32 of them.
     let silent: Vec<_> =
-        (0..40).map(|_| TcpStream::connect(cluster.http_address(1)).unwrap()).collect();
-    answers(&cluster, 1, "/readyz", 200, "ok").await;
+        (0..400).map(|_| TcpStream::connect(cluster.http_address(1)).unwrap()).collect();
+    let began = std::time::Instant::now();
+    assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
+    assert!(began.elapsed() < Duration::from_secs(30), "{:?}", began.elapsed());
     drop(silent);
     cluster.put("key", b"value").await;
 }
