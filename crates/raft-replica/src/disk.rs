@@ -13,7 +13,10 @@ use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use rustix::fs::{Advice, AtFlags, FallocateFlags, StatxFlags, fadvise, fallocate, statx};
+use rustix::fs::{
+    Advice, AtFlags, FallocateFlags, IFlags, StatxFlags, fadvise, fallocate, ioctl_getflags,
+    ioctl_setflags, statx,
+};
 use rustix::io::retry_on_intr;
 
 #[cfg(feature = "fault-injection")]
@@ -160,6 +163,7 @@ impl Disk for RealDisk {
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let file = OpenOptions::new().read(true).write(true).create_new(true).open(path)?;
+        overwrite_in_place(&file);
         Ok(Box::new(RealFile(file)))
     }
 
@@ -264,6 +268,14 @@ impl Disk for ReadOnlyDisk {
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         Err(DiskError::new("lock", dir, io::ErrorKind::ReadOnlyFilesystem.into()).into())
     }
+}
+
+/// Switches copy-on-write off for an empty file. Otherwise btrfs needs free space for a write into a
+/// prepared segment. Other file systems refuse the flag, which is no error.
+fn overwrite_in_place(file: &File) {
+    ioctl_getflags(file)
+        .and_then(|flags| ioctl_setflags(file, flags | IFlags::NOCOW))
+        .unwrap_or(());
 }
 
 /// Explains the error if the path is a symbolic link to a missing target. The system would only
