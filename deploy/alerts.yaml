@@ -32,15 +32,15 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the leader has changed {{ $value | printf \"%.0f\" }} times in 15 minutes"
           runbook: docs/monitoring.md#raftleaderchanges
-      # RaftNodeDown reports a node that does not run. These two alerts are about nodes that run.
+      # The leader also knows the members that have left the targets. RaftNodeDown reports a target that does not answer.
       - alert: RaftPeerUnreachable
         expr: |
-          raft_peer_heard_seconds > 10
-            and on (job, peer) label_replace(raft_node_info, "peer", "$1", "node", "(.*)")
+          raft_peer_heard_seconds > 10 unless on (job, peer)
+            label_replace(last_over_time(raft_node_info[1d]) and on (job, instance) up == 0, "peer", "$1", "node", "(.*)")
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: node {{ $labels.peer }} runs, but does not answer the leader"
+          summary: "{{ $labels.job }}: node {{ $labels.peer }} does not answer the leader"
           runbook: docs/monitoring.md#raftpeerunreachable
       - alert: RaftPeerBehind
         expr: |

@@ -73,11 +73,17 @@ tests:
               summary: "raft-2: the leader has changed 15 times in 15 minutes"
               runbook: docs/monitoring.md#raftleaderchanges
 
-  - name: node 2 runs without a connection, and node 3 does not run
+  - name: node 2 runs without a connection, node 3 does not run, and node 4 has left the targets
     interval: 1m
     input_series:
       - {series: 'raft_node_info{job="raft", instance="a", cluster="c", node="1"}', values: '1x30'}
       - {series: 'raft_node_info{job="raft", instance="b", cluster="c", node="2"}', values: '1x30'}
+      - {series: 'raft_node_info{job="raft", instance="c", cluster="c", node="3"}', values: '1 stale'}
+      - {series: 'raft_node_info{job="raft", instance="d", cluster="c", node="4"}', values: '1 stale'}
+      - {series: 'up{job="raft", instance="b"}', values: '1x30'}
+      - {series: 'up{job="raft", instance="c"}', values: '1 0x30'}
+      - {series: 'up{job="raft", instance="d"}', values: '1 0 stale'}
+      - {series: 'raft_peer_heard_seconds{job="raft", instance="a", peer="4"}', values: '0+60x30'}
       - {series: 'raft_peer_heard_seconds{job="raft", instance="a", peer="2"}', values: '0+60x30'}
       - {series: 'raft_peer_heard_seconds{job="raft", instance="a", peer="3"}', values: '0+60x30'}
       - {series: 'raft_peer_behind_entries{job="raft", instance="a", peer="2"}', values: '0+50000x30'}
@@ -88,7 +94,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "2"}
             exp_annotations:
-              summary: "raft: node 2 runs, but does not answer the leader"
+              summary: "raft: node 2 does not answer the leader"
+              runbook: docs/monitoring.md#raftpeerunreachable
+          - exp_labels: {severity: warning, job: raft, instance: a, peer: "4"}
+            exp_annotations:
+              summary: "raft: node 4 does not answer the leader"
               runbook: docs/monitoring.md#raftpeerunreachable
       - eval_time: 20m
         alertname: RaftPeerBehind
