@@ -126,10 +126,20 @@ fn the_image_is_complete() {
     let manifest = read(&blob(&read("index.json")["manifests"][0]));
     let config = read(&blob(&manifest["config"]));
     assert_eq!(config["config"]["Entrypoint"][0], "/usr/bin/ldconfig");
-    let files = tar(&["-tzf"], Path::new(&blob(&manifest["layers"][0])));
+    let layer = blob(&manifest["layers"][0]);
+    let files = tar(&["--numeric-owner", "-tvzf"], Path::new(&layer));
     for name in ["./usr/bin/ldconfig", "./data/", "./etc/passwd"] {
-        assert!(files.lines().any(|line| line == name), "{name}\n{files}");
+        assert!(files.lines().any(|line| line.ends_with(name)), "{name}\n{files}");
     }
+    // The user of the image can change nothing but its data.
+    for line in files.lines() {
+        let owner = if line.ends_with(" ./data/") { " 65532/65532 " } else { " 0/0 " };
+        assert!(line.contains(owner), "{line}");
+    }
+    let docker = serde_json::json!([
+        {"Config": blob(&manifest["config"]), "RepoTags": ["raft:test"], "Layers": [layer]}
+    ]);
+    assert_eq!(read("manifest.json"), docker);
     if let Some(output) =
         run(Command::new("skopeo").arg("inspect").arg(format!("oci-archive:{}", archive.display())))
     {
