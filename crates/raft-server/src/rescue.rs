@@ -1,6 +1,7 @@
 //! Makes a new cluster from the data of a surviving node, after a majority of the old cluster is
 //! permanently lost.
 
+mod piped;
 mod place;
 mod restore;
 
@@ -15,6 +16,7 @@ use raft_replica::{
     RealDisk, StateMachine, StorageError, force_new_cluster, inspect,
 };
 
+pub(crate) use self::piped::BackupSource;
 pub(crate) use self::restore::{RestoreError, Restored, hint_for, restore};
 
 /// The result of a recovery.

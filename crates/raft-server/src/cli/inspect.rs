@@ -16,6 +16,7 @@ use raft_replica::disk::DirUser;
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, StorageError, inspect};
 
 use super::Failure;
+use crate::rescue::BackupSource;
 use crate::service::Services;
 
 /// Check a data directory or a backup, and show its content
@@ -28,7 +29,7 @@ use crate::service::Services;
 /// Exit code: 0 the data is intact, 1 it is damaged, 2 there is no data or it cannot be read.
 #[derive(Debug, clap::Args)]
 pub(super) struct Inspect {
-    /// The data directory of a node, or a backup
+    /// The data directory of a node, or a backup. `-` reads a backup from standard input, and needs its size in TMPDIR
     #[arg(value_name = "DATA_DIR|FILE")]
     data_dir: PathBuf,
 
@@ -57,7 +58,7 @@ const LOOKS: usize = 3;
 
 impl Inspect {
     pub(super) fn run<S: StateMachine>(self) -> Result<ExitCode, Failure> {
-        if self.data_dir.is_file() && !self.entries {
+        if (self.data_dir.is_file() || BackupSource::is_pipe(&self.data_dir)) && !self.entries {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
         let services = Services::of::<S>();

@@ -37,7 +37,8 @@ Steps:
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
 pub(super) struct Restore {
-    /// The backup
+    /// The backup, or `-` for standard input. A backup from a pipe needs its size once more on the disk of the data
+    /// directory, until the command ends
     file: PathBuf,
 
     /// The id of the new cluster's first node

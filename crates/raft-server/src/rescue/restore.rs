@@ -6,11 +6,11 @@ use std::sync::Arc;
 use raft_api::cluster::ClusterConfig;
 use raft_core::NodeId;
 use raft_replica::{
-    BackupError, Disk, ForceNewClusterError, ForcedNewCluster, ReadOnlyDisk, RealDisk,
+    BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk,
     StateMachine, StorageError, restore_backup,
 };
 
-use super::{RescueError, new_cluster, place, wrong_nodes};
+use super::{BackupSource, RescueError, new_cluster, place, wrong_nodes};
 
 /// The result of a restoration.
 #[derive(Debug)]
@@ -45,7 +45,8 @@ pub(crate) fn restore<S: StateMachine>(
     }
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
-        let (from, new) = ((&ReadOnlyDisk as &dyn Disk, backup), new_cluster(config, member));
+        let source = BackupSource::new(backup, into);
+        let (from, new) = ((&source as &dyn Disk, source.name()), new_cluster(config, member));
         Ok::<_, RestoreError>(restore_backup::<S>(from, (&disk, into), (id, new))?)
     };
     let state = place::create(&member.data_dir, None, fill)?;

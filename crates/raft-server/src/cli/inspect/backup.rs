@@ -4,20 +4,21 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use raft_replica::{
-    BackupError, BackupInspection, ReadOnlyDisk, StateMachine, StorageError, inspect_backup,
+    BackupError, BackupInspection, StateMachine, StorageError, inspect_backup,
 };
 use serde_json::json;
 
 use super::text::Members;
 use super::{Failure, JsonFlag, json};
-use crate::rescue::hint_for;
+use crate::rescue::{BackupSource, hint_for};
 
 pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<ExitCode, Failure> {
-    let found = inspect_backup::<S>(&ReadOnlyDisk, path);
+    let source = BackupSource::new(path, &std::env::temp_dir());
+    let found = inspect_backup::<S>(&source, source.name());
     let is_damaged = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));
     let shown = match &found {
         Ok(backup) if format.is_set() => format!("{:#}\n", with_content(path, backup)),
-        Ok(backup) => text(path, backup),
+        Ok(backup) => text(source.name(), backup),
         Err(error) if is_damaged && format.is_set() => {
             format!("{:#}\n", json!({"backup": path, "whole": false, "problem": error.to_string()}))
         }

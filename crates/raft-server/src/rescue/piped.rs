@@ -1,0 +1,137 @@
+//! Reads a backup from a file, a pipe or standard input.
+//!
+//! A backup is read twice: its state is decoded only after its checksum has been verified. So the
+//! content of a pipe is copied to a file without a name, which disappears when the process ends.
+
+use std::fs::{self, File};
+use std::io::{self, IsTerminal as _, Read as _};
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use raft_replica::disk::{DirLock, DiskFile};
+use raft_replica::{Disk, LockError, ReadOnlyDisk};
+
+/// The path that stands for standard input.
+const STANDARD_INPUT: &str = "-";
+
+/// A disk that cannot be changed, and whose only file is the backup.
+#[derive(Debug)]
+pub(crate) struct BackupSource {
+    path: PathBuf,
+    /// The directory for the copy of a pipe's content.
+    scratch: PathBuf,
+}
+
+/// A pipe whose content is copied only as far as it is needed. So an endless input that is no
+/// backup does not fill the disk.
+struct Pipe {
+    input: File,
+    copy: File,
+}
+
+impl BackupSource {
+    pub(crate) fn new(path: &Path, scratch: &Path) -> Self {
+        Self { path: path.to_owned(), scratch: scratch.to_owned() }
+    }
+
+    /// Whether the path leads to something that can be read only once.
+    pub(crate) fn is_pipe(path: &Path) -> bool {
+        path.as_os_str() == STANDARD_INPUT
+            || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
+    }
+
+    /// The name of the backup in messages.
+    pub(crate) fn name(&self) -> &Path {
+        if self.path.as_os_str() == STANDARD_INPUT { "standard input".as_ref() } else { &self.path }
+    }
+
+    fn nameless_file(&self) -> io::Result<File> {
+        let path = self.scratch.join(format!("backup-{:016x}.tmp", rand::random::<u64>()));
+        let file = File::options().read(true).append(true).create_new(true).mode(0o600).open(&path);
+        file.and_then(|file| fs::remove_file(&path).map(|()| file)).map_err(|error| {
+            let text = format!("no copy can be made in {}: {error}", self.scratch.display());
+            io::Error::new(error.kind(), text)
+        })
+    }
+}
+
+impl Disk for BackupSource {
+    fn open(&self, _name: &Path) -> io::Result<Box<dyn DiskFile>> {
+        if !Self::is_pipe(&self.path) {
+            return ReadOnlyDisk.open(&self.path);
+        }
+        let input = if self.path.as_os_str() == STANDARD_INPUT {
+            io::stdin().as_fd().try_clone_to_owned()?.into()
+        } else {
+            File::open(&self.path)?
+        };
+        if input.is_terminal() {
+            return Err(io::Error::other("it is a terminal"));
+        }
+        Ok(Box::new(Pipe { input, copy: self.nameless_file()? }))
+    }
+
+    fn create_dir(&self, dir: &Path) -> io::Result<()> {
+        ReadOnlyDisk.create_dir(dir)
+    }
+
+    fn list(&self, dir: &Path) -> io::Result<Vec<String>> {
+        ReadOnlyDisk.list(dir)
+    }
+
+    fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
+        ReadOnlyDisk.create_new(path)
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        ReadOnlyDisk.rename(from, to)
+    }
+
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        ReadOnlyDisk.remove(path)
+    }
+
+    fn sync_dir(&self, dir: &Path) -> io::Result<()> {
+        ReadOnlyDisk.sync_dir(dir)
+    }
+
+    fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
+        ReadOnlyDisk.lock(dir)
+    }
+}
+
+impl Pipe {
+    /// Copies the input up to this offset, or up to its end. Returns the length of the copy.
+    fn copy_up_to(&self, end: u64) -> io::Result<u64> {
+        let copied = self.copy.metadata()?.len();
+        let mut missing = (&self.input).take(end.saturating_sub(copied));
+        Ok(copied + io::copy(&mut missing, &mut &self.copy)?)
+    }
+}
+
+impl DiskFile for Pipe {
+    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
+        let copied = self.copy_up_to(offset.saturating_add(buffer.len() as u64))?;
+        let rest = usize::try_from(copied.saturating_sub(offset)).unwrap_or(usize::MAX);
+        let count = buffer.len().min(rest);
+        self.copy.read_exact_at(&mut buffer[..count], offset)?;
+        Ok(count)
+    }
+
+    fn len(&self) -> io::Result<u64> {
+        self.copy_up_to(u64::MAX)
+    }
+
+    fn write_at(&mut self, _offset: u64, _data: &[u8]) -> io::Result<()> {
+        Err(io::ErrorKind::ReadOnlyFilesystem.into())
+    }
+
+    fn sync_data(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn set_len(&mut self, _len: u64) -> io::Result<()> {
+        Err(io::ErrorKind::ReadOnlyFilesystem.into())
+    }
+}
