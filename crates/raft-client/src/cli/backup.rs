@@ -1,6 +1,7 @@
 //! `backup`
 
 mod folder;
+mod pipe;
 mod unfinished;
 
 use std::io;
@@ -11,10 +12,11 @@ use raft_client::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKin
 use serde_json::json;
 use tokio::time::timeout;
 
+use self::pipe::Pipe;
 use self::unfinished::Unfinished;
 use super::failure::{DEADLINE, REFUSED};
 use super::format::{Format, line};
-use super::{Context, Done, Failure};
+use super::{Context, Done, Failure, complain};
 
 const DETAILS: &str = "\
 The backup contains every write that was acknowledged before the command. A follower makes it, so the leader has \
@@ -24,6 +26,9 @@ no additional work. The file contains all data of the cluster, and only its owne
 
 The file gets its name only when it is complete, verified and on the disk. If the command is interrupted, a file \
 whose name ends with `.unfinished` can remain. The next backup to the same place replaces it.
+
+With `-`, standard output gets the backup and nothing else, and the report goes to standard error. If the transfer \
+breaks, the command fails, and `raft-server restore` refuses the incomplete output. A named pipe works in the same way.
 
 Without --timeout, the command has no time limit as long as data arrives.";
 
@@ -36,9 +41,9 @@ const TRANSFERS_MAX: usize = 3;
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = DETAILS)]
 pub(crate) struct Backup {
-    /// The new file, or an existing directory. In a directory, the name of the file is made of the cluster's name
-    /// and the time.
-    #[arg(value_name = "FILE|DIR")]
+    /// The new file, an existing directory, or `-` for standard output. In a directory, the name of the file is
+    /// made of the cluster's name and the time.
+    #[arg(value_name = "FILE|DIR|-")]
     path: PathBuf,
 
     /// Afterwards, keep the N newest backups of this cluster in the directory, and delete the older ones.
@@ -53,6 +58,8 @@ struct BackupReport {
     index: u64,
     bytes: u64,
     deleted: Vec<PathBuf>,
+    /// Whether standard output has received the backup.
+    is_on_stdout: bool,
 }
 
 /// Why a transfer ended early.
@@ -65,11 +72,23 @@ enum TransferFault {
 
 impl Backup {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let is_dir = self.path.is_dir();
-        if !is_dir {
+        let is_pipe = Pipe::is_meant(&self.path);
+        let is_dir = !is_pipe && self.path.is_dir();
+        if !is_dir && self.keep.is_some() {
+            let message = format!("{} is not a directory", self.path.display());
+            let hint = "--keep deletes old backups in an existing directory";
+            return Err(Failure::usage(message, Some(hint)));
+        }
+        if !is_dir && !is_pipe {
             self.check_file()?;
         }
-        let working = self.back_up(context, is_dir);
+        let working = async {
+            if is_pipe {
+                self.write_pipe(context).await
+            } else {
+                self.write_file(context, is_dir).await
+            }
+        };
         let report = match context.timeout {
             None => working.await,
             Some(within) => timeout(within, working).await.unwrap_or_else(|_elapsed| {
@@ -77,16 +96,17 @@ impl Backup {
                 Err(Failure::new(DEADLINE, message, Some("use a longer --timeout, or none")))
             }),
         }?;
-        Ok(Done::with(report.shown(context.format)))
+        let shown = report.shown(context.format);
+        if report.is_on_stdout {
+            complain(String::from_utf8_lossy(&shown).trim_end());
+            return Ok(Done::default());
+        }
+        Ok(Done::with(shown))
     }
 
     /// Finds the mistakes that would otherwise be noticed only after the transfer.
     fn check_file(&self) -> Result<(), Failure> {
         let path = self.path.display();
-        if self.keep.is_some() {
-            let hint = "--keep deletes old backups in an existing directory";
-            return Err(Failure::usage(format!("{path} is not a directory"), Some(hint)));
-        }
         if self.path.symlink_metadata().is_ok() {
             return Err(exists(&self.path));
         }
@@ -104,7 +124,33 @@ impl Backup {
         }
     }
 
-    async fn back_up(&self, context: &Context, is_dir: bool) -> Result<BackupReport, Failure> {
+    async fn write_pipe(&self, context: &Context) -> Result<BackupReport, Failure> {
+        let mut pipe = Pipe::open(&self.path).await?;
+        if pipe.is_stdout && context.is_shell {
+            let message =
+                "in the shell, standard output has the results of all commands".to_owned();
+            return Err(Failure::usage(message, Some("name a file")));
+        }
+        let mut transfers = 0;
+        loop {
+            transfers += 1;
+            let stream = context.client.backup(BEGIN_MAX).await.map_err(unserved)?;
+            let (node, index, bytes) = (stream.node(), stream.index(), stream.bytes());
+            match pipe.receive(stream).await {
+                Ok(()) => {
+                    let Pipe { name, is_stdout: is_on_stdout, .. } = pipe;
+                    let path =
+                        if context.format == Format::Json { self.path.clone() } else { name };
+                    let deleted = Vec::new();
+                    return Ok(BackupReport { path, node, index, bytes, deleted, is_on_stdout });
+                }
+                Err(TransferFault::Node(_)) if transfers < TRANSFERS_MAX && !pipe.is_used => (),
+                Err(fault) => return Err(fault.into_failure(node)),
+            }
+        }
+    }
+
+    async fn write_file(&self, context: &Context, is_dir: bool) -> Result<BackupReport, Failure> {
         let mut transfers = 0;
         loop {
             transfers += 1;
@@ -117,12 +163,7 @@ impl Backup {
             let file = match receive(stream, &target).await {
                 Ok(file) => file,
                 Err(TransferFault::Node(_)) if transfers < TRANSFERS_MAX => continue,
-                Err(TransferFault::Node(fault)) => {
-                    let message = format!("n{node} did not send the whole backup: {fault}");
-                    let hint = "`raft-client status` shows the nodes. Then repeat the command";
-                    return Err(Failure::new(REFUSED, message, Some(hint)));
-                }
-                Err(TransferFault::File(path, error)) => return Err(unwritten(&path, &error)),
+                Err(fault) => return Err(fault.into_failure(node)),
             };
             let path = if is_dir {
                 folder::publish(file, &self.path, &cluster)
@@ -135,7 +176,20 @@ impl Backup {
                     .map_err(|error| undeleted(&path, &error))?,
                 None => Vec::new(),
             };
-            return Ok(BackupReport { path, node, index, bytes, deleted });
+            return Ok(BackupReport { path, node, index, bytes, deleted, is_on_stdout: false });
+        }
+    }
+}
+
+impl TransferFault {
+    fn into_failure(self, node: u64) -> Failure {
+        match self {
+            Self::Node(fault) => {
+                let message = format!("n{node} did not send the whole backup: {fault}");
+                let hint = "`raft-client status` shows the nodes. Then repeat the command";
+                Failure::new(REFUSED, message, Some(hint))
+            }
+            Self::File(path, error) => unwritten(&path, &error),
         }
     }
 }
@@ -186,7 +240,7 @@ fn undeleted(path: &Path, error: &io::Error) -> Failure {
 
 impl BackupReport {
     fn shown(&self, format: Format) -> Vec<u8> {
-        let Self { path, node, index, bytes, deleted } = self;
+        let Self { path, node, index, bytes, deleted, .. } = self;
         if format == Format::Json {
             return line(&json!({
                 "schema": "raft-backup/1",

@@ -6,7 +6,7 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
+use rustix::fs::{CWD, Mode, OFlags, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use tokio::task::spawn_blocking;
 
@@ -22,23 +22,20 @@ pub(super) struct Unfinished {
 
 impl Unfinished {
     /// Creates the file beside `target`. Replaces the file of a process that was interrupted, but not
-    /// the file of a running process.
+    /// the file of a running process. The file is always new, because an existing name may be a link, or
+    /// a file that others can read.
     pub(super) fn create(target: &Path) -> io::Result<Self> {
         let mut path = target.as_os_str().to_owned();
         path.push(".unfinished");
+        let path = PathBuf::from(path);
+        remove_leftover(&path)?;
         // The backup contains all data, so only its owner may read it.
-        let mut options = OpenOptions::new();
-        let file = options.write(true).create(true).truncate(false).mode(0o600).open(&path)?;
-        // Some network file systems have no locks.
-        let is_locked = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
-        // The other process may have finished before the lock. Then this is its complete file.
-        let (opened, there) = (file.metadata()?.ino(), fs::metadata(&path).map(|it| it.ino()));
-        if is_locked || there.ok() != Some(opened) {
-            let text = "another backup is being written there";
-            return Err(io::Error::new(io::ErrorKind::ResourceBusy, text));
-        }
-        file.set_len(0)?;
-        Ok(Self { file, path: path.into(), is_published: false })
+        let file = match OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(busy()),
+            created => created?,
+        };
+        lock(&file, &path)?;
+        Ok(Self { file, path, is_published: false })
     }
 
     /// Appends data, on another thread: a full cache of a slow disk would delay the answers to the
@@ -62,6 +59,9 @@ impl Unfinished {
 
     /// Gives the durable file its final name. Returns `AlreadyExists` if another file has the name.
     pub(super) fn publish(mut self, path: &Path) -> io::Result<()> {
+        if !has_name(&self.file, &self.path) {
+            return Err(busy());
+        }
         match renameat_with(CWD, &self.path, CWD, path, RenameFlags::NOREPLACE) {
             // The file system does not support the flag.
             Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => {
@@ -80,10 +80,39 @@ impl Unfinished {
 
 impl Drop for Unfinished {
     fn drop(&mut self) {
-        if !self.is_published {
+        if !self.is_published && has_name(&self.file, &self.path) {
             drop(fs::remove_file(&self.path));
         }
     }
+}
+
+/// Removes this name, unless a running process writes its backup there. Changes no content.
+fn remove_leftover(path: &Path) -> io::Result<()> {
+    let Ok(found) = path.symlink_metadata() else { return Ok(()) };
+    let remove = || {
+        // The lock is held until the name is gone. Network file systems lock only writable files.
+        let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+        let file = found.is_file().then(|| rustix::fs::open(path, flags, Mode::empty()));
+        let file = file.transpose()?.map(File::from);
+        file.iter().try_for_each(|file| lock(file, path))?;
+        fs::remove_file(path)
+    };
+    remove().map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))
+}
+
+/// Locks a file against other backups, and checks that none of them has renamed or removed it before.
+fn lock(file: &File, path: &Path) -> io::Result<()> {
+    // Some network file systems have no locks.
+    let is_locked = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
+    if is_locked || !has_name(file, path) { Err(busy()) } else { Ok(()) }
+}
+
+fn has_name(file: &File, path: &Path) -> bool {
+    matches!((file.metadata(), path.symlink_metadata()), (Ok(open), Ok(named)) if open.ino() == named.ino())
+}
+
+fn busy() -> io::Error {
+    io::Error::new(io::ErrorKind::ResourceBusy, "another backup is being written there")
 }
 
 #[cfg(test)]
@@ -115,5 +144,30 @@ mod tests {
         assert_eq!(other.publish(&path).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(names(dir.path()), ["a.backup"]);
         assert_eq!(fs::read_to_string(&path).unwrap(), "data");
+    }
+
+    /// Whatever has the temporary name, the backup is a new file for its owner, and no other file changes.
+    #[tokio::test]
+    async fn a_leftover_is_never_written() {
+        type Leave = fn(&Path, &Path) -> io::Result<()>;
+        let leftovers: [Leave; 5] = [
+            |notes, left| fs::copy(notes, left).map(drop),
+            |notes, left| fs::hard_link(notes, left),
+            |notes, left| std::os::unix::fs::symlink(notes, left),
+            |notes, left| std::os::unix::fs::symlink(notes.with_extension("missing"), left),
+            |_, left| Ok(rustix::fs::mkfifoat(CWD, left, Mode::RWXU)?),
+        ];
+        for leave in leftovers {
+            let dir = tempfile::tempdir().unwrap();
+            let (notes, path) = (dir.path().join("notes"), dir.path().join("a"));
+            fs::write(&notes, "notes").unwrap();
+            rustix::fs::chmod(&notes, Mode::from_raw_mode(0o666)).unwrap();
+            leave(&notes, &dir.path().join("a.unfinished")).unwrap();
+            let file = Unfinished::create(&path).unwrap().write("data".into()).await.unwrap();
+            file.publish(&path).unwrap();
+            assert_eq!(path.symlink_metadata().unwrap().mode(), 0o100_600);
+            assert_eq!(fs::read_to_string(&notes).unwrap(), "notes");
+            assert_eq!(names(dir.path()).len(), 2);
+        }
     }
 }

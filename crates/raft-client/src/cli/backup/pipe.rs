@@ -1,0 +1,102 @@
+//! Writes a backup to standard output, a pipe or a device.
+
+use std::fs::{File, Metadata};
+use std::io::{self, IsTerminal as _, Write as _};
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use raft_client::BackupStream;
+use rustix::process::geteuid;
+use tokio::task::spawn_blocking;
+
+use super::{Failure, TransferFault, unwritten};
+
+/// An output whose bytes cannot be taken back.
+pub(super) struct Pipe {
+    file: Arc<File>,
+    /// The name of the output in messages.
+    pub(super) name: PathBuf,
+    pub(super) is_stdout: bool,
+    /// Whether the output has received a part of a backup.
+    pub(super) is_used: bool,
+}
+
+impl Pipe {
+    /// Whether the path stands for such an output, and not for a new file or a directory.
+    pub(super) fn is_meant(path: &Path) -> bool {
+        let is_stream = |it: Metadata| it.file_type().is_fifo() || it.file_type().is_char_device();
+        is_stdout(path) || path.metadata().is_ok_and(is_stream)
+    }
+
+    /// Opens the output. For a named pipe, waits until it has a reader.
+    pub(super) async fn open(path: &Path) -> Result<Self, Failure> {
+        let is_stdout = is_stdout(path);
+        let name = if is_stdout { "standard output".into() } else { path.to_owned() };
+        let target = name.clone();
+        let open =
+            move || if is_stdout { stdout() } else { File::options().write(true).open(target) };
+        let opened = blocking(open).await.and_then(|file| Ok((file.metadata()?.uid(), file)));
+        let (owner, file) = opened.map_err(|error| unwritten(&name, &error))?;
+        if file.is_terminal() {
+            let message = format!("{} is a terminal, and a backup is binary", name.display());
+            return Err(Failure::usage(message, Some("redirect the output, or name a file")));
+        }
+        // In a shared directory, any user can create a pipe with the name of the next backup.
+        if !is_stdout && ![0, geteuid().as_raw()].contains(&owner) {
+            let message = format!("{} belongs to another user", name.display());
+            let hint = "to give all data to this user, redirect the output of `backup -` there";
+            return Err(Failure::usage(message, Some(hint)));
+        }
+        Ok(Self { file: Arc::new(file), name, is_stdout, is_used: false })
+    }
+
+    /// Writes the parts of a backup as they arrive. The last part waits until the whole backup is
+    /// verified, so the output of a failed transfer is always shorter than its header says.
+    pub(super) async fn receive(&mut self, mut stream: BackupStream) -> Result<(), TransferFault> {
+        let mut held = Bytes::new();
+        while let Some(part) = stream.next().await.map_err(TransferFault::Node)? {
+            if !part.is_empty() {
+                self.write(std::mem::replace(&mut held, part)).await?;
+            }
+        }
+        self.write(held).await?;
+        // Standard output may be a file.
+        self.work(|file| if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }).await
+    }
+
+    async fn write(&mut self, data: Bytes) -> Result<(), TransferFault> {
+        self.is_used |= !data.is_empty();
+        self.work(move |mut file| file.write_all(&data)).await
+    }
+
+    async fn work(
+        &self,
+        work: impl FnOnce(&File) -> io::Result<()> + Send + 'static,
+    ) -> Result<(), TransferFault> {
+        let file = Arc::clone(&self.file);
+        let done = blocking(move || work(&file)).await;
+        done.map_err(|error| TransferFault::File(self.name.clone(), error))
+    }
+}
+
+/// Works on another thread, because a slow reader must not delay the answers to the node's pings.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    spawn_blocking(work).await.map_err(io::Error::other)?
+}
+
+/// Standard output without its buffer.
+fn stdout() -> io::Result<File> {
+    Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
+}
+
+/// Whether the path is `-`, or a link to standard output such as `/dev/stdout`.
+fn is_stdout(path: &Path) -> bool {
+    let file = |it: Metadata| (it.dev(), it.ino());
+    let is_same = |it| stdout().and_then(|out| out.metadata()).is_ok_and(|out| file(out) == it);
+    path.as_os_str() == "-" || (path.is_symlink() && path.metadata().map(file).is_ok_and(is_same))
+}
