@@ -6,15 +6,25 @@
 //! a copy of the member's data directory announces the same id, and must not get them. The address
 //! that a node announces itself counts only if neither the log nor the file contains an address for
 //! it. Otherwise this node could not answer a node that is about to join.
+//!
+//! A host name can lead to an old IP address, or to none. If the member does not answer there, a node
+//! replaces the name by the IP address from which the member has connected.
+
+mod sightings;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use raft_api::NodeAddresses;
 use raft_api::cluster::{ClusterConfig, NodeConfig};
-use raft_core::{Membership, NodeId, Place};
+use raft_core::{Incarnation, Membership, NodeId, Place};
 use tokio::sync::{Mutex, watch};
 use tokio::task::spawn_blocking;
+
+pub(crate) use self::sightings::Sighting;
+use self::sightings::{Sightings, name_and_port};
+use crate::clock::wall_ms;
 
 /// The addresses of all nodes that this node knows. No node is ever removed, because a removed
 /// member may have to be informed of its removal.
@@ -26,6 +36,8 @@ pub(crate) struct AddressBook {
     /// Addresses from the option --dial. They replace all other addresses of these nodes, for
     /// example to reach a node through a proxy.
     dialed: BTreeMap<NodeId, String>,
+    /// Where the peers that are dialled by a host name have connected from.
+    seen: Sightings,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -43,6 +55,7 @@ pub(crate) struct SharedAddressBook {
     /// The cluster file. A task holds the lock while it reads the file, so that only one thread
     /// reads it at a time.
     file: Mutex<PathBuf>,
+    data_dir: PathBuf,
 }
 
 impl SharedAddressBook {
@@ -56,8 +69,9 @@ impl SharedAddressBook {
         for node in config.nodes.iter().filter(|node| node.id != me.id).chain([me]) {
             known.insert(node.id, Known { file: node.contact(), ..Known::default() });
         }
-        let (now, _) = watch::channel(AddressBook { known, members: BTreeSet::new(), dialed });
-        Self { me: me.id, now, file: Mutex::new(config.path.clone()) }
+        let (now, _) = watch::channel(AddressBook { known, dialed, ..AddressBook::default() });
+        let (file, data_dir) = (Mutex::new(config.path.clone()), me.data_dir.clone());
+        Self { me: me.id, now, file, data_dir }
     }
 
     /// Returns a receiver that is notified of every change.
@@ -173,6 +187,45 @@ impl SharedAddressBook {
             changed
         });
     }
+
+    /// Records where an accepted stream of a peer comes from.
+    pub(crate) fn see(&self, id: NodeId, sighting: Sighting) {
+        self.now.send_if_modified(|address_book| {
+            let addresses = address_book.peer_addresses(id);
+            let has_name = addresses.iter().any(|address| name_and_port(address).is_some());
+            has_name && address_book.seen.insert(id, sighting) != Some(sighting)
+        });
+    }
+
+    /// See [`AddressBook::detour`].
+    pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
+        self.now.borrow().detour(id, address)
+    }
+
+    /// Adds the sightings of the previous process, and stores all changes for the next process. The
+    /// disk may be slow, so another thread accesses it.
+    pub(crate) async fn keep_sightings(&self) {
+        let path = self.data_dir.join(sightings::FILE);
+        let from = path.clone();
+        let read = spawn_blocking(move || sightings::read(&from, wall_ms())).await;
+        let mut stored = read.unwrap_or_default();
+        self.now.send_if_modified(|address_book| {
+            for (&id, &sighting) in &stored {
+                address_book.seen.entry(id).or_insert(sighting);
+            }
+            !stored.is_empty()
+        });
+        let mut address_book = self.watch();
+        loop {
+            let changed = address_book.wait_for(|now| now.seen != stored).await;
+            let Ok(seen) = changed.map(|now| now.seen.clone()) else { return };
+            stored.clone_from(&seen);
+            let to = path.clone();
+            if spawn_blocking(move || sightings::write(&to, &seen, wall_ms())).await.is_err() {
+                return; // The node is stopping.
+            }
+        }
+    }
 }
 
 /// The address book accepts no further unknown nodes when it contains this number of nodes, because
@@ -206,5 +259,47 @@ impl AddressBook {
             addresses.push(own_word.peer.clone());
         }
         addresses
+    }
+
+    /// Replaces the host name in one of a peer's addresses by the IP address from which the peer has
+    /// connected. Also returns the incarnation that must answer there.
+    ///
+    /// An IP address is never outdated, and no connection may bypass the proxy of --dial. So these
+    /// addresses have no detour.
+    pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
+        let seen = self.seen.get(&id).filter(|_| !self.dialed.contains_key(&id))?;
+        let (name, port) = name_and_port(address)?;
+        // The address for clients may be on another host or network.
+        let is_same = |peer: &String| name_and_port(peer).is_some_and(|(host, _)| host == name);
+        let detour = (SocketAddr::new(seen.ip, port), seen.incarnation);
+        self.peer_addresses(id).iter().any(is_same).then_some(detour)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use raft_core::ProcessId;
+
+    use super::*;
+
+    #[test]
+    fn only_the_host_name_of_a_peer_has_a_detour() {
+        let (id, incarnation) = (NodeId(2), Incarnation(7));
+        let detour = |peer: &str, dialed: Option<&str>, address: &str| {
+            let file = NodeAddresses { peer: peer.to_owned(), ..NodeAddresses::default() };
+            let ip = [10, 0, 0, 9].into();
+            let address_book = AddressBook {
+                known: [(id, Known { file, ..Known::default() })].into(),
+                dialed: dialed.map(|proxy| (id, proxy.to_owned())).into_iter().collect(),
+                seen: [(id, Sighting { ip, incarnation, process: ProcessId(1) })].into(),
+                ..AddressBook::default()
+            };
+            address_book.detour(id, address).map(|(address, _)| address.to_string())
+        };
+        assert_eq!(detour("n2:7001", None, "n2:7001").unwrap(), "10.0.0.9:7001");
+        assert_eq!(detour("n2:7001", None, "n2:7101").unwrap(), "10.0.0.9:7101");
+        assert_eq!(detour("n2:7001", None, "public:7101"), None);
+        assert_eq!(detour("10.0.0.2:7001", None, "10.0.0.2:7001"), None);
+        assert_eq!(detour("n2:7001", Some("proxy:7001"), "proxy:7001"), None);
     }
 }

@@ -23,6 +23,7 @@ mod signed;
 pub(crate) mod socket;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -31,7 +32,7 @@ use raft_api::{NodeAddresses, pb};
 use raft_core::{ClusterId, Incarnation, Message, NodeId};
 use raft_rpc::KeepAlive;
 
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::{mpsc, watch};
 
 use self::floor::Floor;
 use self::inbound::Inbound;
@@ -77,6 +78,8 @@ pub(crate) struct Identity {
     pub(crate) numbers: Arc<ClusterIdentity>,
     /// The certificates, if the cluster uses TLS.
     pub(crate) security: Security,
+    /// Whether this process has found another running process with its id and incarnation.
+    has_twin: Arc<AtomicBool>,
 }
 
 /// The flow-control windows: how many bytes may be in flight on one stream, and on one connection.
@@ -108,12 +111,12 @@ impl Network {
         frame_bytes_max: usize,
         (driver, gone): (mpsc::Sender<Vec<Message>>, mpsc::Sender<NodeId>),
     ) -> Self {
-        let (floor, suspicion) = (Floor::default(), Arc::new(Notify::new()));
+        let (floor, suspicion) = (Floor::default(), watch::Sender::new(String::new()));
         let copies = copies::Watch {
             me: me.clone(),
             address: contact.peer.clone(),
             address_books: Arc::clone(&address_books),
-            suspicion: Arc::clone(&suspicion),
+            suspicion: suspicion.subscribe(),
         };
         let dialing = Dialing {
             me: me.clone(),
@@ -138,7 +141,12 @@ impl Identity {
     ) -> Self {
         let cluster_name = config.name.as_str().into();
         let cluster = config.cluster_id();
-        Self { cluster, cluster_name, id, incarnation, numbers, security }
+        Self { cluster, cluster_name, id, incarnation, numbers, security, has_twin: Arc::default() }
+    }
+
+    /// Whether this process may run on a copy of the member's data directory.
+    fn may_be_copy(&self) -> bool {
+        self.numbers.is_copy() || self.has_twin.load(Ordering::Relaxed)
     }
 
     /// The information about this process that it sends at the beginning of a stream.

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::{FutureExt as _, select_ok};
 use raft_api::pb;
 use raft_core::NodeId;
 use raft_rpc::client::{self, Channel};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 use tonic::{Code, Status};
 
@@ -18,6 +19,9 @@ const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementR
 
 /// The time limit for connecting to the leader and checking its identity.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// After this time, the node also tries the IP address from which the leader has connected.
+const NAME_ALONE: Duration = Duration::from_millis(100);
 
 /// The maximum size of a response with a node's identity.
 const IDENTITY_BYTES_MAX: usize = 1 << 20;
@@ -54,7 +58,7 @@ impl LeaderChannel {
         {
             return Ok(Arc::clone(open));
         }
-        let connecting = timeout(CONNECT_TIMEOUT, connect(front, leader, &address));
+        let connecting = timeout(CONNECT_TIMEOUT, reach(front, leader, &address));
         let channel = connecting.await.unwrap_or_else(|_| Err("timeout".to_owned()));
         let channel = channel.map_err(|why| format!("{leader} at {address}: {why}"))?;
         let opened = Arc::new(LeaderConnection { leader, address, channel });
@@ -66,6 +70,20 @@ impl LeaderChannel {
     pub(super) async fn discard(&self, broken: &Arc<LeaderConnection>) {
         self.open.lock().await.take_if(|open| Arc::ptr_eq(open, broken));
     }
+}
+
+/// Connects to the leader, even if DNS does not know its present IP address.
+async fn reach(front: &ServiceContext, leader: NodeId, address: &str) -> Result<Channel, String> {
+    let by_name = Box::pin(connect(front, leader, address));
+    let Some((detour, _)) = front.node.address_books.detour(leader, address) else {
+        return by_name.await;
+    };
+    let by_detour = Box::pin(async {
+        sleep(NAME_ALONE).await;
+        connect(front, leader, &detour.to_string()).await
+    });
+    let reached = select_ok([by_name.left_future(), by_detour.right_future()]).await;
+    reached.map(|(channel, _slower)| channel)
 }
 
 async fn connect(front: &ServiceContext, leader: NodeId, address: &str) -> Result<Channel, String> {

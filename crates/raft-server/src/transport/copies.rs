@@ -6,12 +6,16 @@
 //! at the address in the log with this node's id and incarnation. That process is the member, so
 //! this process ends. A process at the address in its log never ends for this reason, so two
 //! processes that find each other do not both end.
+//!
+//! A copy on another machine can have the same host name in its cluster file as the original. A process
+//! that has found such a twin tells its peers, which then dial it only by that name.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tokio::sync::Notify;
+use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::Identity;
@@ -30,13 +34,13 @@ pub(crate) struct Watch {
     /// The address of this node for peers.
     pub(crate) address: String,
     pub(crate) address_books: Arc<SharedAddressBook>,
-    /// Notified when a peer reports that another process is the member with this node's id.
-    pub(crate) suspicion: Arc<Notify>,
+    /// The address at which, according to a peer, another process is the member with this node's id.
+    pub(crate) suspicion: watch::Receiver<String>,
 }
 
 impl Watch {
     /// Checks again and again. Ends the process when it finds the original node.
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(mut self) {
         let mut address_book = self.address_books.watch();
         let mut pause = PAUSE_MIN;
         loop {
@@ -47,9 +51,22 @@ impl Watch {
             }
             tokio::select! {
                 () = sleep(pause), if differs => pause = (pause * 2).min(PAUSE_MAX),
-                () = self.suspicion.notified() => pause = PAUSE_MIN,
+                Ok(()) = self.suspicion.changed() => {
+                    pause = PAUSE_MIN;
+                    self.look_for_twin().await;
+                }
                 changed = address_book.changed() => if changed.is_err() { return },
             }
+        }
+    }
+
+    /// Checks the report of a peer. After a restart, the peer may mean the previous process, which no
+    /// longer answers.
+    async fn look_for_twin(&self) {
+        let address = self.suspicion.borrow().clone();
+        if !self.me.may_be_copy() && find_original(&self.me, &address).await.is_some() {
+            tracing::warn!(node = %self.me.id, address, "found another process with this node's id and data directory");
+            self.me.has_twin.store(true, Ordering::Relaxed);
         }
     }
 }

@@ -22,7 +22,7 @@ use super::greeting::{Answer, ask};
 use super::security::{Remote, Security};
 use super::signed::Signed;
 use super::{Identity, Peers};
-use crate::address_book::SharedAddressBook;
+use crate::address_book::{SharedAddressBook, Sighting};
 use crate::cluster_identity::Supported;
 use crate::log_throttle::LogThrottle;
 
@@ -106,7 +106,7 @@ impl Inbound {
         remote: Remote,
         stop: CancellationToken,
     ) {
-        talk.put(&self.notice(Refusal::default()));
+        talk.put(&self.greeting());
         if talk.flush().await.is_ok() {
             let received = stop.run_until_cancelled(self.receive_from(&mut talk, &remote)).await;
             if let Some(last_word) = received.flatten() {
@@ -172,6 +172,11 @@ impl Inbound {
             let heard = self.begin(frame, &told).await?;
             if let Some(contact) = &frame.contact {
                 self.address_books.hear(from, &contact.clone().into());
+            }
+            if let Some(ip) = remote.ip() {
+                let Speaker { incarnation, process, .. } = speaker(frame, &told);
+                let sighting = Sighting { ip: ip.to_canonical(), incarnation, process };
+                self.address_books.see(from, sighting);
             }
             self.me.numbers.note_peer(from, Supported::announced(&told));
             self.peers.wake_dialer(from);
@@ -272,6 +277,14 @@ impl Inbound {
             return Err(format!("{} knows no peer {}", me.id, NodeId(frame.from)));
         }
         Ok(())
+    }
+
+    /// The first notice of a stream. A process that may run on a copy names the member's address, so
+    /// that the caller accepts it nowhere else.
+    fn greeting(&self) -> Signed<pb::PeerNotice> {
+        let own = self.me.may_be_copy().then(|| self.address_books.peer_addresses(self.me.id));
+        let in_use_at = own.unwrap_or_default().into_iter().next().unwrap_or_default();
+        self.notice(Refusal { why: String::new(), in_use_at })
     }
 
     fn notice(&self, Refusal { why, in_use_at }: Refusal) -> Signed<pb::PeerNotice> {

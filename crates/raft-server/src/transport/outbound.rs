@@ -11,11 +11,11 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use raft_api::convert::OutgoingFrame;
 use raft_api::{NodeAddresses, pb};
-use raft_core::NodeId;
+use raft_core::{NodeId, Place};
 use raft_rpc::tls::TlsError;
 use raft_rpc::{BidiStream, Disconnected};
 use tokio::net::TcpStream;
-use tokio::sync::{Notify, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
@@ -40,8 +40,8 @@ pub(crate) struct Dialing {
     pub(crate) frame_bytes_max: usize,
     /// Receives the peers whose processes have exited.
     pub(crate) gone: mpsc::Sender<NodeId>,
-    /// Notified when a peer reports that another process is the member with this node's id.
-    pub(crate) suspicion: Arc<Notify>,
+    /// The address at which, according to a peer, another process is the member with this node's id.
+    pub(crate) suspicion: watch::Sender<String>,
 }
 
 /// Keeps the stream to a single peer open.
@@ -57,7 +57,7 @@ struct Dialer {
     floor: Floor,
     frame_bytes_max: usize,
     gone: mpsc::Sender<NodeId>,
-    suspicion: Arc<Notify>,
+    suspicion: watch::Sender<String>,
     /// The last logged error for each address. It is cleared when a stream works.
     said: BTreeMap<String, String>,
     /// Whether the peer refused the last stream after it had accepted the connection.
@@ -74,7 +74,7 @@ enum Broken {
     Refused(String),
     /// The peer accepts another process as this node. If this node was restarted, this problem ends
     /// soon.
-    InUse(String),
+    InUse { why: String, at: String },
     /// The stream worked and then broke.
     Lost(String),
     /// The peer is not a member, and this node has no more messages for it.
@@ -109,6 +109,10 @@ impl Dialing {
         let mut address_book = self.address_books.watch();
         let mut known = BTreeSet::from([self.me.id]);
         let mut dialers = JoinSet::new();
+        if !self.me.may_be_copy() {
+            let address_books = Arc::clone(&self.address_books);
+            dialers.spawn(async move { address_books.keep_sightings().await });
+        }
         loop {
             let ids: Vec<NodeId> = address_book.borrow_and_update().ids().collect();
             for peer in ids.into_iter().filter(|&id| known.insert(id)) {
@@ -122,7 +126,7 @@ impl Dialing {
                     floor: self.floor.clone(),
                     frame_bytes_max: self.frame_bytes_max,
                     gone: self.gone.clone(),
-                    suspicion: Arc::clone(&self.suspicion),
+                    suspicion: self.suspicion.clone(),
                     said: BTreeMap::new(),
                     turned_away: false,
                 };
@@ -161,8 +165,8 @@ impl Dialer {
                     pause = (pause * 2).min(PAUSE_MAX);
                     pause
                 }
-                Broken::InUse(_) => {
-                    self.suspicion.notify_one();
+                Broken::InUse { at, .. } => {
+                    self.suspicion.send_replace(at);
                     PAUSE_MAX
                 }
                 Broken::Refused(_) => PAUSE_REFUSED,
@@ -236,13 +240,13 @@ impl Dialer {
     fn say(&mut self, broken: &Broken) {
         let (Broken::Unreachable(why)
         | Broken::Refused(why)
-        | Broken::InUse(why)
+        | Broken::InUse { why, .. }
         | Broken::Lost(why)) = broken
         else {
             tracing::info!(node = %self.me.id, peer = %self.peer, "closed the connection to a node that is not a member of the cluster");
             return;
         };
-        self.turned_away = matches!(broken, Broken::Refused(_) | Broken::InUse(_));
+        self.turned_away = matches!(broken, Broken::Refused(_) | Broken::InUse { .. });
         if self.said.get(&self.address) == Some(why) {
             return;
         }
@@ -261,43 +265,67 @@ impl Dialer {
 
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> Broken {
-        let whom = (&*self.address, Some(self.peer));
-        let opening = open(&self.me.security, whom, self.frame_bytes_max);
-        let opened = timeout(CONNECT_TIMEOUT, opening).await;
-        let mut talk = match opened {
-            Ok(Ok((talk, _))) => talk,
-            Ok(Err(error)) => {
-                return match TlsError::find(&*error) {
-                    Some(refused) => Broken::Refused(refused.to_string()),
-                    None => Broken::Unreachable(innermost(&*error)),
-                };
+        let (mut talk, process, heard) = match self.greet(&self.address).await {
+            Ok((talk, Signed { message, process })) => {
+                (talk, process.clone(), self.floor.reached(speaker(&message, &process)))
             }
-            Err(_) => return Broken::Unreachable("timeout".to_owned()),
+            Err(broken) => match self.take_detour().await {
+                Some(accepted) => accepted,
+                None => return broken,
+            },
         };
         let batches = self.outbox.begin();
-        let greeting = match timeout(GREETING_TIMEOUT, next_notice(&mut talk)).await {
-            Ok(Some(Ok(greeting))) => greeting,
-            Ok(None) => {
-                return Broken::Unreachable(
-                    "the peer closed the connection before it identified itself".to_owned(),
-                );
-            }
-            Ok(Some(Err(status))) => return Broken::Unreachable(in_words(&status)),
-            Err(_) => {
-                return Broken::Unreachable("the peer did not identify itself in time".to_owned());
-            }
-        };
-        if let Err(why) = self.check(&greeting) {
-            return Broken::Refused(why);
-        }
-        self.me.numbers.note_peer(self.peer, Supported::announced(&greeting.process));
+        self.me.numbers.note_peer(self.peer, Supported::announced(&process));
         self.outbox.open();
         talk.put(&self.first_word());
         let told = self.me.numbers.cluster_id();
-        let heard = self.floor.reached(speaker(&greeting.message, &greeting.process));
         let (me, peer) = (self.me.clone(), self.peer);
-        let sending = Sending { talk, batches, me, peer, heard, process: greeting.process, told };
-        self.send(sending).await
+        self.send(Sending { talk, batches, me, peer, heard, process, told }).await
+    }
+
+    /// Opens a stream to this address, and checks that the peer answers there.
+    async fn greet(&self, address: &str) -> Result<(BidiStream, Signed<pb::PeerNotice>), Broken> {
+        let unreachable = |why: &str| Broken::Unreachable(why.to_owned());
+        let opening = open(&self.me.security, (address, Some(self.peer)), self.frame_bytes_max);
+        let opened =
+            timeout(CONNECT_TIMEOUT, opening).await.map_err(|_late| unreachable("timeout"))?;
+        let (mut talk, _) = opened.map_err(|error| match TlsError::find(&*error) {
+            Some(refused) => Broken::Refused(refused.to_string()),
+            None => Broken::Unreachable(innermost(&*error)),
+        })?;
+        let greeting = timeout(GREETING_TIMEOUT, next_notice(&mut talk))
+            .await
+            .map_err(|_late| unreachable("the peer did not identify itself in time"))?
+            .ok_or_else(|| {
+                unreachable("the peer closed the connection before it identified itself")
+            })?
+            .map_err(|status| Broken::Unreachable(in_words(&status)))?;
+        self.check(&greeting).map_err(Broken::Refused)?;
+        Ok((talk, greeting))
+    }
+
+    /// Opens a stream to the IP address from which the peer has connected, after its host name has
+    /// failed. Only the name proves that a process is the member. So the process at this address
+    /// replaces no other process, and is not accepted if it may run on a copy.
+    async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, Heard)> {
+        let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
+        let (talk, Signed { message, process }) = self.greet(&address.to_string()).await.ok()?;
+        if message.incarnation != incarnation.0 {
+            return None;
+        }
+        if !process.in_use_at.is_empty() {
+            let (why, address) = ("the process there may run on a copy", address.to_string());
+            if self.said.insert(address.clone(), why.to_owned()).is_none() {
+                tracing::warn!(node = %self.me.id, peer = %self.peer, address, why, "connection rejected");
+            }
+            return None;
+        }
+        let heard = self.floor.begin(speaker(&message, &process), Place::Expected)?;
+        let name = std::mem::replace(&mut self.address, address.to_string());
+        if !self.turned_away {
+            tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer does not answer at its name, but at the address from which it connected");
+        }
+        Some((talk, process, heard))
     }
 
     /// Sends messages until the stream ends.
@@ -400,7 +428,9 @@ impl Sending {
                 Some(Ok(Signed { message, process })) if process.in_use_at.is_empty() => {
                     Broken::Refused(message.refusal)
                 }
-                Some(Ok(Signed { message, .. })) => Broken::InUse(message.refusal),
+                Some(Ok(Signed { message, process })) => {
+                    Broken::InUse { why: message.refusal, at: process.in_use_at }
+                }
                 None => Broken::Lost("closed by the peer".to_owned()),
                 Some(Err(status)) => Broken::Lost(in_words(&status)),
             });

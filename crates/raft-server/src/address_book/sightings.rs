@@ -1,0 +1,92 @@
+//! The IP addresses from which peers have connected, and the file that keeps them over a restart.
+//!
+//! A node that restarts at a new IP address is unknown to DNS for some time. Its peers learn the
+//! address when it connects. In a rolling restart they restart before DNS knows it, so without the
+//! file no node could reach another.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::net::{IpAddr, SocketAddr};
+use std::path::Path;
+
+use raft_core::{Incarnation, NodeId, ProcessId};
+use serde_json::{Value, json};
+
+/// The name of the file in the data directory.
+pub(super) const FILE: &str = "PEERS";
+
+/// An older file is ignored. DNS knows its addresses by then, and the data directory may be part of
+/// a copy of the whole cluster, which must not find the original nodes.
+const AGE_MAX_MS: u64 = 2 * 60 * 1000;
+
+/// The origin of the last stream that this node has accepted from a peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Sighting {
+    pub(crate) ip: IpAddr,
+    pub(crate) incarnation: Incarnation,
+    /// Makes each restart of the peer a change of the address book, which ends the pause of its
+    /// dialer.
+    pub(crate) process: ProcessId,
+}
+
+pub(super) type Sightings = BTreeMap<NodeId, Sighting>;
+
+/// Returns the host and the port of an address, unless the host is an IP address.
+pub(super) fn name_and_port(address: &str) -> Option<(&str, u16)> {
+    let (host, port) = address.rsplit_once(':')?;
+    address.parse::<SocketAddr>().is_err().then_some((host, port.parse().ok()?))
+}
+
+/// Reads the file. A missing, damaged or old file contains nothing.
+pub(super) fn read(path: &Path, now_ms: u64) -> Sightings {
+    let file = fs::read(path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    let file: Value = file.unwrap_or_default();
+    let is_recent = file["written_ms"].as_u64().is_some_and(|at| at.abs_diff(now_ms) <= AGE_MAX_MS);
+    let sighting = |peer: &Value| {
+        let ip = peer["ip"].as_str()?.parse().ok()?;
+        let incarnation = Incarnation(peer["incarnation"].as_u64()?);
+        let sighting = Sighting { ip, incarnation, process: ProcessId::default() };
+        Some((NodeId(peer["id"].as_u64()?), sighting))
+    };
+    let peers = file["peers"].as_array().filter(|_| is_recent);
+    peers.into_iter().flatten().filter_map(sighting).collect()
+}
+
+/// Writes the file without a sync. If it is lost, the next process only waits for DNS.
+pub(super) fn write(path: &Path, sightings: &Sightings, now_ms: u64) {
+    let peer = |(id, seen): (&NodeId, &Sighting)| json!({ "id": id.0, "ip": seen.ip.to_string(), "incarnation": seen.incarnation.0 });
+    let peers: Vec<Value> = sightings.iter().map(peer).collect();
+    let file = json!({ "written_ms": now_ms, "peers": peers });
+    if let Err(error) = fs::write(path, format!("{file}\n")) {
+        tracing::debug!(path = %path.display(), %error, "could not store the addresses of the peers");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_recent_and_intact_file_counts() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, now) = (dir.path().join(FILE), 1 << 40);
+        assert_eq!(read(&path, now), Sightings::new());
+        let (ip, incarnation) = ("fd00::7".parse().unwrap(), Incarnation(u64::MAX));
+        let seen = [(NodeId(2), Sighting { ip, incarnation, process: ProcessId(0) })].into();
+        write(&path, &seen, now);
+        assert_eq!(read(&path, now + AGE_MAX_MS), seen);
+        for other in [now + AGE_MAX_MS + 1, now - AGE_MAX_MS - 1] {
+            assert_eq!(read(&path, other), Sightings::new());
+        }
+        fs::write(&path, &fs::read(&path).unwrap()[..30]).unwrap();
+        assert_eq!(read(&path, now), Sightings::new());
+    }
+
+    #[test]
+    fn an_ip_address_is_no_name() {
+        assert_eq!(name_and_port("raft-1.raft:7001"), Some(("raft-1.raft", 7001)));
+        for address in ["10.0.0.1:7001", "[::1]:7001", ""] {
+            assert_eq!(name_and_port(address), None, "{address}");
+        }
+    }
+}
