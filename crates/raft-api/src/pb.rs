@@ -19,5 +19,10 @@ pub mod etcd {
     include!("../generated/etcdserverpb.rs");
 }
 
+/// The metadata with which a client asks a follower to forward `ManagementRpc.OpenSession` or `Propose`.
+/// It is internal to the project.
+#[doc(hidden)]
+pub const FORWARD: &str = "raft-forward";
+
 /// The descriptors of all services, for gRPC reflection.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!("../generated/raft_descriptor.bin");

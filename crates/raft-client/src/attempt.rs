@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_api::pb;
-use raft_api::pb::Refusal;
+use raft_api::pb::{FORWARD, Refusal};
 use raft_rpc::client::{Broken, Channel};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::{Code, Response, Status};
+use tonic::metadata::MetadataValue;
+use tonic::{Code, Request, Response, Status};
 
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
@@ -84,10 +85,20 @@ impl Ask<'_> {
         matches!(self, Self::Propose { .. } | Self::Upgrade)
     }
 
-    /// Sends the request to a node and waits for the answer. The caller limits the wait.
-    pub(crate) async fn send(self, link: &Link) -> Result<Reply, AttemptError> {
+    /// Whether no other node than the leader serves or forwards the request.
+    pub(crate) fn needs_leader_itself(&self) -> bool {
+        !matches!(self, Self::OpenSession | Self::Propose { .. } | Self::Query { .. })
+    }
+
+    /// Sends the request to a node and waits for the answer. The caller limits the wait. `meant` is the
+    /// leader that should get the request, and the end of the attempt.
+    pub(crate) async fn send(
+        self,
+        link: &Link,
+        meant: Option<(u64, Instant)>,
+    ) -> Result<Reply, AttemptError> {
         let span = link.span(self.name());
-        let answer = self.send_on(link).await;
+        let answer = self.send_on(link, meant).await;
         let fault = answer.as_ref().map_err(|error| &error.fault);
         span.end(fault, |reply| {
             let Receipt { index, term, node, .. } = reply.receipt;
@@ -116,15 +127,24 @@ impl Ask<'_> {
         }
     }
 
-    async fn send_on(self, link: &Link) -> Result<Reply, AttemptError> {
+    async fn send_on(
+        self,
+        link: &Link,
+        meant: Option<(u64, Instant)>,
+    ) -> Result<Reply, AttemptError> {
         let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
+        // The connection decides, because each connection to a load balancer can lead to another node.
+        let relayed = meant.filter(|(leader, _)| *leader != connection.identity.node);
+        let forward_until = relayed.map(|(_, until)| until);
         let answer = match self {
             // Rare calls are boxed. Their futures would make that of every write several times larger.
-            Self::OpenSession => Box::pin(open_session(connection.api())).await,
+            Self::OpenSession => Box::pin(open_session(connection.api(), forward_until)).await,
             Self::Propose { command, ticket } => {
                 let request =
                     pb::ProposeRequest { data: command.clone(), session: Some(ticket.header()) };
-                if link.pipelined {
+                if forward_until.is_some() {
+                    Box::pin(propose_forwarded(connection.api(), request, forward_until)).await
+                } else if link.pipelined {
                     propose_piped(link, &connection, request).await
                 } else {
                     propose(&connection.channel, request).await
@@ -143,7 +163,7 @@ impl Ask<'_> {
             Self::TransferLeadership(to) => Box::pin(transfer(connection.api(), to)).await,
             Self::Upgrade => Box::pin(upgrade(&connection.channel)).await,
         };
-        answer.unwrap_or_else(|status| {
+        let mut answer = answer.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
             let fault = if self.is_write() { fault_of(&status) } else { fault_at(link, &status) };
@@ -151,8 +171,29 @@ impl Ask<'_> {
                 link.discard(&connection);
             }
             Err(fault.into())
-        })
+        });
+        if let (Some(_), Err(error)) = (relayed, &mut answer)
+            && error.refusal == Refusal::NotLeader
+        {
+            // The node does not reach the leader either, or its program is older and forwards nothing.
+            link.redial(Duration::ZERO);
+            if let Some((leader, _)) = error.hint {
+                error.fault = Fault::of_failed_leader(leader).because(&error.fault.detail);
+            }
+        }
+        answer
     }
+}
+
+/// Creates a request. With `forward_until`, a follower passes it to the leader, and answers before this
+/// time.
+fn request<T>(message: T, forward_until: Option<Instant>) -> Request<T> {
+    let mut request = Request::new(message);
+    if let Some(until) = forward_until {
+        request.metadata_mut().insert(FORWARD, MetadataValue::from_static("1"));
+        request.set_timeout(until.saturating_duration_since(Instant::now()));
+    }
+    request
 }
 
 /// Converts a fault that occurred before the client could send the request. The request had no
@@ -165,8 +206,12 @@ fn before_request(fault: Fault) -> Fault {
     }
 }
 
-async fn open_session(mut api: Api) -> Result<Result<Reply, AttemptError>, Status> {
-    let answer = api.open_session(pb::OpenSessionRequest {}).await?.into_inner();
+async fn open_session(
+    mut api: Api,
+    forward_until: Option<Instant>,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    let request = request(pb::OpenSessionRequest {}, forward_until);
+    let answer = api.open_session(request).await?.into_inner();
     let header = answer.header.unwrap_or_default();
     Ok(judge(header).map(|receipt| Reply { session: answer.session_id, ..Reply::bare(receipt) }))
 }
@@ -201,6 +246,14 @@ async fn propose(
 ) -> Result<Result<Reply, AttemptError>, Status> {
     const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose");
     Ok(proposed(channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?))
+}
+
+async fn propose_forwarded(
+    mut api: Api,
+    write: pb::ProposeRequest,
+    until: Option<Instant>,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    Ok(proposed(api.propose(request(write, until)).await?.into_inner()))
 }
 
 /// Sends the write over the connection's stream.

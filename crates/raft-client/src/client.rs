@@ -5,6 +5,7 @@ mod follower_reads;
 mod leader;
 mod memory;
 mod nodes;
+mod relay;
 mod results;
 mod upgrade;
 
@@ -16,6 +17,7 @@ use tokio::time::timeout_at;
 
 pub use self::backup::BackupStream;
 pub use self::memory::NodeMemory;
+use self::relay::LeaderProbe;
 pub use self::results::{Applied, Consistency, Found, LeaderInfo, NodeStatus, ReadFrom, Receipt};
 pub use self::upgrade::{UpgradeError, Upgraded};
 use crate::attempt::{Ask, Reply};
@@ -34,6 +36,9 @@ const LEADER_ALONE: Duration = Duration::from_secs(1);
 const FINDING: Duration = Duration::from_secs(1);
 
 /// A handle on a cluster. Clones share the connections, the session and the known leader.
+///
+/// The client sends its requests to the leader. If it cannot connect to the leader's address, any other
+/// node that it reaches forwards its writes and serves its reads, with the same guarantees.
 ///
 /// ```no_run
 /// use std::time::Duration;
@@ -84,6 +89,7 @@ struct Shared {
     session: Mutex<Option<Arc<Session>>>,
     /// Held by the task that opens a session.
     opening: tokio::sync::Mutex<()>,
+    probe: Mutex<LeaderProbe>,
     tally: Tally,
 }
 
@@ -105,6 +111,7 @@ impl Client {
             directory,
             session: Mutex::new(None),
             opening: tokio::sync::Mutex::new(()),
+            probe: Mutex::default(),
             tally: Tally::default(),
             options,
         }))
@@ -126,16 +133,12 @@ impl Client {
         let mut tries = RetryState::new(&self.0.options, within);
         tries.attempt_timeout = tries.attempt_timeout.max(FINDING);
         self.session(&mut tries).await?;
-        let leader = self.leader(&mut tries).await?;
+        let leader = self.route(&mut tries).await?;
         // If a connection breaks, the client opens it again when it needs it.
         if let Ok(Err(fault)) = timeout_at(tries.deadline, leader.link.connect_all()).await {
             tracing::debug!(addr = &**leader.link.addr(), %fault, "not all connections were made");
         }
-        Ok(LeaderInfo {
-            node: leader.node,
-            addr: leader.link.addr().to_string(),
-            term: leader.term,
-        })
+        Ok(leader.info())
     }
 
     /// The state of this client's session. Opens a session if there is none.

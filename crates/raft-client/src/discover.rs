@@ -4,6 +4,7 @@
 //! once. It believes a node that leads itself, and a node that names another leader, unless that
 //! leader has just failed in the same term. Operations that fail at the same time share one search.
 
+mod relay;
 mod search;
 
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::identity::Allegiance;
 use crate::link::Link;
-use crate::{ClientCertificate, Fault, Options, Reasons};
+use crate::{ClientCertificate, Fault, LeaderInfo, Options, Reasons};
 
 /// After the first node has answered a search, the client waits this much longer for the other
 /// nodes.
@@ -36,9 +37,33 @@ const RELEARNING_LEADERLESS: Duration = Duration::from_millis(100);
 /// A node that is believed to lead.
 #[derive(Clone, Debug)]
 pub(crate) struct Leader {
+    /// Leads to this node, or to a relay.
     pub(crate) link: Arc<Link>,
     pub(crate) node: u64,
     pub(crate) term: u64,
+    /// The leader's own address, if `link` leads to a relay.
+    unreached: Option<Arc<str>>,
+}
+
+impl Leader {
+    pub(crate) fn at(link: Arc<Link>, node: u64, term: u64) -> Self {
+        Self { link, node, term, unreached: None }
+    }
+
+    /// The leader that a relay has named.
+    fn behind(relay: &Arc<Link>, told: &pb::GetLeaderResponse) -> Self {
+        let unreached = Some(told.leader_addr.as_str().into());
+        Self { link: Arc::clone(relay), node: told.leader_id, term: told.term, unreached }
+    }
+
+    pub(crate) fn is_behind_relay(&self) -> bool {
+        self.unreached.is_some()
+    }
+
+    pub(crate) fn info(&self) -> LeaderInfo {
+        let addr = self.unreached.as_ref().unwrap_or(self.link.addr()).to_string();
+        LeaderInfo { node: self.node, addr, term: self.term }
+    }
 }
 
 /// The nodes and the leader of a cluster, as far as the client knows them.
@@ -66,6 +91,10 @@ pub(crate) struct Known {
     /// Address and term of a leader that failed. If other nodes name it as the leader of this term,
     /// the client ignores them.
     suspect: Option<(Arc<str>, u64)>,
+    /// The way through a relay, while there is no `leader`.
+    relay: Option<Leader>,
+    /// The time from which the client may use a relay to the suspect.
+    relay_from: Option<Instant>,
     /// Whether the client has read the members' addresses.
     learnt: bool,
     /// Client addresses of the members, according to a leader, and the term of that leader.
@@ -165,15 +194,20 @@ impl Directory {
             }
             known.term = leader.term;
             known.leader = Some(leader);
+            known.relay = None;
             changed
         });
     }
 
-    /// Forgets this leader because a request to it failed, unless another leader is known by now.
+    /// Forgets this leader or relay because a request to it failed, unless another is known by now.
     pub(crate) fn suspect(&self, failed: &Leader) {
         self.known.send_if_modified(|known| {
             let same = |leader: &Leader| Arc::ptr_eq(&leader.link, &failed.link);
-            if known.leader.as_ref().is_some_and(same) {
+            if failed.is_behind_relay() {
+                known.relay.take_if(|relay| same(relay));
+            } else if known.leader.as_ref().is_some_and(same) {
+                let patience = failed.link.was_reached().then_some(relay::PATIENCE);
+                known.relay_from = Some(Instant::now() + patience.unwrap_or_default());
                 known.leader = None;
                 known.suspect = Some((Arc::clone(failed.link.addr()), failed.term));
             }
@@ -305,10 +339,13 @@ impl Directory {
         answer.map(|(answer, _identity)| answer).inspect(|answer| self.note_members(answer))
     }
 
-    /// The endpoints that are no member's address, if a leader has named the members.
+    /// The endpoints that lead to no member, if a leader has named the members.
     pub(crate) fn strangers(&self) -> Vec<String> {
-        let known = self.known.borrow();
-        let strange = |addr: &&String| !known.members.is_empty() && !known.members.contains(addr);
+        let stand_ins = self.stand_ins();
+        let stands_in = |addr: &str| stand_ins.iter().any(|(link, _)| **link.addr() == *addr);
+        let members = &self.known.borrow().members;
+        let strange =
+            |addr: &&String| !members.is_empty() && !members.contains(addr) && !stands_in(addr);
         self.options.endpoints.iter().filter(strange).cloned().collect()
     }
 

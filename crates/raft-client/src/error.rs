@@ -233,6 +233,15 @@ impl Fault {
         Self::new(FaultKind::NotLeader, format!("{NAMES} n{leader}, which did not serve us"))
     }
 
+    /// Adds the node's own words, if there are any.
+    pub(crate) fn because(self, words: &str) -> Self {
+        if words.is_empty() {
+            self
+        } else {
+            Self::new(self.kind, format!("{}: {words}", self.detail))
+        }
+    }
+
     /// Whether the node serves a cluster with another name than the user's cluster.
     pub fn is_of_other_name(&self) -> bool {
         self.kind == FaultKind::OtherCluster && self.detail.starts_with(SERVES)

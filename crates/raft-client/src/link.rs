@@ -140,6 +140,35 @@ impl Link {
         until.is_some_and(|until| Instant::now() < until)
     }
 
+    /// Whether a node has ever answered at this address.
+    pub(crate) fn was_reached(&self) -> bool {
+        (0..self.slots.len()).any(|slot| 0 < self.lock(slot).number)
+    }
+
+    /// Whether a request to this address has failed, and no node has ever answered there.
+    pub(crate) fn is_out_of_reach(&self) -> bool {
+        let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
+        until.is_some() && !self.was_reached()
+    }
+
+    /// The own address of the last node that answered here, if it is another address.
+    pub(crate) fn stands_in_for(&self) -> Option<String> {
+        self.lock(0).identity.own_address().filter(|own| *own != &*self.addr).map(str::to_owned)
+    }
+
+    /// Discards the connections of at least this age that lead to a node with another address. A load
+    /// balancer chooses a node for each new connection. Requests that are under way continue.
+    pub(crate) fn redial(&self, age: Duration) {
+        for slot in 0..self.slots.len() {
+            let mut current = self.lock(slot);
+            let is_old = current.identified_at.is_some_and(|at| age <= at.elapsed());
+            if is_old && current.identity.own_address() != Some(&self.addr) {
+                current.channel = None;
+                current.pipe = None;
+            }
+        }
+    }
+
     /// Begins a step for the tracer. The caller ends it with the node's answer.
     pub(crate) fn span(&self, what: &'static str) -> Span<'_> {
         Span::begin(self.tracer.as_ref(), &self.addr, what)

@@ -94,7 +94,7 @@ impl RunningTransfer<'_> {
     async fn run(mut self) -> Result<Transferred, TransferError> {
         loop {
             let leader = self.client.leader(&mut self.tries).await?;
-            let now = info(&leader);
+            let now = leader.info();
             let from = self.from.get_or_insert_with(|| now.clone()).clone();
             if self.is_wanted(&now, &from) {
                 if !self.leads(&leader).await? {
@@ -148,7 +148,7 @@ impl RunningTransfer<'_> {
             // The transfer that is under way may be the result of this client's earlier request.
             if self.in_doubt_since.is_none_or(|since| DOUBT < since.elapsed()) {
                 let message = error.fault.detail;
-                return Err(TransferError::Refused { by: info(leader), message });
+                return Err(TransferError::Refused { by: leader.info(), message });
             }
             self.tries.pause(FailedKind::Unserved).await?;
             return Ok(false);
@@ -181,7 +181,7 @@ impl RunningTransfer<'_> {
             self.client.directory().suspect(before);
             let leader = self.client.leader(&mut self.tries).await?;
             if before.term < leader.term && self.leads(&leader).await? {
-                return Ok(info(&leader));
+                return Ok(leader.info());
             }
             if leader.term <= before.term {
                 self.client.directory().suspect(&leader);
@@ -189,8 +189,4 @@ impl RunningTransfer<'_> {
             }
         }
     }
-}
-
-fn info(leader: &Leader) -> LeaderInfo {
-    LeaderInfo { node: leader.node, addr: leader.link.addr().to_string(), term: leader.term }
 }

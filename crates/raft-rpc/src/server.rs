@@ -45,6 +45,13 @@ pub trait Handler: Send + Unpin + 'static {
     /// does not serve it.
     fn method(&self, path: &str) -> Option<Self::Method>;
 
+    /// Whether `routes` serves a unary call with these headers, even if this handler knows its method.
+    /// This method is internal to the project.
+    #[doc(hidden)]
+    fn leaves_to_routes(&self, _headers: &http::HeaderMap) -> bool {
+        false
+    }
+
     /// Decides whether the client may call this method. The error is the answer to the call.
     fn permit(&self, _path: &str) -> Result<(), Status> {
         Ok(())

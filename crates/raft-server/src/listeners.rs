@@ -64,7 +64,8 @@ pub(crate) async fn serve_clients(
     stop: CancellationToken,
 ) {
     let message_max = CLIENT_MESSAGE_MIN.max(front.handle.command_bytes_max().saturating_mul(2));
-    let routes = client_services(&front, message_max, &stop);
+    let forwarder = Arc::new(Forwarder::new(front.clone(), message_max, stop.clone()));
+    let routes = client_services(&front, &forwarder, message_max, &stop);
     let options = raft_rpc::server::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -86,6 +87,7 @@ pub(crate) async fn serve_clients(
         access: front.access_of(socket.remote()),
         front: front.clone(),
         stop: generation.token(),
+        forwarder: Arc::clone(&forwarder),
     };
     raft_rpc::server::serve_with_renewals(
         incoming,
@@ -97,7 +99,12 @@ pub(crate) async fn serve_clients(
 }
 
 /// Returns the routes to the services that tonic serves.
-fn client_services(front: &ServiceContext, message_max: usize, stop: &CancellationToken) -> Routes {
+fn client_services(
+    front: &ServiceContext,
+    forwarder: &Arc<Forwarder>,
+    message_max: usize,
+    stop: &CancellationToken,
+) -> Routes {
     const COMPILED: &str = "the descriptors were compiled together with this program";
     /// Configures a service for compressed messages and for messages up to this size.
     macro_rules! limited {
@@ -120,8 +127,7 @@ fn client_services(front: &ServiceContext, message_max: usize, stop: &Cancellati
         .add_service(limited!(ClusterRpcServer::new(Management { front: front.clone() })));
     if front.node.services == Services::WithKv {
         names.push(kv_server::SERVICE_NAME);
-        let forwarder = Forwarder::new(front.clone(), message_max, stop.clone());
-        routes.add_service(limited!(KvServer::new(KvService(Arc::new(forwarder)))));
+        routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
     }
     names.extend([REFLECTION, REFLECTION_ALPHA]);
     let (services, view) = (names.clone(), front.handle.watch());

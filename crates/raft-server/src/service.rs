@@ -12,6 +12,7 @@ pub(crate) mod management;
 mod own_sessions;
 pub(crate) mod peer;
 pub(crate) mod proposals;
+mod relay;
 
 use std::any::TypeId;
 use std::path::PathBuf;

@@ -125,7 +125,7 @@ impl Target {
 
 impl Raft {
     async fn round_trip(&self) -> Result<(), String> {
-        let leader = self.client.directory().leader().ok_or("no leader is known")?;
+        let leader = self.client.directory().route().ok_or("no leader is known")?;
         let within = self.client.options().attempt_timeout;
         let ask = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
         let answer = ask_node(&leader.link, within, ask).await;

@@ -226,7 +226,7 @@ impl From<ClientError> for Failure {
                 FailedKind::NoLeader if name_failed_leader(reasons) => (
                     NO_CLUSTER,
                     "the nodes name a leader that does not answer this client. Either it has just failed, or this \
-                     machine cannot reach it. `raft-client status` shows the nodes",
+                     machine cannot reach it: other nodes forward only reads and writes. `raft-client status` shows the nodes",
                 ),
                 FailedKind::NoLeader => (
                     NO_CLUSTER,

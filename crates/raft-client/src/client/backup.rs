@@ -54,7 +54,7 @@ impl Client {
     async fn begin_backup(&self, tries: &mut RetryState) -> Result<BackupStream, RequestError> {
         // The client learns who leads. Without a leader, no node knows which writes were
         // acknowledged.
-        self.leader(tries).await.map_err(RequestError::Over)?;
+        self.route(tries).await.map_err(RequestError::Over)?;
         loop {
             let mut links = self.readers(ReadFrom::Followers);
             let leader = self.0.directory.leader().map(|leader| leader.link);
@@ -69,6 +69,7 @@ impl Client {
             if tries.reasons.are_final() {
                 return Err(RequestError::Over(tries.end(FailedKind::Rejected)));
             }
+            self.0.directory.redial_stand_ins(tries.started);
             tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
         }
     }

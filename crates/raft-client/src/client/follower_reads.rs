@@ -12,7 +12,7 @@ use crate::{FailedKind, Fault, FaultKind};
 
 impl Client {
     /// The members that may answer a read, in the order in which the client asks them. The order
-    /// begins at a random member. Members that did not answer lately come last.
+    /// begins at a random member. Stand-ins follow, and members that did not answer lately come last.
     pub(super) fn readers(&self, from: ReadFrom) -> Vec<Arc<Link>> {
         let mut links = self.0.directory.members();
         if let Some(leader) = self.0.directory.leader() {
@@ -23,11 +23,16 @@ impl Client {
                 links.push(leader.link); // Its address is not in the configuration.
             }
         }
+        let stand_ins = self.0.directory.stand_ins();
+        links.retain(|link| stand_ins.iter().all(|(other, _)| other.addr() != link.addr()));
         if !links.is_empty() {
             let first = rand::random_range(0..links.len());
             links.rotate_left(first);
         }
-        links.sort_by_key(|link| link.is_avoided());
+        // Behind a load balancer, the members' addresses fail every time, perhaps slowly.
+        let has_other_way = !stand_ins.is_empty() || self.0.directory.uses_relay();
+        links.extend(stand_ins.into_iter().map(|(link, _)| link));
+        links.sort_by_key(|link| (has_other_way && link.is_out_of_reach(), link.is_avoided()));
         links
     }
 
@@ -75,7 +80,7 @@ impl Client {
                     ends = ends.min(began + tries.left() / 2);
                 }
                 let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, "").into());
-                let answer = timeout_at(ends, ask.send(&link)).await.unwrap_or_else(silent);
+                let answer = timeout_at(ends, ask.send(&link, None)).await.unwrap_or_else(silent);
                 self.tell(&link, ask, began, &answer);
                 match answer {
                     Ok(mut reply) => {
@@ -88,6 +93,7 @@ impl Client {
             if tries.reasons.are_final() {
                 return Err(RequestError::Over(tries.end(FailedKind::Rejected)));
             }
+            self.0.directory.redial_stand_ins(tries.started);
             tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
         }
     }

@@ -1,5 +1,6 @@
 //! Finds the leader, and sends requests to it until it answers.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_api::pb;
@@ -7,7 +8,7 @@ use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::Client;
 use crate::attempt::{Ask, AttemptError, Reply};
-use crate::discover::Leader;
+use crate::discover::{Directory, Leader};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
@@ -22,9 +23,22 @@ const SEARCH_AGAIN: Duration = Duration::from_millis(30);
 impl Client {
     /// The leader. Searches for a leader if the client knows none.
     pub(crate) async fn leader(&self, tries: &mut RetryState) -> Result<Leader, ClientError> {
+        self.find(Directory::leader, tries).await
+    }
+
+    /// Like [`Client::leader`], for requests that a relay can serve, too.
+    pub(crate) async fn route(&self, tries: &mut RetryState) -> Result<Leader, ClientError> {
+        self.find(Directory::route, tries).await
+    }
+
+    async fn find(
+        &self,
+        known: fn(&Directory) -> Option<Leader>,
+        tries: &mut RetryState,
+    ) -> Result<Leader, ClientError> {
         let directory = &self.0.directory;
         loop {
-            if let Some(leader) = directory.leader() {
+            if let Some(leader) = known(directory) {
                 return Ok(leader);
             }
             // The search ends shortly before the deadline, so that the error can contain its
@@ -46,6 +60,10 @@ impl Client {
                     return Err(tries.end(FailedKind::NoLeader));
                 }
             }
+            if let Some(leader) = known(directory) {
+                return Ok(leader);
+            }
+            directory.redial_stand_ins(tries.started);
             let mut watch = directory.watch();
             let had_leader = 0 < tries.attempts;
             let pause =
@@ -68,7 +86,9 @@ impl Client {
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         loop {
-            let leader = self.leader(tries).await.map_err(RequestError::Over)?;
+            let known =
+                if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
+            let leader = self.find(known, tries).await.map_err(RequestError::Over)?;
             tries.attempts += 1;
             if 1 < tries.attempts {
                 self.0.tally.retry();
@@ -87,7 +107,10 @@ impl Client {
             let kind = error.fault.kind;
             self.0.tally.fault(kind);
             tries.doubt |= ask.is_write() && kind.may_have_happened();
-            tries.timeouts += u32::from(kind == FaultKind::TimedOut);
+            // A relay gives up shortly before the end of the attempt.
+            let is_relayed = leader.is_behind_relay();
+            let was_slow = is_relayed && (ends - began) / 2 < began.elapsed();
+            tries.timeouts += u32::from(kind == FaultKind::TimedOut || was_slow);
             tries.reasons.add(leader.link.addr(), error.fault.clone());
             if !kind.is_answer() {
                 leader.link.avoid();
@@ -102,7 +125,9 @@ impl Client {
             // any time left, the search would only blame nodes that had no time to answer.
             let is_first_loss = tries.attempts == 1 && !kind.is_answer() && !tries.left().is_zero();
             if self.go_on(&leader, error, tries) && !is_first_loss {
-                tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
+                let is_cut_off = is_relayed && kind == FaultKind::NotLeader;
+                let ending = if is_cut_off { FailedKind::NoLeader } else { FailedKind::Unserved };
+                tries.pause(ending).await.map_err(RequestError::Over)?;
             }
         }
     }
@@ -151,6 +176,12 @@ impl Client {
             | FaultKind::DiskFull
             | FaultKind::Transferring
             | FaultKind::SessionUnknown => true,
+            // The next search prefers another relay.
+            _ if leader.is_behind_relay() => {
+                leader.link.avoid();
+                directory.suspect(leader);
+                true
+            }
             FaultKind::NotLeader => {
                 directory.suspect(leader);
                 // The client follows a hint immediately. If the next node refuses too, neither node
@@ -163,7 +194,7 @@ impl Client {
                 };
                 let link = directory.link(&addr);
                 tries.tell(&Step::Follow { node, addr: &addr });
-                directory.adopt(Leader { link, node, term: error.term });
+                directory.adopt(Leader::at(link, node, error.term));
                 false
             }
             _ => {
@@ -181,8 +212,10 @@ impl Client {
         self.0.directory.note_members_as_of(reply.receipt.members_as_of);
         // If the leader itself answered, the term in its answer is certain.
         if leader.term < reply.receipt.term && reply.receipt.node == reply.receipt.leader {
-            let term = reply.receipt.term;
-            self.0.directory.adopt(Leader { term, node: reply.receipt.node, ..leader.clone() });
+            let link = Arc::clone(&leader.link);
+            self.0.directory.adopt(Leader::at(link, reply.receipt.node, reply.receipt.term));
+        } else if leader.is_behind_relay() {
+            self.probe_leader(leader, reply.receipt.term);
         }
         reply
     }
@@ -197,7 +230,7 @@ impl Client {
         ends: Instant,
     ) -> Result<Reply, AttemptError> {
         let directory = &self.0.directory;
-        let mut request = std::pin::pin!(ask.send(&leader.link));
+        let mut request = std::pin::pin!(ask.send(&leader.link, Some((leader.node, ends))));
         let first_look = began + SILENCE;
         if let Ok(answer) = timeout_at(first_look.min(ends), &mut request).await {
             return answer;

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use raft_api::pb;
 use tokio::time::{Instant, timeout};
 
 use super::{Client, FINDING, LeaderInfo, NodeStatus};
 use crate::attempt::{ask_node, knock};
 use crate::connect::Api;
-use crate::discover::Leader;
 use crate::identity::NodeIdentity;
 use crate::link::Link;
 use crate::retry::RetryState;
@@ -19,8 +18,7 @@ impl Client {
     /// Finds the leader.
     pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
         let mut tries = RetryState::new(&self.0.options, self.0.options.operation_timeout);
-        let Leader { link, node, term } = self.leader(&mut tries).await?;
-        Ok(LeaderInfo { node, addr: link.addr().to_string(), term })
+        Ok(self.route(&mut tries).await?.info())
     }
 
     /// Reads the members and their addresses, even if there is no leader. If several nodes answer
@@ -50,7 +48,7 @@ impl Client {
         }
     }
 
-    /// The endpoints that are no member's address, if a leader has named the members. The client
+    /// The endpoints that lead to no member, if a leader has named the members. The client
     /// reads only from members.
     pub fn strange_endpoints(&self) -> Vec<String> {
         self.0.directory.strangers()
@@ -94,12 +92,30 @@ impl Client {
     }
 
     /// The status of all known nodes, in the order in which the client found them. When the client
-    /// has found the leader, the list contains all members, and no endpoints of former members.
+    /// has found the leader, the list contains all members, and no endpoints of former members. A
+    /// member that answers only at an endpoint, such as a load balancer, has the address of the endpoint.
     pub async fn status_all(&self) -> Vec<NodeStatus> {
-        let links = self.0.directory.members();
         let within = self.0.options.attempt_timeout.max(FINDING);
-        join_all(links.iter().map(|link| status_of(link, within, pb::StatusRequest::default())))
-            .await
+        let status = |link| status_of(link, within, pb::StatusRequest::default());
+        let (mut members, mut stand_ins) =
+            (self.0.directory.members(), self.0.directory.stand_ins());
+        stand_ins.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
+        members.retain(|member| stand_ins.iter().all(|(link, _)| link.addr() != member.addr()));
+        let (mut nodes, others) = join(
+            join_all(members.iter().map(|link| status(link))),
+            join_all(stand_ins.iter().map(|(link, _)| status(link))),
+        )
+        .await;
+        for (other, (link, _)) in others.into_iter().zip(&stand_ins) {
+            // A new connection may have led to another node than before.
+            let own = link.stands_in_for().filter(|_| other.status.is_ok());
+            let is_missed =
+                |node: &&mut NodeStatus| node.status.is_err() && Some(&node.addr) == own.as_ref();
+            if let Some(node) = nodes.iter_mut().find(is_missed) {
+                *node = other;
+            }
+        }
+        nodes
     }
 }
 

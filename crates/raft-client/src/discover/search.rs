@@ -35,6 +35,8 @@ struct Search<'a> {
     heard: Heard,
     /// Possible leaders. The client only has to check that they belong to its cluster.
     candidates: Vec<LeaderCandidate>,
+    /// The nodes that name the leader which has failed.
+    relays: Vec<LeaderCandidate>,
     /// A leader that has been removed. It leads until the other members have elected a new leader.
     removed: Option<Leader>,
     reasons: Reasons,
@@ -57,6 +59,7 @@ impl Directory {
             floor,
             heard: Heard::new(self.addresses_of_cluster()),
             candidates: Vec::new(),
+            relays: Vec::new(),
             removed: None,
             reasons: Reasons::default(),
         };
@@ -175,7 +178,7 @@ impl Directory {
         best.max_by_key(rank).ok_or(reasons)
     }
 
-    async fn who_leads(
+    pub(super) async fn who_leads(
         &self,
         link: Arc<Link>,
         within: Duration,
@@ -237,7 +240,7 @@ impl Directory {
 }
 
 impl Search<'_> {
-    /// Stores the answer of a member.
+    /// Stores the answer of a member. `suspect` is the address and term of a leader that has failed.
     fn hear(
         &mut self,
         link: &Arc<Link>,
@@ -245,20 +248,26 @@ impl Search<'_> {
         identity: Arc<NodeIdentity>,
         suspect: Option<&(Arc<str>, u64)>,
     ) {
-        if let Some(fault) = doubt(answer, suspect) {
-            self.reasons.add(link.addr(), fault);
+        let own_word = answer.leader_id == answer.node_id;
+        if answer.leader_id == 0 || (!own_word && answer.leader_addr.is_empty()) {
+            self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "it knows no leader"));
             return;
         }
-        let own_word = answer.leader_id == answer.node_id;
+        let has_failed = suspect
+            .is_some_and(|(addr, term)| **addr == *answer.leader_addr && answer.term <= *term);
+        if !own_word && has_failed {
+            self.reasons.add(link.addr(), Fault::of_failed_leader(answer.leader_id));
+            self.relays.push((Leader::behind(link, answer), identity));
+            return;
+        }
         let at = if own_word { Arc::clone(link) } else { self.directory.link(&answer.leader_addr) };
-        let leader = Leader { link: at, node: answer.leader_id, term: answer.term };
+        let leader = Leader::at(at, answer.leader_id, answer.term);
         self.candidates.push((leader, identity));
     }
 
     fn hear_removed(&mut self, link: Arc<Link>, answer: &pb::GetLeaderResponse) {
         if answer.leader_id == answer.node_id {
-            let (node, term) = (answer.node_id, answer.term);
-            self.removed.get_or_insert(Leader { link, node, term });
+            self.removed.get_or_insert(Leader::at(link, answer.node_id, answer.term));
             return;
         }
         let why = format!("it last knew the members {}", answer.member_addrs.join(", "));
@@ -345,7 +354,16 @@ impl Search<'_> {
                 self.directory.choose(identity);
                 Ok(leader.clone())
             }
-            None => self.removed.ok_or(self.reasons),
+            None => {
+                // Of equal relays, the one that answered first is used.
+                let relays = self.relays.into_iter().rev();
+                let ours = relays.filter(|(_, node)| is_chosen(&self.heard, &choice, node));
+                let best = ours.max_by_key(|(relay, _)| (!relay.link.is_avoided(), relay.term));
+                if let Some((relay, _)) = best {
+                    self.directory.offer_relay(relay);
+                }
+                self.removed.ok_or(self.reasons)
+            }
         }
     }
 }
@@ -359,16 +377,4 @@ fn is_chosen(heard: &Heard, choice: &ClusterChoice, node: &Arc<NodeIdentity>) ->
         }
         ClusterChoice::Open => false,
     }
-}
-
-/// Why this answer does not lead to a leader. `None` if it does. `suspect` is the address and term
-/// of a leader that has failed.
-fn doubt(answer: &pb::GetLeaderResponse, suspect: Option<&(Arc<str>, u64)>) -> Option<Fault> {
-    let own_word = answer.leader_id == answer.node_id;
-    if answer.leader_id == 0 || (!own_word && answer.leader_addr.is_empty()) {
-        return Some(Fault::new(FaultKind::NotLeader, "it knows no leader"));
-    }
-    let failed =
-        suspect.is_some_and(|(addr, term)| **addr == *answer.leader_addr && answer.term <= *term);
-    (!own_word && failed).then(|| Fault::of_failed_leader(answer.leader_id))
 }

@@ -15,11 +15,11 @@ use serde_json::Value;
 use crate::fake::Fakes;
 use crate::real::{Node, Real, built, cluster_yaml, free_ports, server};
 
-fn text(bytes: &[u8]) -> String {
+pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
 }
 
-fn names(dir: &Path) -> Vec<String> {
+pub(crate) fn names(dir: &Path) -> Vec<String> {
     let names = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
     let mut names: Vec<String> = names.map(|name| name.into_string().unwrap()).collect();
     names.sort();
@@ -85,7 +85,7 @@ fn key(number: u64) -> String {
 }
 
 /// Writes a cluster file with another name, which contains only node 4.
-fn new_file(real: &Real, ports: &[u16]) -> PathBuf {
+pub(crate) fn new_file(real: &Real, ports: &[u16]) -> PathBuf {
     let path = real.dir.path().join("new.yaml");
     let yaml = cluster_yaml("next", ports).replace("{id: 1,", "{id: 4,");
     fs::write(&path, yaml + "storage: {dir: 'next/n{id}', segment: 1MiB}\n").unwrap();
@@ -211,7 +211,7 @@ fn a_full_disk_leaves_no_file() {
     }
 }
 
-fn parts(data: &'static [u8], checksum: Option<u32>) -> Vec<pb::BackupResponse> {
+pub(crate) fn parts(data: &'static [u8], checksum: Option<u32>) -> Vec<pb::BackupResponse> {
     let header = Some(pb::Header { success: true, index: 7, node_id: 2, ..pb::Header::default() });
     let mut parts = vec![
         pb::BackupResponse::default(),

@@ -226,7 +226,7 @@ async fn endpoints_of_another_cluster_are_not_read_from() {
     let (ours, theirs) = (Fakes::start(2), Fakes::start(1));
     theirs.world().cluster = "another".into();
     let client = client([theirs.addr(1), ours.addr(1), ours.addr(2)]);
-    ours.world().reads_at_followers = true;
+    ours.world().followers_serve = true;
     for _ in 0..20 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
         let (level, within) = (Consistency::Linearizable, Duration::from_secs(2));

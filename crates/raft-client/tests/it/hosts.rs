@@ -1,10 +1,14 @@
 //! A cluster of three hosts. Each host is a network namespace with its own address, and all are
 //! connected to one switch.
 
+mod reach;
+
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use nix::unistd::{Uid, getpid};
@@ -15,8 +19,8 @@ use crate::real::servers::{Node, built};
 /// The namespaces. They are removed when this value is dropped.
 struct Hosts {
     dir: TempDir,
-    /// The running nodes. They end before their namespaces are removed.
-    nodes: Vec<Node>,
+    /// The running nodes, by their hosts. They end before their namespaces are removed.
+    nodes: BTreeMap<usize, Node>,
     names: Vec<String>,
 }
 
@@ -33,14 +37,27 @@ storage: {dir: data, segment: 1MiB}
 ";
 
 impl Hosts {
+    /// Starts a healthy cluster. Returns `None` if this machine does not allow namespaces.
+    fn started() -> Option<Self> {
+        let skip = |why: &String| {
+            writeln!(std::io::stderr(), "SKIPPED: no cluster of several hosts: {why}").unwrap();
+        };
+        let mut hosts = Self::create().inspect_err(skip).ok()?;
+        (1..=3).for_each(|id| hosts.start_node(id));
+        hosts.until_healthy();
+        Some(hosts)
+    }
+
     /// Returns the reason if this machine does not allow namespaces.
     fn create() -> Result<Self, String> {
+        static CLUSTERS: AtomicUsize = AtomicUsize::new(0);
         if !Uid::effective().is_root() {
             return Err("only root can create network namespaces".to_owned());
         }
-        let names = (SWITCH..=CLIENT).map(|host| format!("raft-test-{}-{host}", getpid()));
+        let number = CLUSTERS.fetch_add(1, Ordering::Relaxed);
+        let names = (SWITCH..=CLIENT).map(|host| format!("raft-test-{}-{number}-{host}", getpid()));
         let dir = tempfile::tempdir().unwrap();
-        let mut hosts = Self { dir, nodes: Vec::new(), names: Vec::new() };
+        let mut hosts = Self { dir, nodes: BTreeMap::new(), names: Vec::new() };
         for name in names {
             ip(&["netns", "add", &name])?;
             hosts.names.push(name);
@@ -49,11 +66,14 @@ impl Hosts {
         Ok(hosts)
     }
 
+    /// Runs `ip` on a host.
+    fn on(&self, host: usize, command: &str) {
+        let arguments = ["-n", &self.names[host]].into_iter().chain(command.split(' '));
+        ip(&arguments.collect::<Vec<_>>()).unwrap();
+    }
+
     fn connect(&self) {
-        let on = |host: usize, command: &str| {
-            let arguments = ["-n", &self.names[host]].into_iter().chain(command.split(' '));
-            ip(&arguments.collect::<Vec<_>>()).unwrap();
-        };
+        let on = |host: usize, command: &str| self.on(host, command);
         on(SWITCH, "link add switch type bridge");
         on(SWITCH, "link set switch up");
         for host in 1..=CLIENT {
@@ -89,9 +109,14 @@ impl Hosts {
     }
 
     fn start_node(&mut self, id: usize) {
-        let log = File::create(self.dir.path().join(format!("n{id}.log"))).unwrap();
-        let mut command = self.command(id, &built("raft-server"));
-        self.nodes.push(Node(command.env("RAFT_ID", id.to_string()).stderr(log).spawn().unwrap()));
+        self.start_on(id, id);
+    }
+
+    fn start_on(&mut self, host: usize, id: usize) {
+        let log = File::create(self.dir.path().join(format!("n{host}.log"))).unwrap();
+        let mut command = self.command(host, &built("raft-server"));
+        let node = command.env("RAFT_ID", id.to_string()).stderr(log).spawn().unwrap();
+        self.nodes.insert(host, Node(node));
     }
 
     /// Runs raft-client on its own host.
@@ -119,9 +144,12 @@ impl Hosts {
         }
     }
 
+    fn log(&self, host: usize) -> String {
+        std::fs::read_to_string(self.dir.path().join(format!("n{host}.log"))).unwrap()
+    }
+
     fn logs(&self) -> String {
-        let log = |id| std::fs::read_to_string(self.dir.path().join(format!("n{id}.log"))).unwrap();
-        (1..=3).map(log).collect()
+        (1..=3).map(|host| self.log(host)).collect()
     }
 
     /// Pulls the network cable of a host, or plugs it in. No side gets an error.
@@ -154,15 +182,7 @@ fn ip(arguments: &[&str]) -> Result<(), String> {
 /// Writes go on while the host of the leader is cut off, and afterwards all nodes have all of them.
 #[test]
 fn a_host_is_cut_off_and_comes_back() {
-    let mut hosts = match Hosts::create() {
-        Ok(hosts) => hosts,
-        Err(why) => {
-            writeln!(std::io::stderr(), "SKIPPED: no cluster of several hosts: {why}").unwrap();
-            return;
-        }
-    };
-    (1..=3).for_each(|id| hosts.start_node(id));
-    hosts.until_healthy();
+    let Some(hosts) = Hosts::started() else { return };
     let mut expected = Vec::new();
     let mut write = |hosts: &Hosts, phase: &str| {
         for number in 1..=3 {

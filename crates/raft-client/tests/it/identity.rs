@@ -85,7 +85,7 @@ async fn a_client_waits_for_the_slow_nodes_of_its_cluster() {
 async fn reads_from_any_member_do_not_reach_another_cluster() {
     for is_old in [false, true] {
         let (ours, theirs, addrs) = split(is_old);
-        ours.world().reads_at_followers = true;
+        ours.world().followers_serve = true;
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
         for from in [ReadFrom::Any, ReadFrom::Followers] {
             for _ in 0..5 {

@@ -5,6 +5,8 @@ mod advice;
 #[cfg(test)]
 mod backup;
 #[cfg(test)]
+mod backup_pipes;
+#[cfg(test)]
 mod bench;
 #[cfg(test)]
 mod bench_command;
@@ -36,6 +38,8 @@ mod pages;
 mod pipe;
 #[cfg(test)]
 mod real;
+#[cfg(test)]
+mod relay;
 #[cfg(test)]
 mod retries;
 #[cfg(test)]

@@ -294,6 +294,7 @@ where
             return self.talk(talker, request, respond, (Caller { is_gzip, is_ours }, until));
         }
         let method = self.desk.method(request.uri().path());
+        let method = method.filter(|_| !self.desk.leaves_to_routes(headers));
         let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
             self.desk.describe(request.extensions_mut());
             let limits = (self.room.clone(), until);

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use raft_api::cluster::ClusterConfig;
 use raft_core::NodeId;
 use raft_replica::{
-    BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk,
-    StateMachine, StorageError, restore_backup,
+    BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
+    StorageError, restore_backup,
 };
 
 use super::{BackupSource, RescueError, new_cluster, place, wrong_nodes};

@@ -1,6 +1,8 @@
 //! Serves the most frequent calls of clients without tonic's server. The answers are the same, for
 //! half of the cost.
 
+use std::sync::Arc;
+
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
@@ -10,9 +12,10 @@ use raft_rpc::server::{Handler, Responder};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
-use tonic::codegen::http::Extensions;
+use tonic::codegen::http::{Extensions, HeaderMap};
 
 use super::access::Access;
+use super::forwarding::Forwarder;
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
@@ -25,6 +28,8 @@ pub(crate) struct Calls {
     pub(crate) access: Access,
     /// Ends the streams when the node stops, because the listener waits for them.
     pub(crate) stop: CancellationToken,
+    /// Serves the writes of clients that cannot reach the leader.
+    pub(crate) forwarder: Arc<Forwarder>,
 }
 
 /// A call of `raft.v1.ManagementRpc`.
@@ -42,7 +47,7 @@ impl Handler for Calls {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
-            let Self { front, access, stop } = self.clone();
+            let Self { front, access, stop, .. } = self.clone();
             StreamHandler::new(|talk| Proposals::new((front, access), talk, stop).serve())
         })
     }
@@ -53,6 +58,11 @@ impl Handler for Calls {
 
     fn describe(&self, call: &mut Extensions) {
         call.insert(self.access.clone());
+        call.insert(Arc::clone(&self.forwarder));
+    }
+
+    fn leaves_to_routes(&self, headers: &HeaderMap) -> bool {
+        headers.contains_key(pb::FORWARD)
     }
 
     fn method(&self, path: &str) -> Option<Method> {

@@ -1,4 +1,5 @@
-//! Serves the requests of `raft.v1.Kv` on every node.
+//! Serves the requests of `raft.v1.Kv` on every node, and the writes of clients that cannot reach the
+//! leader.
 //!
 //! A follower forwards a write to the leader and serves a read itself. The node repeats a request
 //! until its outcome is known or its time is over. All attempts of a write carry the same session
@@ -14,14 +15,13 @@ use raft_api::pb;
 use raft_core::{Index, NodeId};
 use raft_replica::{Consistency, Outcome, Refused, RequestKind};
 use raft_rpc::client::Broken;
-use raft_rpc::{Place, Room, timeout_of};
+use raft_rpc::{Place, Received, Room, timeout_of};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
-use tonic::codegen::http::HeaderMap;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::{MetadataMap, MetadataValue};
-use tonic::{Code, Status};
+use tonic::{Code, Request, Status};
 
 use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::{OwnSessions, Ticket};
@@ -85,10 +85,12 @@ enum Task {
 }
 
 /// A request that was served.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Served {
     pub(super) index: Index,
     pub(super) result: Bytes,
+    /// Whether an earlier attempt had done the write.
+    pub(super) duplicate: bool,
     /// The id of the new session, if the request opened a session.
     session: u64,
 }
@@ -101,9 +103,11 @@ pub(super) struct Setback {
     in_doubt: bool,
 }
 
-/// The time at which the node gives up a request with these headers.
-pub(super) fn until(headers: &HeaderMap, received: Instant) -> Instant {
-    let patience = timeout_of(headers).map_or(PATIENCE, |timeout| {
+/// The time at which the node gives up the call.
+pub(super) fn until_of<T>(request: &Request<T>) -> Instant {
+    let received = request.extensions().get::<Received>();
+    let received = received.map_or_else(Instant::now, |received| received.0.into());
+    let patience = timeout_of(request.metadata().as_ref()).map_or(PATIENCE, |timeout| {
         let timeout = timeout.min(PATIENCE_MAX);
         timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
     });
@@ -265,23 +269,27 @@ impl Forwarder {
                 // This refusal says nothing about an earlier attempt.
                 pb::Refusal::Overloaded => in_doubt,
                 // The leader is transferring its leadership to another node.
-                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began),
+                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, until),
                 _ => false,
             };
+            if may_pass {
+                tokio::select! {
+                    Ok(()) = view.changed() => (),
+                    () = sleep(pause) => (),
+                    () = self.time_is_over(until) => (),
+                }
+            }
+            // An attempt without time for its answer would turn a refusal into an unknown outcome.
             if !may_pass || self.is_over(until) {
                 return Err(Setback { in_doubt, ..setback });
-            }
-            tokio::select! {
-                Ok(()) = view.changed() => (),
-                () = sleep(pause) => (),
-                () = self.time_is_over(until) => (),
             }
             pause = PAUSE_MAX.min(pause * 2);
         }
     }
 
-    fn waits_for_space(&self, began: Instant) -> bool {
+    fn waits_for_space(&self, began: Instant, until: Instant) -> bool {
         began.elapsed() < PATIENCE_WITH_FULL_DISKS
+            && Instant::now() + 2 * PAUSE_MAX < until
             && !self.front.node.address_books.other_members().is_empty()
     }
 
@@ -324,14 +332,14 @@ impl Forwarder {
 
     fn served(&self, ended: crate::handle::RequestResult) -> Result<Served, Setback> {
         match ended {
-            Ok(Outcome::Applied { id, result, duplicate: _ }) => {
-                Ok(Served { index: id.index, result, session: 0 })
+            Ok(Outcome::Applied { id, result, duplicate }) => {
+                Ok(Served { index: id.index, result, duplicate, session: 0 })
             }
             Ok(Outcome::SessionOpened { id, session }) => {
-                Ok(Served { index: id.index, result: Bytes::new(), session })
+                Ok(Served { index: id.index, session, ..Served::default() })
             }
             Ok(Outcome::Read { applied, result }) => {
-                Ok(Served { index: applied, result, session: 0 })
+                Ok(Served { index: applied, result, ..Served::default() })
             }
             Ok(other) => {
                 let status = mismatch(&other);
@@ -396,7 +404,7 @@ impl Forwarder {
                 open.channel.unary(OPEN_SESSION, &request, max).await?;
             let header = opened.header.unwrap_or_default();
             let index = Index(header.index);
-            let served = Served { index, result: Bytes::new(), session: opened.session_id };
+            let served = Served { index, session: opened.session_id, ..Served::default() };
             return Ok((header, served));
         };
         let request = pb::ProposeRequest { data: command.clone(), session: Some(*session) };
@@ -412,7 +420,8 @@ impl Forwarder {
             node_id: done.node_id,
             members_as_of: done.members_as_of,
         };
-        Ok((header, Served { index: Index(done.index), result: done.result, session: 0 }))
+        let (index, duplicate) = (Index(done.index), done.duplicate);
+        Ok((header, Served { index, result: done.result, duplicate, session: 0 }))
     }
 
     fn refused(&self, declined: Rejection) -> Setback {
@@ -474,13 +483,21 @@ impl Forwarder {
 }
 
 impl Setback {
+    /// Returns the refusal. If any attempt may have taken effect, the outcome is unknown.
+    pub(super) fn into_header(self) -> pb::Header {
+        let Self { mut header, in_doubt } = self;
+        if in_doubt {
+            header.set_refusal(pb::Refusal::OutcomeUnknown);
+        }
+        header
+    }
+
     /// Returns the status of the call, with the header as trailing metadata. UNAVAILABLE always
     /// means that the request had no effect, because gRPC clients automatically retry after this
     /// code.
     pub(super) fn into_status(self, until: Instant) -> Status {
-        let Self { mut header, in_doubt } = self;
+        let (in_doubt, mut header) = (self.in_doubt, self.into_header());
         let code = if in_doubt {
-            header.set_refusal(pb::Refusal::OutcomeUnknown);
             header.message = format!("the write may or may not be done: {}", header.message);
             if until <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
         } else {

@@ -8,13 +8,13 @@ use raft_api::pb;
 use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
 use raft_kv::{Answer, Command, Query, Reply};
-use raft_rpc::{Place, Received, Room};
+use raft_rpc::{Place, Room};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::access::Access;
 use super::consistency;
-use super::forwarding::{Forwarder, until};
+use super::forwarding::{Forwarder, until_of};
 
 /// `raft.v1.Kv`. A request that was not served ends with an error, and never with a response that
 /// looks like an answer from the store.
@@ -143,13 +143,6 @@ impl KvService {
     fn header(&self, index: Index) -> pb::Header {
         self.0.front.header(index)
     }
-}
-
-/// The time at which the node gives up the call.
-fn until_of<T>(request: &Request<T>) -> Instant {
-    let received = request.extensions().get::<Received>();
-    let received = received.map_or_else(Instant::now, |received| received.0.into());
-    until(request.metadata().as_ref(), received)
 }
 
 /// The rights of the client.

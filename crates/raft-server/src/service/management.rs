@@ -9,7 +9,7 @@ use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{ServiceContext, command, consistency, mismatch, transfer_refusal, wire_id};
+use super::{ServiceContext, command, consistency, mismatch, relay, transfer_refusal, wire_id};
 use crate::handle::Rejection;
 use crate::writer::Space;
 
@@ -100,8 +100,11 @@ impl ManagementRpc for Management {
 
     async fn open_session(
         &self,
-        _request: Request<pb::OpenSessionRequest>,
+        request: Request<pb::OpenSessionRequest>,
     ) -> Reply<pb::OpenSessionResponse> {
+        if let Some(forwarder) = relay::forwarder_of(&request) {
+            return Ok(Response::new(relay::open_session(&forwarder, request).await));
+        }
         let (header, session_id) = match self.front.handle.propose(RequestKind::OpenSession).await {
             Ok(Outcome::SessionOpened { id, session }) => (self.front.header(id.index), session),
             Ok(other) => return Err(mismatch(&other)),
@@ -111,6 +114,9 @@ impl ManagementRpc for Management {
     }
 
     async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
+        if let Some(forwarder) = relay::forwarder_of(&request) {
+            return Ok(Response::new(relay::propose(&forwarder, request).await));
+        }
         let pb::ProposeRequest { data, session } = request.into_inner();
         let ended = match command(data, session) {
             Ok(kind) => self.front.handle.propose(kind).await,

@@ -168,3 +168,39 @@ async fn an_ending_leader_passes_its_writes_on() {
         cluster.start(leader);
     }
 }
+
+/// Asks a follower to forward a call of `ManagementRpc`.
+fn forwarded<T>(message: T) -> tonic::Request<T> {
+    let mut request = tonic::Request::new(message);
+    request.metadata_mut().insert(pb::FORWARD, "1".parse().unwrap());
+    request
+}
+
+/// A follower forwards a command only if the client asks for it. A repetition at another node has no
+/// second effect, and the leader's refusals reach the client.
+#[tokio::test]
+async fn a_follower_forwards_commands_on_request() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    let mut follower = cluster.management(leader % 3 + 1).await;
+    let opened = follower.open_session(forwarded(pb::OpenSessionRequest {})).await.unwrap();
+    let append = |id| pb::ProposeRequest {
+        data: raft_kv::Command::Append { key: "k".into(), data: "x".into() }.encode(),
+        session: Some(pb::Session { id, sequence: 1, first_outstanding: 1 }),
+    };
+    let session = opened.get_ref().session_id;
+    let mut indexes = Vec::new();
+    for id in cluster.ids() {
+        let mut node = cluster.management(id).await;
+        let done = node.propose(forwarded(append(session))).await.unwrap().into_inner();
+        assert!(done.success && done.node_id == id && (done.duplicate || id == 1), "{done:?}");
+        indexes.push(done.index);
+    }
+    assert_eq!(indexes, [indexes[0]; 3]);
+    assert_eq!(cluster.get("k").await.unwrap(), b"x");
+    let unknown = follower.propose(forwarded(append(session + 1000))).await.unwrap().into_inner();
+    assert_eq!(unknown.refusal(), pb::Refusal::SessionUnknown);
+    let plain = follower.propose(append(session)).await.unwrap().into_inner();
+    assert_eq!(plain.success, plain.node_id == plain.leader_id, "{plain:?}");
+}

@@ -24,6 +24,13 @@ impl Node {
         self.world.lock().unwrap()
     }
 
+    /// The node that serves a request: the leader, if this node forwards the request.
+    fn server_of<T>(&self, request: &Request<T>) -> Self {
+        let world = self.world();
+        let forwards = world.followers_serve && request.metadata().contains_key(pb::FORWARD);
+        Self { id: if forwards { world.leader } else { self.id }, world: Arc::clone(&self.world) }
+    }
+
     /// The answer to a write. `None` if the node never answers.
     fn write(&self, session: pb::Session, command: &Bytes) -> Option<pb::ProposeResponse> {
         let mut world = self.world();
@@ -237,10 +244,11 @@ impl ManagementRpc for Node {
 
     async fn open_session(
         &self,
-        _: Request<pb::OpenSessionRequest>,
+        request: Request<pb::OpenSessionRequest>,
     ) -> Result<Response<pb::OpenSessionResponse>, Status> {
+        let server = self.server_of(&request);
         let mut world = self.world();
-        let leads = world.leader == self.id;
+        let leads = world.leader == server.id;
         let refusal = if leads { pb::Refusal::None } else { pb::Refusal::NotLeader };
         world.sessions += u64::from(leads);
         let header = Some(world.header(self.id, refusal));
@@ -251,11 +259,12 @@ impl ManagementRpc for Node {
         &self,
         request: Request<pb::ProposeRequest>,
     ) -> Result<Response<pb::ProposeResponse>, Status> {
+        let server = self.server_of(&request);
         let request = request.into_inner();
         assert!(Command::decode(&request.data).is_ok(), "the client sends commands of the store");
         let session = request.session.expect("writes come under a session");
-        match self.write(session, &request.data) {
-            Some(answer) => Ok(Response::new(answer)),
+        match server.write(session, &request.data) {
+            Some(answer) => Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..answer })),
             None => std::future::pending().await,
         }
     }
@@ -289,7 +298,7 @@ impl ManagementRpc for Node {
         let request = request.into_inner();
         let mut world = self.world();
         world.reads += 1;
-        let stale = request.consistency() == pb::Consistency::Stale || world.reads_at_followers;
+        let stale = request.consistency() == pb::Consistency::Stale || world.followers_serve;
         let (refusal, result) = if world.leader == self.id || stale {
             (pb::Refusal::None, world.store.query_bytes(&request.data).unwrap())
         } else {

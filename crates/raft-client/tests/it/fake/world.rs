@@ -56,8 +56,8 @@ pub(crate) struct World {
     pub(crate) identified: u64,
     /// How long each node takes to say who leads.
     pub(crate) late: Duration,
-    /// Whether followers also answer linearizable reads.
-    pub(crate) reads_at_followers: bool,
+    /// Whether followers also answer linearizable reads, and forward writes if the client asks for it.
+    pub(crate) followers_serve: bool,
     /// Number of reads that reached any node.
     pub(crate) reads: u64,
     pub(crate) leader: u64,

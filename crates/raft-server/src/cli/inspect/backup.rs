@@ -3,9 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use raft_replica::{
-    BackupError, BackupInspection, StateMachine, StorageError, inspect_backup,
-};
+use raft_replica::{BackupError, BackupInspection, StateMachine, StorageError, inspect_backup};
 use serde_json::json;
 
 use super::text::Members;

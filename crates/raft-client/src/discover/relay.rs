@@ -1,0 +1,84 @@
+//! Reaches the leader through another node, if the client cannot connect to the leader's address.
+//!
+//! A relay is a node that still names a leader which has failed this client. It forwards the client's
+//! writes, and serves its reads itself. A stand-in is an address that leads to a node with another
+//! address, such as a load balancer or a forwarded port.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::{Directory, Leader};
+use crate::link::Link;
+
+/// If the client has reached a failed leader before, it waits this long before it uses a relay. Such a
+/// leader has usually ended, and the client finds the next leader sooner by itself.
+pub(super) const PATIENCE: Duration = Duration::from_secs(1);
+
+/// After this time without a leader, the client opens another connection to each stand-in.
+const REDIAL: Duration = Duration::from_millis(100);
+
+impl Directory {
+    /// The way for writes and reads: to the leader if it is known, or else to a relay.
+    pub(crate) fn route(&self) -> Option<Leader> {
+        let known = self.known.borrow();
+        known.leader.as_ref().or(known.relay.as_ref()).cloned()
+    }
+
+    pub(crate) fn uses_relay(&self) -> bool {
+        self.known.borrow().relay.is_some()
+    }
+
+    /// Stores a relay that a search has found, unless the client still waits for another leader.
+    pub(super) fn offer_relay(&self, relay: Leader) {
+        self.known.send_if_modified(|known| {
+            let is_due = known.relay_from.is_some_and(|from| from <= Instant::now());
+            if known.leader.is_none() && is_due {
+                known.relay = Some(relay);
+            }
+            false
+        });
+    }
+
+    /// Asks a relay who leads now, and ends the use of the relay if this leader answers.
+    pub(crate) async fn try_leader_again(&self, relay: Arc<Link>) {
+        let within = self.options.attempt_timeout;
+        let (relay, Ok((told, _))) = self.who_leads(relay, within).await else { return };
+        if told.leader_addr.is_empty() {
+            return;
+        }
+        let link = self.link(&told.leader_addr);
+        self.known.send_if_modified(|known| {
+            if known.relay.as_ref().is_some_and(|known| Arc::ptr_eq(&known.link, &relay)) {
+                known.suspect = Some((Arc::clone(link.addr()), told.term));
+                known.relay = Some(Leader::behind(&relay, &told));
+            }
+            false
+        });
+        if let (link, Ok((answer, _))) = self.who_leads(link, within).await
+            && answer.leader_id == answer.node_id
+        {
+            self.adopt(Leader::at(link, answer.node_id, answer.term));
+        }
+    }
+
+    /// The stand-ins that have led to a member, each with the member's own address.
+    pub(crate) fn stand_ins(&self) -> Vec<(Arc<Link>, String)> {
+        let links = self.links();
+        let members = &self.known.borrow().members;
+        let of_member = |link: Arc<Link>| {
+            let own = link.stands_in_for()?;
+            (members.is_empty() || members.contains(&own)).then_some((link, own))
+        };
+        links.into_iter().filter_map(of_member).collect()
+    }
+
+    /// Lets the next search open new connections to the stand-ins, for an operation that began at this
+    /// time and has found no leader. A load balancer may then choose a node that leads or knows more.
+    pub(crate) fn redial_stand_ins(&self, began: Instant) {
+        if REDIAL <= began.elapsed() {
+            self.links().iter().for_each(|link| link.redial(REDIAL));
+        }
+    }
+}

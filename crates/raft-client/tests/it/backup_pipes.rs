@@ -1,0 +1,106 @@
+//! Backups that go through standard output and pipes.
+
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use rustix::fs::{CWD, Mode, mkfifoat};
+use rustix::pty::{OpenptFlags, openpt};
+
+use crate::backup::{names, new_file, parts, text};
+use crate::fake::Fakes;
+use crate::real::{Real, built, free_ports};
+
+fn backup(fakes: &Fakes, dir: &Path, place: &str) -> Command {
+    let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
+    client.args(["--endpoints", &fakes.addr(1), "backup", place]).current_dir(dir);
+    client.env_remove("RAFT_CERT").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
+    client
+}
+
+fn whole() -> Vec<raft_api::pb::BackupResponse> {
+    parts(b"the data", Some(crc32c::crc32c(b"the data")))
+}
+
+#[test]
+fn a_stream_gets_the_backup_and_nothing_else() {
+    let (fakes, dir) = (Fakes::start(1), tempfile::tempdir().unwrap());
+    fakes.world().backups.extend([whole(), whole(), whole(), whole()]);
+    for place in ["-", "/dev/stdout"] {
+        let output = backup(&fakes, dir.path(), place).output().unwrap();
+        assert_eq!((output.status.code(), &*text(&output.stdout)), (Some(0), "the data"));
+        assert!(text(&output.stderr).starts_with("standard output has all writes"), "{output:?}");
+    }
+    assert_eq!(names(dir.path()), [] as [&str; 0]);
+
+    let (file, fifo) = (dir.path().join("file"), dir.path().join("fifo"));
+    let redirected = File::create(&file).unwrap();
+    let output = backup(&fakes, dir.path(), "/dev/stdout").stdout(redirected).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(fs::read_to_string(file).unwrap(), "the data");
+
+    mkfifoat(CWD, &fifo, Mode::RWXU).unwrap();
+    let reader = std::thread::spawn(move || fs::read_to_string(fifo).unwrap());
+    let output = backup(&fakes, dir.path(), "fifo").output().unwrap();
+    assert!(text(&output.stdout).starts_with("fifo has all writes"), "{output:?}");
+    assert_eq!(reader.join().unwrap(), "the data");
+}
+
+/// The client begins again only while it has written nothing, and never writes the end of a backup that
+/// it could not verify.
+#[test]
+fn a_broken_transfer_leaves_an_incomplete_stream() {
+    let (fakes, dir) = (Fakes::start(1), tempfile::tempdir().unwrap());
+    let mut two_parts = parts(b"the ", None);
+    two_parts.push(raft_api::pb::BackupResponse { data: "data".into(), ..Default::default() });
+    fakes.world().backups.extend([parts(b"the data", None), two_parts, whole()]);
+    let output = backup(&fakes, dir.path(), "-").output().unwrap();
+    assert_eq!((output.status.code(), &*text(&output.stdout)), (Some(4), "the "));
+
+    let (reader, writer) = std::io::pipe().unwrap();
+    // A process that another test starts can hold a copy of the reader for a moment.
+    drop(reader);
+    while std::io::Write::write(&mut &writer, b"x").is_ok() {}
+    let output = backup(&fakes, dir.path(), "-").stdout(writer).output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+
+    let terminal = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
+    let output = backup(&fakes, dir.path(), "-").stdout(terminal).output().unwrap();
+    assert!(text(&output.stderr).starts_with("error: standard output is a terminal"), "{output:?}");
+    assert_eq!(output.status.code(), Some(2));
+}
+
+/// `restore` and `inspect` read a pipe, and accept only the whole backup.
+#[test]
+fn only_a_whole_backup_is_restored_from_a_pipe() {
+    let real = Real::start();
+    assert!(real.run(&["--timeout", "1m", "put", "k", &"v".repeat(100_000)]).status.success());
+    let whole = real.run(&["backup", "-"]).stdout;
+    let (ports, _reservations) = free_ports(3);
+    new_file(&real, &ports);
+    let server = |arguments: &[&str], input: &[u8]| {
+        let mut server = assert_cmd::Command::new(built("raft-server"));
+        server.current_dir(&real.dir).args(arguments).env("TMPDIR", real.dir.path());
+        server.write_stdin(input).output().unwrap()
+    };
+    let restore = |from| ["restore", from, "--id", "4", "--config", "new.yaml"];
+    let mut flipped = whole.clone();
+    flipped[50_000] ^= 1;
+    let twice = [&whole[..], &whole[..]].concat();
+    for broken in [&[], &whole[..20], &whole[..whole.len() - 1], &flipped[..], &twice[..]] {
+        assert!(!server(&["inspect", "-"], broken).status.success());
+        let output = server(&restore("-"), broken);
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(text(&output.stderr).contains("standard input"), "{output:?}");
+    }
+    let mut endless = Command::new(built("raft-server"));
+    let endless = endless.args(["inspect", "/dev/zero"]).stdin(Stdio::null()).output().unwrap();
+    assert!(text(&endless.stderr).contains("/dev/zero is not a backup"), "{endless:?}");
+
+    assert!(server(&["inspect", "-"], &whole).status.success());
+    let output = server(&restore("/dev/stdin"), &whole);
+    assert!(text(&output.stdout).contains("1 items"), "{output:?}");
+    for dir in [real.dir.path().to_owned(), real.dir.path().join("next/n4")] {
+        assert!(names(&dir).iter().all(|name| !name.starts_with("backup-")), "{:?}", names(&dir));
+    }
+}

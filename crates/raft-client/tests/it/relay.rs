@@ -1,0 +1,130 @@
+//! Clients that reach a follower or a load balancer, but not the leader's own address.
+
+use std::time::Duration;
+
+use raft_client::{Client, ClientError, Consistency, FailedKind, Options};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+
+use crate::fake::{Act, Fakes, mute, nobody};
+
+const PATIENCE: Duration = Duration::from_mins(1);
+
+fn options(endpoint: String) -> Options {
+    Options { operation_timeout: PATIENCE, ..Options::new([endpoint]) }
+}
+
+/// Lets the nodes announce this address for a node. Returns its true address.
+fn hide(fakes: &Fakes, id: u64, announced: &str) -> String {
+    let mut world = fakes.world();
+    announced.clone_into(&mut world.members.get_mut(&id).unwrap().client_addr);
+    world.addrs.insert(id, announced.to_owned()).unwrap()
+}
+
+fn forwarding(count: u64) -> Fakes {
+    let fakes = Fakes::start(count);
+    fakes.world().followers_serve = true;
+    fakes
+}
+
+/// Starts a load balancer that gives each connection to the next target.
+async fn balancer(targets: Vec<String>) -> (JoinSet<()>, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let addr = listener.local_addr().unwrap().to_string();
+    let mut work = JoinSet::new();
+    work.spawn(async move {
+        let mut pairs = JoinSet::new();
+        for target in targets.iter().cycle() {
+            let (mut near, _) = listener.accept().await.unwrap();
+            let mut far = TcpStream::connect(target).await.unwrap();
+            pairs.spawn(async move { tokio::io::copy_bidirectional(&mut near, &mut far).await });
+        }
+    });
+    (work, addr)
+}
+
+#[tokio::test]
+async fn a_follower_serves_if_the_leaders_address_does_not() {
+    let ((_nobody, refusing), (_mute, silent)) = (nobody(), mute());
+    for (announced, pipelined) in [(refusing, true), (silent, false)] {
+        let fakes = forwarding(2);
+        hide(&fakes, 1, &announced);
+        let attempt_timeout = Duration::from_millis(300);
+        let client = Client::new(Options { attempt_timeout, pipelined, ..options(fakes.addr(2)) });
+        assert_eq!(client.ready(PATIENCE).await.unwrap().addr, announced);
+        // The first answer is lost, and the repetition is recognised.
+        fakes.script(1, [Act::ApplyInDoubt]);
+        let receipt = client.put("k".into(), "v".into()).await.unwrap().receipt;
+        assert_eq!((receipt.node, receipt.leader, receipt.duplicate), (2, 1, true));
+        assert_eq!(fakes.world().applied, 1);
+        for consistency in [Consistency::Linearizable, Consistency::Stale] {
+            assert_eq!(client.get("k".into(), consistency).await.unwrap().value, Some("v".into()));
+        }
+    }
+}
+
+/// The client uses a relay only as long as it must.
+#[tokio::test]
+async fn the_client_returns_to_a_leader_that_it_reaches() {
+    let (fakes, (_nobody, refusing)) = (forwarding(3), nobody());
+    hide(&fakes, 1, &refusing);
+    let client = Client::new(options(fakes.addr(2)));
+    let put = async || client.put("k".into(), "v".into()).await.unwrap().receipt.node;
+    assert_ne!(put().await, 1);
+    let next = 5 - put().await;
+    fakes.elect(next);
+    let returned = async { while put().await != next {} };
+    tokio::time::timeout(PATIENCE, returned).await.unwrap();
+    assert_eq!(put().await, next);
+}
+
+/// After a crash of the leader, the followers still name it for a moment. The client waits for the next
+/// leader, and sends nothing to them.
+#[tokio::test]
+async fn a_failover_uses_no_relay() {
+    let mut fakes = forwarding(2);
+    let client = Client::new(options(fakes.addr(1)));
+    client.put("k".into(), "1".into()).await.unwrap();
+    fakes.kill(1);
+    let command = raft_kv::Command::Delete { key: "k".into() }.encode();
+    client.propose_within(command, Duration::from_millis(200)).await.unwrap_err();
+    assert_eq!(fakes.world().writes.len(), 1);
+}
+
+/// Nodes of older versions forward nothing. The error says that the write was not done.
+#[tokio::test]
+async fn an_older_follower_cannot_help() {
+    let (fakes, (_nobody, refusing)) = (Fakes::start(2), nobody());
+    hide(&fakes, 1, &refusing);
+    let operation_timeout = Duration::from_millis(500);
+    let client = Client::new(Options { operation_timeout, ..options(fakes.addr(2)) });
+    let error = client.put("k".into(), "v".into()).await.unwrap_err();
+    let ClientError::Failed(failed) = error else { panic!("{error}") };
+    assert_eq!(failed.kind, FailedKind::NoLeader, "{failed}");
+}
+
+/// The client connects to a load balancer again until it gets the leader, if no node forwards its request.
+/// Large writes use a second connection, which leads to another node than the first.
+#[tokio::test]
+async fn a_load_balancer_serves_all_requests() {
+    for forwards in [true, false] {
+        let (fakes, hidden) = (Fakes::start(3), [nobody(), nobody(), nobody()]);
+        fakes.world().followers_serve = forwards;
+        let targets = (1..).zip(&hidden).map(|(id, (_, refusing))| hide(&fakes, id, refusing));
+        let (_balancer, addr) = balancer(targets.collect()).await;
+        let client = Client::new(Options { connections: 2, ..options(addr) });
+        for leader in [3, 2, 1] {
+            let transferred = client.transfer_leadership(Some(leader), PATIENCE).await.unwrap();
+            assert_eq!(transferred.to.node, leader);
+            for value in [vec![1], vec![2; 100_000]] {
+                client.put("k".into(), value.clone().into()).await.unwrap();
+                let found = client.get("k".into(), Consistency::Stale).await.unwrap();
+                assert_eq!(found.value, Some(value.into()));
+            }
+        }
+        assert_eq!(fakes.world().applied, 6);
+        let nodes = client.status_all().await;
+        assert_eq!((nodes.len(), nodes.iter().filter(|node| node.status.is_ok()).count()), (3, 1));
+        assert_eq!(client.strange_endpoints(), [] as [&str; 0]);
+    }
+}

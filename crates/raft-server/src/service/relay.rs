@@ -1,0 +1,55 @@
+//! Serves `OpenSession` and `Propose` of `raft.v1.ManagementRpc` for a client that cannot reach the
+//! leader, and asks this node to forward them.
+//!
+//! Such a call has the same path as any other, so the same check of the client's rights precedes it.
+//! The node forwards it without the client's metadata, so no request is forwarded twice.
+
+use std::sync::Arc;
+
+use raft_api::pb;
+use tonic::Request;
+
+use super::forwarding::{Forwarder, Served, until_of};
+
+/// Returns the forwarder if the client has asked for it.
+pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
+    request.extensions().get().filter(|_| request.metadata().contains_key(pb::FORWARD)).cloned()
+}
+
+pub(super) async fn open_session(
+    forwarder: &Forwarder,
+    request: Request<pb::OpenSessionRequest>,
+) -> pb::OpenSessionResponse {
+    let (header, session_id) = match forwarder.open_session(until_of(&request)).await {
+        Ok((index, session)) => (forwarder.front.header(index), session),
+        Err(setback) => (setback.into_header(), 0),
+    };
+    pb::OpenSessionResponse { header: Some(header), session_id }
+}
+
+pub(super) async fn propose(
+    forwarder: &Forwarder,
+    request: Request<pb::ProposeRequest>,
+) -> pb::ProposeResponse {
+    let until = until_of(&request);
+    let pb::ProposeRequest { data, session } = request.into_inner();
+    let (header, result, duplicate) = match forwarder.write(data, session, until).await {
+        Ok(Served { index, result, duplicate, .. }) => {
+            (forwarder.front.header(index), result, duplicate)
+        }
+        Err(setback) => (setback.into_header(), bytes::Bytes::new(), false),
+    };
+    pb::ProposeResponse {
+        success: header.success,
+        leader_id: header.leader_id,
+        leader_addr: header.leader_addr,
+        term: header.term,
+        index: header.index,
+        result,
+        refusal: header.refusal,
+        message: header.message,
+        duplicate,
+        node_id: header.node_id,
+        members_as_of: header.members_as_of,
+    }
+}
