@@ -10,6 +10,8 @@
 
 mod codec;
 mod command;
+#[cfg(feature = "store")]
+mod key;
 mod query;
 #[cfg(feature = "store")]
 mod store;

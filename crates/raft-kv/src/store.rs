@@ -20,9 +20,9 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use imbl::OrdMap;
-use smallvec::SmallVec;
 
 use crate::command::{Command, CommandRef, InvalidCommand, Reply};
+use crate::key::Key;
 use crate::query::{Answer, Query};
 use crate::{KEY_BYTES_MAX, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
 
@@ -37,9 +37,6 @@ pub struct Store {
     /// A running hash over the data and the order of all proposals.
     proposals_hash: u64,
 }
-
-/// A key. Keys of up to 24 bytes are stored directly in the tree node.
-type Key = SmallVec<[u8; 24]>;
 
 /// The state of the store at a certain moment, for a snapshot.
 #[derive(Clone, Debug)]
@@ -91,6 +88,12 @@ impl Store {
     /// that is invalid or frees space. A compare-and-swap counts as if it found the expected value,
     /// because earlier commands may still write that value.
     pub fn growth(&self, command: &[u8]) -> u64 {
+        self.growth_with(command, 0)
+    }
+
+    /// Like [`Store::growth`], if a new key needs `overhead` more bytes. Internal.
+    #[doc(hidden)]
+    pub fn growth_with(&self, command: &[u8], overhead: u64) -> u64 {
         let Ok(command) = CommandRef::parse_valid(command) else { return 0 };
         let (key, len) = match command {
             CommandRef::Put { key, value } | CommandRef::Cas { key, value: Some(value), .. } => {
@@ -103,8 +106,10 @@ impl Store {
                 return 0;
             }
         };
-        let before = self.pairs.get(key).map_or(0, |value| key.len() + value.len());
-        (key.len() + len).saturating_sub(before) as u64
+        match self.pairs.get(key) {
+            Some(value) => len.saturating_sub(value.len()) as u64,
+            None => (key.len() + len) as u64 + overhead,
+        }
     }
 
     /// Answers a query.
@@ -149,7 +154,7 @@ impl Store {
 
     /// All keys with their values, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], &Bytes)> {
-        self.pairs.iter().map(|(key, value)| (&key[..], value))
+        self.pairs.iter().map(|(key, value)| (key.as_slice(), value))
     }
 
     /// Takes an image of the current state. The caller can write it while the store applies further
@@ -267,7 +272,8 @@ impl Store {
             [] => Bound::Unbounded,
             end => Bound::Excluded(Key::from_slice(end)),
         };
-        for (key, value) in self.pairs.range((start, end)) {
+        for (key, value) in self.pairs.range::<_, Key>((start, end)) {
+            let key = key.as_slice();
             size += key.len() + value.len();
             if limit <= pairs.len() || (RANGE_BYTES_MAX < size && !pairs.is_empty()) {
                 return Answer::Pairs { pairs, more: true };
@@ -288,7 +294,7 @@ impl StoreImage {
             out.write_all(&number.to_le_bytes())?;
         }
         for (key, value) in &store.pairs {
-            write_bytes(&mut out, key)?;
+            write_bytes(&mut out, key.as_slice())?;
             write_bytes(&mut out, value)?;
         }
         out.flush()
