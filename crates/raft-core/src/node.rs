@@ -48,6 +48,8 @@ pub struct Node {
     /// The newest snapshot of this node's state. The leader sends it to peers that need entries
     /// which the log no longer has.
     pub(crate) snapshot: Option<SnapshotMeta>,
+    /// The maximum number of bytes of entries that stay in the log after the next snapshot covers them.
+    pub(crate) kept_bytes_max: u64,
     /// Whether a chunk of a snapshot is being written to the staging file.
     pub(crate) staging: bool,
     /// The last entry known to be committed.
@@ -102,7 +104,6 @@ impl Node {
     /// because the promises of the node depend on it.
     pub fn restore(config: Config, restored: Restored, now: Instant) -> Result<Self, RestoreError> {
         let covered = restored.snapshot.as_ref().map(|meta| meta.last);
-        let gap = RestoreError::Gap { base: restored.base, snapshot: covered };
         let (mut last, mut log) = (restored.base, Log::new(restored.base));
         let is_bootstrap_member = is_bootstrap_member(&restored, &config);
         let (since, membership) = match &restored.snapshot {
@@ -129,7 +130,7 @@ impl Node {
         if covered.unwrap_or_default().index < restored.base.index
             || covered.is_some_and(|covered| !log.contains(covered))
         {
-            return Err(gap);
+            return Err(RestoreError::Gap { base: restored.base, snapshot: covered });
         }
         if restored.hard_state.term < last.term {
             return Err(RestoreError::TermBehind { term: restored.hard_state.term, last });
@@ -146,6 +147,7 @@ impl Node {
             members,
             verified_senders: VerifiedSenders::default(),
             snapshot: restored.snapshot,
+            kept_bytes_max: u64::MAX,
             staging: false,
             commit: since.index,
             applying: since.index,

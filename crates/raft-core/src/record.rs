@@ -13,6 +13,7 @@
 //! frame      len u32 · len u32, inverted · checksum u64 · kind u8 · body (len: kind and body)
 //! start      format u32 · version (len u32 · text) · now u64 · configuration · what the disk held
 //! step       now u64 · input
+//! keep       limit for the entries that a snapshot leaves in the log u64
 //! turn       digest of the effects u64 · digest of the state's outline u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -41,8 +42,9 @@ use crate::input::Input;
 use crate::node::Node;
 use crate::types::Instant;
 
-/// The version of the recording format. It grows with every change of the format.
-const FORMAT: u32 = 1;
+/// The version of the recording format. It grows with every change of the format. Format 1 has no
+/// frame `keep`.
+const FORMAT: u32 = 2;
 
 /// The number of turns between two digests of the whole state without the log's entries.
 const TURNS_BETWEEN_STATES: u64 = 1024;
@@ -174,6 +176,16 @@ impl<S: Sink> Recorded<S> {
             recorder.step(now, &input);
         }
         self.node.step(now, input);
+    }
+
+    /// Limits the bytes of entries that stay in the log for peers after a snapshot covers them.
+    /// Internal.
+    #[doc(hidden)]
+    pub fn limit_kept_bytes(&mut self, bytes: u64) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.write(frame::KEEP, |out| out.extend_from_slice(&bytes.to_le_bytes()));
+        }
+        self.node.kept_bytes_max = bytes;
     }
 
     /// Like [`Node::take_effects`].

@@ -39,6 +39,8 @@ impl Node {
             return;
         }
         let trailing = self.log.first_trailing(meta.last.index, &self.config);
+        // These entries stay whether a peer needs them or not, so they get only half of the limit.
+        let trailing = self.log.first_within(trailing, meta.last.index, self.kept_bytes_max / 2);
         let first_kept = trailing.min(self.first_pinned(&meta));
         let first_kept = first_kept.max(self.log.base().index.next());
         self.members.compact(meta.last.index);
@@ -52,18 +54,25 @@ impl Node {
     /// The last entries of the snapshots that peers are receiving, once for each peer. The files of
     /// these snapshots are needed.
     pub fn snapshots_being_sent(&self) -> impl Iterator<Item = LogId> {
-        self.transfers().map(|(_, meta)| meta.last)
+        self.transfers().map(|(_, meta, _)| meta.last)
     }
 
-    /// The peers that are receiving a snapshot, and their snapshots.
-    fn transfers(&self) -> impl Iterator<Item = (NodeId, &SnapshotMeta)> {
+    /// The snapshots that live peers are receiving, and how many bytes each peer has. Internal.
+    #[doc(hidden)]
+    pub fn live_transfers(&self) -> impl Iterator<Item = (&SnapshotMeta, u64)> {
+        let live = self.transfers().filter(|(id, ..)| self.is_alive(*id));
+        live.map(|(_, meta, offset)| (meta, offset))
+    }
+
+    /// The peers that are receiving a snapshot, their snapshots, and how many bytes they have.
+    fn transfers(&self) -> impl Iterator<Item = (NodeId, &SnapshotMeta, u64)> {
         let leader = match &self.role {
             Role::Leader(leader) => Some(leader),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => None,
         };
         let peers = leader.into_iter().flat_map(|leader| leader.peers.iter());
         peers.filter_map(|(id, peer)| match &peer.progress {
-            Progress::Snapshot { meta, .. } => Some((id, meta)),
+            Progress::Snapshot { meta, offset, .. } => Some((id, meta, *offset)),
             Progress::Probe { .. } | Progress::Replicate { .. } => None,
         })
     }
@@ -79,7 +88,8 @@ impl Node {
     /// receiving an older snapshot, or the entries after it. These entries may take
     /// [`PINNED_SNAPSHOTS`] times as many bytes as the snapshot, because a peer that needed the newer
     /// snapshot would be behind again after it. Beyond that, memory stays limited however slow the
-    /// peer is.
+    /// peer is. A peer that needs more than the node's memory allows keeps no entries at all, because
+    /// a part of them would not help it.
     fn first_pinned(&self, newest: &SnapshotMeta) -> Index {
         let Role::Leader(leader) = &self.role else { return Index(u64::MAX) };
         let alive = leader.peers.iter().filter(|(id, _)| self.is_alive(*id));
@@ -92,12 +102,17 @@ impl Node {
         let bytes = newest.size.saturating_mul(PINNED_SNAPSHOTS);
         let bytes = bytes.max(self.config.trailing_bytes_max);
         let upto = newest.last.index;
+        let needed = needed.filter(|first| {
+            let is_there = self.log.base().index < *first;
+            let bytes = is_there.then(|| self.log.bytes_between(first.prev(), upto));
+            bytes.unwrap_or(u64::MAX) <= self.kept_bytes_max
+        });
         needed.min().map_or(Index(u64::MAX), |first| self.log.first_within(first, upto, bytes))
     }
 
     /// Whether a live peer is receiving a snapshot of this node.
     pub fn sends_snapshot(&self) -> bool {
-        self.transfers().any(|(id, _)| self.is_alive(id))
+        self.live_transfers().next().is_some()
     }
 
     /// Ends the transfers of outdated snapshots to silent peers. A silent peer that returns usually
@@ -105,9 +120,9 @@ impl Node {
     /// would need a newer snapshot right afterwards. So it gets the newer snapshot at once.
     fn drop_stale_transfers(&mut self) {
         let base = self.log.base().index;
-        let stale =
-            |(id, meta): &(NodeId, &SnapshotMeta)| meta.last.index < base && !self.is_alive(*id);
-        let stale: Vec<NodeId> = self.transfers().filter(stale).map(|(id, _)| id).collect();
+        let outdated = self.transfers().filter(|(_, meta, _)| meta.last.index < base);
+        let stale: Vec<NodeId> =
+            outdated.map(|(id, ..)| id).filter(|id| !self.is_alive(*id)).collect();
         let Role::Leader(leader) = &mut self.role else { return };
         for (id, peer) in leader.peers.iter_mut() {
             if stale.contains(&id) {

@@ -101,6 +101,7 @@ impl Digest {
             members,
             verified_senders: _,
             snapshot,
+            kept_bytes_max: _,
             commit,
             applying,
             applied,

@@ -205,6 +205,10 @@ impl Player {
             frame::START if self.node.is_none() => self.start(&mut body, watch)?,
             frame::STEP => self.step(&mut body, watch).ok_or_else(|| self.damaged())?,
             frame::TURN => self.turn(&mut body, watch)?,
+            frame::KEEP => {
+                let bytes = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
+                self.node.as_mut().ok_or(ReplayError::Empty)?.kept_bytes_max = bytes;
+            }
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
                 let state = self.digest.of_state(node);
@@ -227,7 +231,7 @@ impl Player {
         watch: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
         let found = body.try_get_u32_le().ok().ok_or_else(|| self.damaged())?;
-        if found != FORMAT {
+        if !(1..=FORMAT).contains(&found) {
             return Err(ReplayError::Format { found });
         }
         let mut parts = || {
@@ -334,7 +338,7 @@ impl fmt::Display for ReplayError {
         match self {
             Self::Empty => write!(f, "there is no recording in it"),
             Self::Format { found } => {
-                write!(f, "its format is {found}, and this program reads {FORMAT}")
+                write!(f, "its format is {found}, and this program reads formats up to {FORMAT}")
             }
             Self::Damaged { offset, steps } => {
                 write!(f, "it is damaged at byte {offset}, after {steps} steps that were the same")
