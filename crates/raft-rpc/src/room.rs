@@ -15,7 +15,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 pub struct Room {
     own: Arc<Semaphore>,
     all: Arc<Semaphore>,
-    own_max: usize,
+    all_max: usize,
 }
 
 /// The reserved memory of a response. It is freed when this value is dropped. If a tonic service
@@ -41,30 +41,29 @@ const CONNECTIONS: usize = 8;
 #[derive(Clone, Debug)]
 pub(crate) struct Rooms {
     all: Arc<Semaphore>,
-    own_max: usize,
+    all_max: usize,
 }
 
 impl Rooms {
-    /// Creates a limit of `bytes` for all connections. The limit of each connection is large enough
-    /// for a response of `message_max` bytes.
-    pub(crate) fn new(bytes: usize, message_max: usize) -> Self {
+    /// Creates a limit of `bytes` for all connections. A connection may have a part of it, or a
+    /// single larger response.
+    pub(crate) fn new(bytes: usize) -> Self {
         let bytes = bytes.min(u32::MAX as usize);
-        let own_max = message_max.max(bytes / CONNECTIONS).min(bytes);
-        Self { all: Arc::new(Semaphore::new(bytes)), own_max }
+        Self { all: Arc::new(Semaphore::new(bytes)), all_max: bytes }
     }
 
     pub(crate) fn connection(&self) -> Room {
-        let own = Arc::new(Semaphore::new(self.own_max));
-        Room { own, all: Arc::clone(&self.all), own_max: self.own_max }
+        let own = Arc::new(Semaphore::new(self.all_max / CONNECTIONS));
+        Room { own, all: Arc::clone(&self.all), all_max: self.all_max }
     }
 }
 
 impl Room {
     /// Reserves memory for a response of this size, if there is enough now.
     pub fn try_take(&self, bytes: usize) -> Option<Place> {
-        let cost = self.cost(bytes);
-        let own = Arc::clone(&self.own).try_acquire_many_owned(cost).ok()?;
-        let all = Arc::clone(&self.all).try_acquire_many_owned(cost).ok()?;
+        let [own, all] = self.costs(bytes);
+        let own = Arc::clone(&self.own).try_acquire_many_owned(own).ok()?;
+        let all = Arc::clone(&self.all).try_acquire_many_owned(all).ok()?;
         Some(Place::new(bytes, own, all))
     }
 
@@ -72,17 +71,19 @@ impl Room {
     /// order of their requests.
     pub async fn take(&self, bytes: usize) -> Place {
         const OPEN: &str = "the semaphore is never closed";
-        let cost = self.cost(bytes);
-        let own = Arc::clone(&self.own).acquire_many_owned(cost).await.expect(OPEN);
-        let all = Arc::clone(&self.all).acquire_many_owned(cost).await.expect(OPEN);
+        let [own, all] = self.costs(bytes);
+        let own = Arc::clone(&self.own).acquire_many_owned(own).await.expect(OPEN);
+        let all = Arc::clone(&self.all).acquire_many_owned(all).await.expect(OPEN);
         Place::new(bytes, own, all)
     }
 
-    /// A response that is larger than the limit of a connection reserves all memory of the
-    /// connection.
-    fn cost(&self, bytes: usize) -> u32 {
-        let cost = if Place::is_needed(bytes) { bytes.min(self.own_max) } else { 0 };
-        u32::try_from(cost).expect("the room has less than 4 GiB")
+    /// What a response reserves of the limit for its connection, and of the limit for all connections.
+    /// A response that is larger than a limit reserves all of it.
+    fn costs(&self, bytes: usize) -> [u32; 2] {
+        let bytes = if Place::is_needed(bytes) { bytes } else { 0 };
+        let cost =
+            |max: usize| u32::try_from(bytes.min(max)).expect("the room has less than 4 GiB");
+        [cost(self.all_max / CONNECTIONS), cost(self.all_max)]
     }
 }
 
@@ -127,7 +128,7 @@ mod tests {
     /// A connection cannot use all the memory, and frees its memory when the last byte is sent.
     #[test]
     fn there_is_room_for_each_and_for_all() {
-        let rooms = Rooms::new(800_000, 50_000);
+        let rooms = Rooms::new(800_000);
         let (one, other) = (rooms.connection(), rooms.connection());
         let place = one.try_take(60_000).unwrap();
         assert!(place.fits(60_000) && !place.fits(60_001));
@@ -143,11 +144,11 @@ mod tests {
         drop(part);
         assert!(one.take(60_000).now_or_never().is_some());
 
-        let whole = one.try_take(9_000_000).unwrap();
+        let whole = one.try_take(200_000).unwrap();
         assert!(one.try_take(SMALL_MAX + 1).is_none(), "it takes all that the connection has");
         let connections: Vec<_> = (0..9).map(|_| rooms.connection()).collect();
         let places = connections.iter().filter_map(|room| room.try_take(100_000));
-        assert_eq!(places.collect::<Vec<_>>().len(), 6, "the rest is taken");
+        assert_eq!(places.collect::<Vec<_>>().len(), 5, "the rest is taken");
         drop((whole, second));
     }
 }

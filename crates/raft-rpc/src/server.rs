@@ -150,7 +150,7 @@ pub async fn serve_with_renewals<I, T, D>(
     let mut lines: Vec<(Id, Arc<CompletionQueue<D::Ended>>)> = Vec::new();
     let mut stopping = false;
     let budget = Budget::new(options.unfinished_bytes_max);
-    let rooms = Rooms::new(options.unfinished_bytes_max, options.message_bytes_max);
+    let rooms = Rooms::new(options.unfinished_bytes_max);
     while !stopping || !connections.is_empty() {
         tokio::select! {
             () = &mut stop, if !stopping => {
