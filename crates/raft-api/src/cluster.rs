@@ -92,7 +92,7 @@ pub struct StorageConfig {
 pub struct MemoryLimits {
     /// The number of bytes that a node should not exceed for its state, its log and its snapshots.
     pub memory: Option<u64>,
-    /// The maximum number of bytes of all keys and values.
+    /// The maximum memory for all keys and values.
     pub quota: Option<u64>,
 }
 

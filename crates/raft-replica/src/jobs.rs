@@ -29,6 +29,12 @@ impl<S: StateMachine> SnapshotJob<S> {
         matches!(self.0, Job::Build { .. })
     }
 
+    /// Whether this job loads a state from a snapshot. Internal.
+    #[doc(hidden)]
+    pub fn is_load(&self) -> bool {
+        matches!(self.0, Job::Load(_))
+    }
+
     /// Number of snapshot bytes from the leader that this job writes.
     pub fn received_bytes(&self) -> usize {
         match &self.0 {
@@ -56,7 +62,7 @@ pub(crate) enum Job<S: StateMachine> {
     /// Removes all other snapshots.
     Forget(Retained),
     /// Frees the memory of an old state.
-    Discard(Box<State<S>>),
+    Discard(Box<S>),
 }
 
 /// The snapshots that a replica needs: `newest`, all later snapshots, and those in `needed`.
@@ -117,8 +123,8 @@ impl SnapshotStore {
                 self.keep_only(&newest, &needed)?;
                 Done::Nothing
             }
-            Job::Discard(state) => {
-                drop(state);
+            Job::Discard(machine) => {
+                drop(machine);
                 Done::Nothing
             }
         };
@@ -239,7 +245,7 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
             Job::Forget(Retained { newest, needed }) => {
                 f.debug_tuple("Forget").field(&newest.last).field(needed).finish()
             }
-            Job::Discard(state) => f.debug_tuple("Discard").field(&state.applied).finish(),
+            Job::Discard(_) => f.write_str("Discard"),
         }
     }
 }

@@ -12,6 +12,10 @@ use crate::{Image, Invalid, StateMachine};
 #[derive(Debug, Default)]
 pub struct KvStore(Store);
 
+/// The memory that a key needs besides its data. A leaf of the tree takes 1280 bytes, and has 8 keys
+/// after a start. The branches add 14 bytes for each key, and a shared value has a counter of 32 bytes.
+const KEY_OVERHEAD: u64 = 200;
+
 /// A frozen copy of the store's state.
 #[derive(Debug)]
 pub struct KvImage(StoreImage);
@@ -51,8 +55,12 @@ impl StateMachine for KvStore {
         self.0.bytes()
     }
 
+    fn item_overhead(&self) -> u64 {
+        KEY_OVERHEAD
+    }
+
     fn growth(&self, command: &[u8]) -> u64 {
-        self.0.growth(command)
+        self.0.growth_with(command, KEY_OVERHEAD)
     }
 }
 

@@ -7,6 +7,7 @@
 //! must be durable before a message leaves, and the simulator runs the same code.
 
 mod backups;
+mod catch_up;
 mod leading;
 mod memory;
 mod results;
@@ -24,10 +25,11 @@ use raft_core::{
 };
 
 use self::backups::Backups;
+use self::catch_up::CatchUp;
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::MemoryUse;
-use self::snapshots::FailedSnapshots;
+use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use crate::backup::BackupRequest;
 use crate::check::{CheckPolicy, Checks, Divergence};
@@ -106,7 +108,9 @@ pub struct Replica<S: StateMachine> {
     loading: Option<SnapshotMeta>,
     /// Committed entries that the state machine has not applied, and snapshots to install, in order.
     backlog: VecDeque<Apply>,
-    memory: Memory,
+    memory: Memory<S>,
+    catch_up: CatchUp,
+    next_snapshot: NextSnapshot<S::Image>,
     backups: Backups,
     /// The newest snapshot, and the number of the persist that writes its marker to the log. The
     /// snapshot before it is needed until the marker is durable.
@@ -154,6 +158,8 @@ impl<S: StateMachine> Replica<S> {
             loading: None,
             backlog: VecDeque::new(),
             memory: Memory::default(),
+            catch_up: CatchUp::default(),
+            next_snapshot: NextSnapshot::NotDue,
             backups: Backups::default(),
             marking: None,
             marked,
@@ -181,9 +187,11 @@ impl<S: StateMachine> Replica<S> {
     /// is used only while no entry of the log contains a time. After that, the log's time advances
     /// with `now`.
     pub fn propose(&mut self, now: Instant, clock_ms: u64, requests: Vec<Request>) {
-        if self.refuses_for_space() {
+        // Without its state, a leader can check neither the commands nor the quota.
+        let is_busy = (self.is_loading() && self.is_leader()).then_some(Refused::Overloaded);
+        if let Some(refused) = self.refuses_for_space().then_some(Refused::DiskFull).or(is_busy) {
             for Request { token, .. } in requests {
-                self.answer(token, Outcome::Refused(Refused::DiskFull));
+                self.answer(token, Outcome::Refused(refused.clone()));
             }
             return;
         }
@@ -270,14 +278,15 @@ impl<S: StateMachine> Replica<S> {
             Done::Built(meta) => {
                 self.thaw();
                 self.failed_snapshots = FailedSnapshots::default();
+                self.node.limit_kept_bytes(self.kept_bytes_max());
                 self.node.step(now, Input::SnapshotBuilt(meta));
+                self.renew_transfers(now);
             }
             Done::Loaded(meta, state) => {
                 assert_eq!(self.loading.take(), Some(meta), "loaded what was not asked for");
                 let checks = std::mem::take(&mut self.state.checks);
                 let old = std::mem::replace(&mut self.state, State { checks, ..*state });
-                // Freeing the old state may take as long as building it, so a snapshot job does it.
-                self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(old))));
+                self.discard(old.machine);
                 self.state.checks.restart(self.state.applied, self.state.fingerprint());
                 self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
                 self.apply_backlog();
@@ -327,6 +336,7 @@ impl<S: StateMachine> Replica<S> {
         self.turn.snapshots.extend(snapshots.into_iter().map(|job| SnapshotJob(Job::Core(job))));
         self.turn.events = events;
         self.open_backups();
+        self.follow_transfer();
         self.build_snapshot_if_due();
         let turn = std::mem::take(&mut self.turn);
         self.result_bytes = 0;
@@ -392,6 +402,8 @@ impl<S: StateMachine> Replica<S> {
     fn apply(&mut self, item: Apply) {
         match item {
             Apply::Install(meta) => {
+                self.give_up_next_snapshot();
+                self.make_memory_for_loading();
                 self.turn.snapshots.push(SnapshotJob(Job::Load(meta.clone())));
                 self.loading = Some(meta);
             }

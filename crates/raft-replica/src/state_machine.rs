@@ -99,8 +99,14 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
-    /// The number of bytes by which a command would enlarge the state now, for the quota. 0 for a
-    /// command that frees space.
+    /// The memory that each item needs besides its data. The quota and the limits on memory count it
+    /// for each of the [`StateMachine::len`] items. The number must not depend on the state.
+    fn item_overhead(&self) -> u64 {
+        0
+    }
+
+    /// The number of bytes by which a command would enlarge the state now, for the quota, with the
+    /// overhead of a new item. 0 for a command that frees space.
     fn growth(&self, command: &[u8]) -> u64 {
         let _ = command;
         0

@@ -28,17 +28,18 @@ fn limit_of_groups(root: &Path, groups: &str) -> Option<u64> {
     let limits = groups.lines().flat_map(|line| {
         let mut fields = line.splitn(3, ':').skip(1);
         let controllers = fields.next().unwrap_or_default();
-        let (top, file) = match controllers {
-            "" => (root.to_owned(), "memory.max"),
+        let (top, files): (_, &[&str]) = match controllers {
+            // Above `memory.high`, the kernel slows a process down until it is useless.
+            "" => (root.to_owned(), &["memory.max", "memory.high"]),
             _ if controllers.split(',').any(|name| name == "memory") => {
-                (root.join("memory"), "memory.limit_in_bytes")
+                (root.join("memory"), &["memory.limit_in_bytes"])
             }
             _ => return Vec::new(),
         };
         let path = fields.next().unwrap_or_default().trim_start_matches('/');
         let group = top.join(path);
         let above = group.ancestors().take_while(|group| group.starts_with(&top));
-        above.map(|group| group.join(file)).collect::<Vec<PathBuf>>()
+        above.flat_map(|group| files.iter().map(|file| group.join(file))).collect::<Vec<PathBuf>>()
     });
     // A group without a limit contains the word `max`.
     limits.filter_map(|file| read_to_string(file).ok()?.trim().parse().ok()).min()
@@ -64,6 +65,8 @@ mod tests {
         write("system/memory.max", "2000\n");
         write("memory.max", "3000\n");
         assert_eq!(limit("0::/system/raft\n"), Some(2000));
+        write("system/raft/memory.high", "1500\n");
+        assert_eq!(limit("0::/system/raft\n"), Some(1500));
         assert_eq!(limit("0::/path/of/the/host\n"), Some(3000));
         assert_eq!(limit("1:cpu:/x\n"), None);
         write("memory/x/memory.limit_in_bytes", "1000\n");

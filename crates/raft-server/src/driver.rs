@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use raft_core::{Body, Event, Index, Instant, Message, NodeId, Persist};
 use raft_replica::{Replica, Request, SnapshotDone, SnapshotJob, StateMachine, Turn};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::Sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -44,6 +44,7 @@ use crate::http::Checkup;
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory_budget::MemoryBudget;
 use crate::queue::Queue;
+use crate::release::Release;
 use crate::transport::Peers;
 use crate::writer::{self, Origin, Space};
 
@@ -69,6 +70,7 @@ pub(crate) struct Driver<S: StateMachine> {
     delayed: DelayedWrites,
     /// Entries from the leader that wait until the log may grow.
     held_appends: HeldAppends,
+    release: Release,
     /// The jobs for the log's writer after this turn, and whether messages must be sent before
     /// them.
     unwritten: Vec<(Persist, Origin)>,
@@ -128,6 +130,8 @@ pub(crate) enum Completion<S: StateMachine> {
     Space(Space),
     /// A snapshot job is finished.
     Snapshot(Box<SnapshotDone<S>>),
+    /// The old state is freed. The thread loads the new state when this sender is dropped.
+    Freed(oneshot::Sender<()>),
 }
 
 /// The maximum number of events of one kind in a turn, so that many events of one kind do not delay
@@ -178,6 +182,7 @@ impl<S: StateMachine> Driver<S> {
             proposals: Vec::new(),
             delayed: DelayedWrites::default(),
             held_appends: HeldAppends::default(),
+            release: Release::default(),
             unwritten: Vec::new(),
             sends: false,
             inquirers: Vec::new(),
@@ -247,6 +252,7 @@ impl<S: StateMachine> Driver<S> {
     /// Waits for the first event or deadline.
     async fn arrival(&mut self) {
         self.arm();
+        self.look_for_room();
         let clients_may = self.clients_may();
         let ends = &mut self.inbox.ends;
         tokio::select! {
@@ -308,7 +314,8 @@ impl<S: StateMachine> Driver<S> {
         let began = StdInstant::now();
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
         let took = self.note_taken(began);
-        self.outlets.budget.publish(&self.replica.memory_use());
+        self.outlets.budget.publish(&self.replica.memory_use(), self.replica.room());
+        self.release.if_large(now, self.outlets.budget.bytes);
         self.outlets.identity.learn(self.replica.cluster_id(), used(&self.replica));
         if let Some(divergence) = self.replica.divergence() {
             fatal::end(format_args!("{divergence}; {}", divergence.hint(self.me)));
@@ -404,6 +411,7 @@ impl<S: StateMachine> Driver<S> {
                 self.replica.persisted(now, seq);
             }
             Completion::Space(space) => self.on_space(now, space),
+            Completion::Freed(_loader) => self.release.before_loading(self.outlets.budget.bytes),
             Completion::Snapshot(done) => {
                 if done.built().is_some() {
                     self.counters.snapshots_built.fetch_add(1, Ordering::Relaxed);
@@ -435,10 +443,8 @@ impl<S: StateMachine> Driver<S> {
             }
             if matches!(&message.body, Body::Append(append) if !append.entries.is_empty()) {
                 self.followed.get_or_insert_with(StdInstant::now);
-                if self.must_hold() {
-                    self.held_appends.push(message);
-                    continue;
-                }
+                self.on_entries(now, message);
+                continue;
             }
             self.replica.receive(now, message);
         }

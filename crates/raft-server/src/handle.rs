@@ -173,9 +173,6 @@ const INQUIRIES_MAX: usize = 64;
 /// next request is refused as overloaded.
 const BYTES_MAX: usize = 240 << 20;
 
-/// With a small budget, the requests can use one part in this many of it.
-const MEMORY_PART: u64 = 8;
-
 /// Additional memory for small requests, so that large requests cannot use up all the memory.
 const BYTES_OF_SMALL_MAX: usize = 16 << 20;
 
@@ -274,25 +271,26 @@ impl Future for Pending {
 }
 
 impl Handle {
-    /// Creates a handle and the driver's ends of its channels. `memory` is the node's budget.
+    /// Creates a handle and the driver's ends of its channels. Requests may need `memory` bytes,
+    /// and small requests half as much in addition.
     pub(crate) fn new(
         view: NodeView,
-        (command_bytes_max, memory): (usize, u64),
+        (command_bytes_max, memory): (usize, usize),
         stages: Arc<WriteLatency>,
     ) -> (Self, DriverChannels) {
         let (requests, requests_end) = mpsc::channel(REQUESTS_MAX);
         let (inquiries, inquiries_end) = mpsc::channel(INQUIRIES_MAX);
         let (view_end, view) = watch::channel(view);
-        let part = usize::try_from(memory / MEMORY_PART).unwrap_or(usize::MAX);
         // A single request must always fit.
-        let bytes_max = part.clamp(command_bytes_max.saturating_add(OVERHEAD), BYTES_MAX);
+        let bytes_max = memory.clamp(command_bytes_max.saturating_add(OVERHEAD), BYTES_MAX);
+        let of_small_max = BYTES_OF_SMALL_MAX.min(memory / 2);
         let handle = Self {
             requests,
             inquiries,
             view,
             bytes: Arc::new(Semaphore::new(bytes_max)),
-            bytes_of_small: Arc::new(Semaphore::new(BYTES_OF_SMALL_MAX)),
-            bytes_max: [bytes_max, BYTES_OF_SMALL_MAX],
+            bytes_of_small: Arc::new(Semaphore::new(of_small_max)),
+            bytes_max: [bytes_max, of_small_max],
             command_bytes_max,
             stages,
             answers: Arc::default(),
@@ -331,6 +329,11 @@ impl Handle {
         let has_bytes =
             is_there(&self.bytes) || (cost <= SMALL_MAX && is_there(&self.bytes_of_small));
         0 < self.requests.capacity() && has_bytes
+    }
+
+    /// The memory that the requests in progress may use.
+    pub(crate) fn bytes_max(&self) -> usize {
+        self.bytes_max.iter().sum()
     }
 
     /// The memory that the requests in progress use.

@@ -55,6 +55,7 @@ mod ports;
 mod probe;
 mod queue;
 mod recording;
+mod release;
 mod rescue;
 mod service;
 mod snapshots;

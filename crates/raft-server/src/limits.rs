@@ -16,10 +16,13 @@ const RESERVE: usize = 256;
 /// Upper limit for client connections, because each of them also needs memory.
 const CLIENTS_MAX: usize = 8192;
 
+/// The memory that a connection needs besides its messages.
+const CONNECTION_BYTES: usize = 32 << 10;
+
 impl Limits {
     /// Raises the process's limit of file descriptors as far as the system allows, and divides the
-    /// descriptors between clients and peers.
-    pub(crate) fn raise() -> Self {
+    /// descriptors between clients and peers. The connections of clients may need `memory` bytes.
+    pub(crate) fn raise(memory: usize) -> Self {
         let limit = getrlimit(Resource::RLIMIT_NOFILE).map(|(soft, hard)| {
             match setrlimit(Resource::RLIMIT_NOFILE, hard, hard) {
                 Ok(()) => hard,
@@ -27,7 +30,8 @@ impl Limits {
             }
         });
         // If the limit cannot be read, 1024 is assumed, the usual soft limit of Linux.
-        Self::within(limit.map_or(1024, |limit| usize::try_from(limit).unwrap_or(usize::MAX)))
+        let limit = limit.map_or(1024, |limit| usize::try_from(limit).unwrap_or(usize::MAX));
+        Self::within(limit.min(RESERVE + memory / CONNECTION_BYTES))
     }
 
     fn within(descriptors: usize) -> Self {

@@ -35,7 +35,7 @@ use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WIN
 /// command that is slightly too large gets a specific error.
 const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 
-/// The minimum of the memory for incomplete messages of all clients, and of all peers. If a chunk
+/// The usual memory for incomplete messages of all clients, and of all peers. If a chunk
 /// would exceed the limit, its call is refused.
 const UNFINISHED_BYTES_MAX: usize = 256 << 20;
 
@@ -64,6 +64,7 @@ pub(crate) async fn serve_clients(
     stop: CancellationToken,
 ) {
     let message_max = CLIENT_MESSAGE_MIN.max(front.handle.command_bytes_max().saturating_mul(2));
+    let unfinished_bytes_max = front.node.budget.for_buffers().min(UNFINISHED_BYTES_MAX);
     let forwarder = Arc::new(Forwarder::new(front.clone(), message_max, stop.clone()));
     let routes = client_services(&front, &forwarder, message_max, &stop);
     let options = raft_rpc::server::Options {
@@ -74,7 +75,7 @@ pub(crate) async fn serve_clients(
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
         frame_bytes_max: PIECE_BYTES_MAX,
         message_bytes_max: message_max,
-        unfinished_bytes_max: UNFINISHED_BYTES_MAX.max(2 * message_max),
+        unfinished_bytes_max: unfinished_bytes_max.max(2 * front.handle.command_bytes_max()),
         keepalive: KeepAlive {
             interval: CLIENT_KEEPALIVE_INTERVAL,
             patience: CLIENT_KEEPALIVE_TIMEOUT,

@@ -10,7 +10,8 @@
 //! than 64 KiB, so it would occupy 80 KiB. With such values, a server needs half of the memory.
 //!
 //! **Both keep freed memory.** By default they would return it to the kernel, all at once and from
-//! any thread, which causes pauses and then page faults.
+//! any thread, which causes pauses and then page faults. The node returns it only when the process comes
+//! near its limit.
 //!
 //! mimalloc also uses huge pages. They save many page faults for a large state. But a small process
 //! only becomes larger, by two megabytes for each kind of allocation, and the thread that first
@@ -101,14 +102,19 @@ const SMALL_PAGES: usize = 256 << 20;
 /// The size of a huge page. Huge pages begin at multiples of it.
 const HUGE_PAGE: usize = 2 << 20;
 
-/// Keeps freed memory for later allocations, so the process stays as large as it once was.
+/// The time for which mimalloc keeps freed memory: 24 days. With an unlimited time, it would not note
+/// which memory it can return on request.
+const KEPT_MS: libc::c_long = i32::MAX as libc::c_long;
+
+/// Keeps freed memory for later allocations. All threads share the large blocks.
 #[expect(unsafe_code, reason = "the options of allocators have no safe interface")]
 pub(crate) fn keep() {
     // SAFETY: the function accepts any number and only stores it, and no other thread runs yet.
-    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, -1) };
+    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, KEPT_MS) };
     #[cfg(target_env = "gnu")]
     // SAFETY: the function accepts any number, and no other thread runs yet.
     unsafe {
+        libc::mallopt(libc::M_ARENA_MAX, 1);
         libc::mallopt(libc::M_TRIM_THRESHOLD, -1);
         libc::mallopt(libc::M_MMAP_THRESHOLD, MAPPED_MIN);
     }

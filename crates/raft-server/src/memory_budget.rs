@@ -1,51 +1,62 @@
-//! Limits the memory of the node.
+//! Divides the memory that the process may use.
 //!
-//! While a snapshot is written, the node keeps all entries and all overwritten data in memory. So
-//! the budget decides how much the log may grow during this time. The replica itself takes its
-//! snapshots earlier if little of the budget is left.
+//! | part of the limit | use |
+//! |---|---|
+//! | 1/3 | the state, up to the quota |
+//! | 1/6 | the log, and the old data that a running snapshot needs. A smaller state leaves more |
+//! | 1/16 each | requests in progress, incomplete messages, unread responses, connections |
+//! | 1/32 | small requests |
+//! | 7/32 | the program, messages of peers, and the gaps between allocations |
+//!
+//! The first two parts are the budget of the replica, `storage.memory`. The replica reports how much
+//! room is left in it. This module spreads this room over the time in which a snapshot is written, so
+//! that writes slow down evenly and do not stop.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use raft_replica::MemoryUse;
+use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::units::ByteSize;
+use raft_replica::{MemoryUse, Replica, StateMachine};
+
+use crate::available_memory;
 
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
 
-/// A snapshot is written this many times as fast as the log grows, depending on the free memory.
-const LEAD: (u64, u64) = (2, 16);
+/// A snapshot is written at least this many times as fast as the log grows.
+const LEAD: u64 = 2;
 
-/// The log may grow by this many bytes before it is compared with the snapshot, depending on the free
-/// memory.
-const SLACK: (u64, u64) = (8 << 20, 64 << 20);
+/// The log may grow by this many bytes before it is compared with the snapshot.
+const SLACK: u64 = 64 << 20;
 
-/// Small writes may exceed the limits by this many bytes, so that large writes do not stop them.
-const RESERVE_FOR_SMALL: u64 = 16 << 20;
+/// Large writes leave this many bytes to small writes, so that they do not stop them.
+const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
 
-/// After each snapshot, the log may grow by this many bytes, however large the state and the log are.
-/// Otherwise no client could delete anything, and there would be no reason for the next snapshot,
-/// which shortens the log.
-const GROWTH_MIN: u64 = 16 << 20;
+/// Each kind of buffer for clients may have one part in this many of the budget.
+const BUFFER_PART: u64 = 8;
+
+/// The maximum size of the results of a turn.
+const RESULTS_MAX: usize = 8 << 20;
 
 /// The node's memory budget and its present use. The driver publishes what the replica uses, and
 /// the snapshot thread its progress.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct MemoryBudget {
-    /// The number of bytes that the replica should not exceed.
+    /// The number of bytes that the replica must not exceed.
     pub(crate) bytes: u64,
-    /// The maximum number of bytes of the state machine's data.
+    /// The maximum number of bytes of the state.
     pub(crate) quota: u64,
     data: AtomicU64,
     state: AtomicU64,
     log: AtomicU64,
     snapshot: AtomicU64,
-    /// The size of the log when the current job began.
-    before: AtomicU64,
+    /// The number of bytes by which the replica may grow.
+    free: AtomicU64,
+    /// The size of the log and the room for large writes when the current job began.
+    log_before: AtomicU64,
+    free_before: AtomicU64,
     /// The number of bytes that the current job has written.
     written: AtomicU64,
-    /// How many times as fast as the log the current snapshot must be written.
-    lead: AtomicU64,
-    /// The number of bytes by which the log may exceed this relation.
-    slack: AtomicU64,
     is_building: AtomicBool,
     /// Whether writes wait for the current snapshot.
     is_awaited: AtomicBool,
@@ -61,32 +72,49 @@ fn set(number: &AtomicU64, value: u64) {
 }
 
 impl MemoryBudget {
-    /// Creates a budget of `bytes` bytes, with a quota for the state machine's data.
+    /// Creates a budget of `bytes` bytes, with a quota for the state.
     pub(crate) fn new(bytes: u64, quota: u64) -> Self {
-        let zero = AtomicU64::default;
-        Self {
-            bytes,
-            quota,
-            data: zero(),
-            state: zero(),
-            log: zero(),
-            snapshot: zero(),
-            before: zero(),
-            written: zero(),
-            lead: zero(),
-            slack: zero(),
-            is_building: AtomicBool::default(),
-            is_awaited: AtomicBool::default(),
-            snapshot_needs_space: AtomicBool::default(),
-        }
+        Self { bytes, quota, free: bytes.into(), ..Self::default() }
     }
 
-    /// Publishes the memory that the replica uses.
-    pub(crate) fn publish(&self, used: &MemoryUse) {
+    /// Returns the node's budget, from the cluster file or from the memory that the process may use.
+    /// Nodes on the same host share its memory.
+    pub(crate) fn of(config: &ClusterConfig, node: &NodeConfig) -> Self {
+        // The file was read before, so it can only be missing if the configuration comes from a program.
+        let limits = config.memory_limits().unwrap_or_default();
+        let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
+        let neighbours = config.nodes.iter().filter(|other| host(other) == host(node)).count();
+        let sharers = u64::try_from(neighbours).unwrap_or(u64::MAX);
+        let bytes = limits.memory.unwrap_or_else(|| available_memory::available(sharers) / 2);
+        // Messages show a whole number of MiB in a short form.
+        let quota = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
+        if bytes / 4 * 3 < quota {
+            let (node, memory, quota) = (node.id, ByteSize(bytes), ByteSize(quota));
+            tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
+        }
+        Self::new(bytes, quota)
+    }
+
+    /// The memory for one kind of buffer for clients.
+    pub(crate) fn for_buffers(&self) -> usize {
+        usize::try_from(self.bytes / BUFFER_PART).unwrap_or(usize::MAX)
+    }
+
+    /// Gives the replica its limits.
+    pub(crate) fn limit<S: StateMachine>(&self, replica: &mut Replica<S>) {
+        replica.set_memory_budget(self.bytes);
+        replica.set_quota(self.quota);
+        replica.limit_results((self.for_buffers() / 4).min(RESULTS_MAX));
+        self.publish(&replica.memory_use(), replica.room());
+    }
+
+    /// Publishes the memory that the replica uses, and its room.
+    pub(crate) fn publish(&self, used: &MemoryUse, room: u64) {
         set(&self.data, used.data);
         set(&self.state, used.state);
         set(&self.log, used.log);
         set(&self.snapshot, used.snapshot);
+        set(&self.free, room);
     }
 
     /// The number of bytes of the state machine's data.
@@ -99,40 +127,43 @@ impl MemoryBudget {
         [get(&self.state), get(&self.log), get(&self.snapshot)]
     }
 
-    /// The number of bytes by which the log may grow now, through small or through large writes.
+    /// The number of bytes by which the replica may grow now, through small or through large writes.
     pub(crate) fn room(&self, is_small: bool) -> u64 {
-        let reserve = if is_small { RESERVE_FOR_SMALL } else { 0 };
-        let grown = self.grown();
-        if self.is_building.load(Ordering::Relaxed) {
-            let covered = get(&self.written) / get(&self.lead).max(1);
-            let room = (get(&self.slack) + covered + reserve).saturating_sub(grown);
-            if room == 0 {
-                self.is_awaited.store(true, Ordering::Relaxed);
-            }
-            return room;
+        let reserve = if is_small { 0 } else { self.reserve_for_small() };
+        if !self.is_building() {
+            return get(&self.free).saturating_sub(reserve);
         }
-        // The log may be longer than planned, because it keeps the entries for a member that is
-        // receiving a snapshot. Half of the budget more is the limit for that.
-        let most = self.bytes.saturating_add(self.bytes / 2);
-        let free = most.saturating_sub(self.parts().iter().sum());
-        free.max(GROWTH_MIN.saturating_sub(grown)).saturating_add(reserve)
+        // A quarter of the room is free at once, and the rest as the snapshot proceeds.
+        let free = get(&self.free).saturating_sub(self.unearned() / 4 * 3);
+        let covered = SLACK + self.reserve_for_small() + get(&self.written) / LEAD;
+        let room = free.min(covered.saturating_sub(self.grown())).saturating_sub(reserve);
+        if room == 0 {
+            self.is_awaited.store(true, Ordering::Relaxed);
+        }
+        room
+    }
+
+    fn reserve_for_small(&self) -> u64 {
+        (self.bytes / 32).min(RESERVE_FOR_SMALL_MAX)
+    }
+
+    /// The part of the initial room that belongs to the unwritten part of the snapshot.
+    fn unearned(&self) -> u64 {
+        let (room, data) = (get(&self.free_before), get(&self.data));
+        let unwritten = data.saturating_sub(get(&self.written));
+        let part = u128::from(room) * u128::from(unwritten) / u128::from(data.max(1));
+        u64::try_from(part).unwrap_or(room)
     }
 
     fn grown(&self) -> u64 {
-        get(&self.log).saturating_sub(get(&self.before))
+        get(&self.log).saturating_sub(get(&self.log_before))
     }
 
-    /// Notes the start of a job. Only while a snapshot is built, the growth of the log is compared
+    /// Notes the start of a job. Only while a snapshot is built, the growth of the replica is compared
     /// with its progress.
     pub(crate) fn begin_job(&self, is_building: bool) {
-        let state = get(&self.state);
-        let free = self.bytes.saturating_sub(self.parts().iter().sum());
-        // Each new entry may also keep the data that it replaces, so the log can use half of the
-        // free memory: an eighth at once, and the rest as fast as the snapshot is written.
-        let lead = state.saturating_mul(8).div_ceil(free.saturating_mul(3).max(1));
-        set(&self.lead, lead.clamp(LEAD.0, LEAD.1));
-        set(&self.slack, (free / 8).clamp(SLACK.0, SLACK.1));
-        set(&self.before, get(&self.log));
+        set(&self.log_before, get(&self.log));
+        set(&self.free_before, get(&self.free).saturating_sub(self.reserve_for_small()));
         set(&self.written, 0);
         self.is_awaited.store(false, Ordering::Relaxed);
         self.is_building.store(is_building, Ordering::Relaxed);
@@ -162,7 +193,8 @@ impl MemoryBudget {
         }
         let written = self.written.fetch_add(STEP_BYTES, Ordering::Relaxed) + STEP_BYTES;
         self.is_awaited.load(Ordering::Relaxed)
-            || written < self.grown().saturating_mul(get(&self.lead))
+            || written < self.grown().saturating_mul(LEAD)
+            || get(&self.free).saturating_sub(self.reserve_for_small()) < self.unearned()
     }
 }
 
@@ -209,28 +241,24 @@ mod tests {
         assert!(500 * MIB < budget.room(false));
     }
 
-    /// The log and the data that a snapshot needs fit into the free part of the budget. If it has no
-    /// free part, a few writes are still possible, and the snapshot hurries for them.
+    /// Writes never get more than the replica's room. While a snapshot is written, they get it step
+    /// by step, and the snapshot hurries for them.
     #[test]
-    fn everything_fits_into_the_budget() {
-        for (state, most) in [(500, 1000), (800, 1000), (2000, 2300)] {
-            let budget = MemoryBudget::new(1000 * MIB, u64::MAX);
-            publish(&budget, [state, 32]);
-            budget.begin_job(false);
-            assert_ne!(budget.room(false), 0);
-            budget.begin_job(true);
-            for _ in 0..state {
-                budget.must_hurry_after_step();
-            }
-            let growth = budget.room(false) / MIB;
-            assert_ne!(growth, 0);
-            let total = state + 32 + 2 * growth;
-            assert!(total <= most, "{state}: {total}");
-            publish(&budget, [state, 32 + growth + 1]);
-            assert_eq!(budget.room(false), 0);
+    fn the_room_is_spread_over_a_snapshot() {
+        let budget = MemoryBudget::new(64 * MIB, u64::MAX);
+        set(&budget.data, 40 * MIB);
+        set(&budget.free, 18 * MIB);
+        assert_eq!((budget.room(false), budget.room(true)), (16 * MIB, 18 * MIB));
+        budget.begin_job(true);
+        assert_eq!(budget.room(false), 4 * MIB);
+        for _ in 0..40 {
+            set(&budget.free, get(&budget.free) - budget.room(false));
+            assert_eq!((budget.room(false), budget.room(true)), (0, 2 * MIB));
             assert!(budget.must_hurry_after_step(), "writes wait");
-            budget.begin_job(false);
-            assert!(GROWTH_MIN <= budget.room(false));
+            assert!((1..MIB).contains(&budget.room(false)));
         }
+        set(&budget.free, 0);
+        budget.begin_job(false);
+        assert_eq!(budget.room(true), 0, "another job, such as a chunk for a peer, adds no room");
     }
 }

@@ -228,10 +228,18 @@ impl Instruments {
     fn write_state(&self, text: &mut MetricsText, vitals: &Vitals) {
         let budget = &self.front.node.budget;
         text.gauge("raft_keys", "The number of keys.", vitals.status.items);
-        text.gauge("raft_state_bytes", "The size of all keys and values.", budget.data());
+        let [state, log, snapshot] = budget.parts();
+        text.gauge("raft_data_bytes", "The length of all keys and values.", budget.data());
+        text.gauge("raft_state_bytes", "The memory for all keys and values.", state);
+        text.gauge(
+            "raft_memory_bytes",
+            "The memory for the state, the log and a running snapshot.",
+            state + log + snapshot,
+        );
+        text.gauge("raft_memory_budget_bytes", "The limit of raft_memory_bytes.", budget.bytes);
         text.gauge(
             "raft_state_quota_bytes",
-            "The maximum size of all keys and values.",
+            "The maximum memory for all keys and values.",
             budget.quota,
         );
         text.gauge("raft_sessions", "The number of open sessions.", vitals.status.sessions);

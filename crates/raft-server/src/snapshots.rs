@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine};
-use tokio::sync::mpsc;
+use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine, StorageError};
+use tokio::sync::{mpsc, oneshot};
 
 use crate::driver::Completion;
 use crate::memory_budget::MemoryBudget;
@@ -45,7 +45,8 @@ pub(crate) fn run<S: StateMachine>(
             budget.begin_job(job.is_build());
             let (resumed, received) = (store.resumed_bytes(), job.received_bytes());
             let began = Instant::now();
-            let done = store.run(job);
+            let done =
+                if job.is_load() { load(&mut store, job, completions) } else { store.run(job) };
             budget.begin_job(false);
             if let Some(meta) = done.as_ref().ok().and_then(SnapshotDone::built) {
                 let (last, ms) = (meta.last, began.elapsed().as_millis());
@@ -78,6 +79,26 @@ pub(crate) fn run<S: StateMachine>(
             }
         }
     }
+}
+
+/// Loads a state after the driver has returned the memory of the old state. A thread of its own does
+/// it, because the allocator reuses a freed block only for the thread that allocated it, as long as this
+/// thread exists.
+fn load<S: StateMachine>(
+    store: &mut SnapshotStore,
+    job: SnapshotJob<S>,
+    completions: &mpsc::Sender<Completion<S>>,
+) -> Result<SnapshotDone<S>, StorageError> {
+    let (freed, released) = oneshot::channel();
+    drop(completions.blocking_send(Completion::Freed(freed)));
+    let _dropped = released.blocking_recv();
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().name("loading".to_owned());
+        match thread.spawn_scoped(scope, || store.run(job)) {
+            Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            Err(error) => fatal::end(format_args!("could not load a snapshot: {error}")),
+        }
+    })
 }
 
 /// Selects the resumed snapshot transfers that are logged. While the disk is full, the transfer

@@ -14,7 +14,6 @@ use std::time::Duration;
 
 use raft_api::NodeAddresses;
 use raft_api::cluster::{ClusterConfig, NodeConfig};
-use raft_api::units::ByteSize;
 use raft_core::{Incarnation, Membership, NodeId};
 use raft_replica::disk::DirLock;
 use raft_replica::{
@@ -47,7 +46,7 @@ use crate::service::{NodeFacts, ServiceContext, Services};
 use crate::transport::places::Places;
 use crate::transport::{Identity, Network, Peers, frame_bytes_max};
 use crate::writer::{self, Writer};
-use crate::{available_memory, http, laboratory, listeners, snapshots};
+use crate::{http, laboratory, listeners, snapshots};
 
 /// The options of a node.
 #[derive(Debug)]
@@ -123,7 +122,8 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     let bootstrap = if join.is_some() { Membership::default() } else { config.membership() };
     let security = surroundings::security(&config, &node)?;
     let clock = Clock::start();
-    let limits = Limits::raise();
+    let budget = Arc::new(MemoryBudget::of(&config, &node));
+    let limits = Limits::raise(budget.for_buffers());
     surroundings::check_address(&config, &node, join.as_ref()).await?;
     surroundings::wait_for_data_dir(&node).await?;
     // The ports are bound now, so that a node without a port creates no data directory. They are
@@ -138,7 +138,7 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     let recording = record.map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let disk = laboratory::disk(&node, debug_faults.as_deref())?;
-    let opened = open::<S>(&config, &node, &disk, (bootstrap, sink, distrust), clock)
+    let opened = open::<S>(&config, &node, &disk, (bootstrap, sink, distrust), (clock, &budget))
         .map_err(|error| unopened(error, &config, &node))?;
     let numbers = Arc::new(identify(&opened.replica));
     let me = Identity::new(&config, id, opened.report.incarnation, (numbers, security));
@@ -160,7 +160,7 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     let running = Running::start(
         config.clone(),
         (node.clone(), me),
-        opened,
+        (opened, budget),
         (dial, checkups),
         (clock, stop, leave.clone()),
     )?;
@@ -179,24 +179,6 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     Ok(())
 }
 
-/// Returns the node's memory budget, from the cluster file or from the memory that the process may
-/// use. Nodes on the same host share its memory.
-fn memory_budget(config: &ClusterConfig, node: &NodeConfig) -> MemoryBudget {
-    // The file was read before, so it can only be missing if the configuration comes from a program.
-    let limits = config.memory_limits().unwrap_or_default();
-    let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
-    let neighbours = config.nodes.iter().filter(|other| host(other) == host(node)).count();
-    let sharers = u64::try_from(neighbours).unwrap_or(u64::MAX);
-    let bytes = limits.memory.unwrap_or_else(|| available_memory::available(sharers) / 2);
-    // Messages show a whole number of MiB in a short form.
-    let quota = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
-    if bytes <= quota {
-        let (node, memory, quota) = (node.id, ByteSize(bytes), ByteSize(quota));
-        tracing::warn!(%node, %memory, %quota, "storage.quota leaves no memory for the log: writes will be slow, and the node can exceed storage.memory");
-    }
-    MemoryBudget::new(bytes, quota)
-}
-
 fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, StartError> {
     Recording::start(&dir, id).map_err(|error| StartError::Record { dir, error })
 }
@@ -206,11 +188,12 @@ fn open<S: StateMachine + Default>(
     node: &NodeConfig,
     disk: &Arc<dyn Disk>,
     (bootstrap, record, distrust): (Membership, Option<RecordSink>, BTreeSet<NodeId>),
-    clock: Clock,
+    (clock, budget): (Clock, &MemoryBudget),
 ) -> Result<Opened<S>, OpenError> {
     let cluster = config.cluster_id();
     let fresh_incarnation = Incarnation(rand::random());
     let raft = &config.raft;
+    let usual = raft_core::Config::new(cluster, node.id, fresh_incarnation);
     let core = raft_core::Config {
         // After each start, the node uses different random timeouts.
         seed: rand::random(),
@@ -220,7 +203,8 @@ fn open<S: StateMachine + Default>(
         fast_failover: raft.fast_failover,
         failover_stagger: raft.heartbeat.mul_f64(FAILOVER_STAGGER),
         trailing_entries: raft.trailing_entries,
-        ..raft_core::Config::new(cluster, node.id, fresh_incarnation)
+        uncommitted_bytes_max: usual.uncommitted_bytes_max.min(2 * budget.for_buffers()),
+        ..usual
     };
     let options = raft_replica::Options {
         cluster,
@@ -237,7 +221,10 @@ fn open<S: StateMachine + Default>(
         distrust,
         record,
     };
-    raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())
+    let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
+    opened.replica.free_state_before_loading(S::default);
+    budget.limit(&mut opened.replica);
+    Ok(opened)
 }
 
 /// The identity of a process that has just read its data directory.
@@ -351,7 +338,7 @@ impl<S: StateMachine> Running<S> {
     fn start(
         config: ClusterConfig,
         (node, me): (NodeConfig, Identity),
-        opened: Opened<S>,
+        (opened, budget): (Opened<S>, Arc<MemoryBudget>),
         (dial, checkups): (BTreeMap<NodeId, String>, mpsc::Receiver<Checkup>),
         (clock, stop, leave): (Clock, CancellationToken, CancellationToken),
     ) -> Result<Self, StartError> {
@@ -372,14 +359,9 @@ impl<S: StateMachine> Running<S> {
         );
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let budget = Arc::new(memory_budget(&config, &node));
-        replica.set_memory_budget(budget.bytes);
-        replica.set_quota(budget.quota);
-        budget.publish(&replica.memory_use());
-        budget.begin_job(false);
         let disk = DiskThreads::start((wal, snapshots), &peers, &stages, &budget)?;
         let view = NodeView::of(replica.node());
-        let limits = (command_bytes_max, budget.bytes);
+        let limits = (command_bytes_max, budget.for_buffers());
         let (handle, ends) = Handle::new(view, limits, Arc::clone(&stages));
         let inbox = Inbox { ends, peers: batches, completions: disk.completions, gone, checkups };
         let outlets = Outlets {

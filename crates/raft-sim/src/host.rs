@@ -3,6 +3,7 @@
 //! Each of them takes time, and a crash can interrupt all of them.
 
 mod heirs;
+mod log_length;
 mod note;
 mod process;
 mod work;
@@ -29,6 +30,9 @@ use process::Process;
 /// The directory for a node's data.
 const ROOT: &str = "/";
 
+/// The memory budget of a node, as a multiple of its quota.
+const BUDGET_IN_QUOTAS: u64 = 4;
+
 /// A machine.
 pub struct Host {
     /// The node on this machine.
@@ -54,6 +58,8 @@ pub struct Host {
     timing: Rng,
     /// The factor by which the disk is slower than usual.
     slowness: u64,
+    /// The lowest such factor until the faults end.
+    slowness_min: u64,
     /// The time until which the disk finishes no operation.
     stalled_until: u64,
     following: Option<NodeId>,
@@ -113,7 +119,8 @@ impl Host {
             },
             rng,
             timing: Rng::stream(scenario.seed, &format!("timing {id}")),
-            slowness: 1,
+            slowness: scenario.slowness_of(id),
+            slowness_min: scenario.slowness_of(id),
             stalled_until: 0,
             following: None,
             cut_from: None,
@@ -188,9 +195,7 @@ impl Host {
                 if self.life.is_multiple_of(2) {
                     opened.replica.limit_results(0); // One result in a turn.
                 }
-                if env.scenario.quota != u64::MAX {
-                    opened.replica.set_memory_budget(0);
-                }
+                opened.replica.free_state_before_loading(SimStore::default);
                 opened
             }
             Err(error) if self.disk.has_failed() || self.disk.ran_full() => {
@@ -346,7 +351,7 @@ impl Host {
 
     /// Makes the disk slower than usual by this factor.
     pub fn slow_down(&mut self, times: u64) {
-        self.slowness = times;
+        self.slowness = times.max(self.slowness_min);
     }
 
     /// Stops all disk operations until this time.
@@ -359,7 +364,7 @@ impl Host {
         self.disk.calm();
         self.disk.limit(None);
         (self.paused_until, self.stalled_until) = (0, 0);
-        self.slowness = 1;
+        (self.slowness, self.slowness_min) = (1, 1);
     }
 
     /// Delivers an input to the process. Without a process, the input is lost.
@@ -403,6 +408,7 @@ impl Host {
         // After the faults, the clients must be able to write something of any size.
         let quota = if env.faulty { env.scenario.quota } else { u64::MAX };
         process.replica.set_quota(quota);
+        process.replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
         let before = process.before();
         process.take_in(now, wall_ms);
         let checked = process.replica.checked();
@@ -411,11 +417,16 @@ impl Host {
             let what = format!("{}: {divergence}", self.id);
             return Err(Violation::named("replicas hold the same state")(what));
         }
-        let data = process.replica.memory_use().data;
+        let data = process.replica.memory_use().state;
         if quota < data {
             let what = format!("{} has {data} bytes of data, more than {quota}", self.id);
             return Err(Violation::named("the data stays within its quota")(what));
         }
+        process.log_length.on_turn(
+            &process.replica,
+            &snapshots,
+            env.scenario.snapshot_entries(),
+        )?;
         let compared = checked < process.replica.checked();
         env.witness.sometimes.add(Mark::StatesCompared, u64::from(compared));
         let view = View { id: self.id, life: self.life, replica: &process.replica };

@@ -83,6 +83,10 @@ impl StateMachine for SimStore {
         self.store.bytes()
     }
 
+    fn item_overhead(&self) -> u64 {
+        self.store.item_overhead()
+    }
+
     fn growth(&self, command: &[u8]) -> u64 {
         self.store.growth(command)
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_core::{ClusterId, Config, Incarnation, Membership, NodeId};
-use raft_replica::Options;
+use raft_replica::{KvStore, Options, StateMachine as _};
 
 use crate::rng::Rng;
 
@@ -160,9 +160,11 @@ pub struct Scenario {
     pub keys: u64,
     /// The number of additional bytes in each value.
     pub padding: usize,
-    /// The maximum size of all keys and values until the faults end. With such a quota, the memory
-    /// budget is also used up.
+    /// The maximum size of the state until the faults end. With such a quota, the memory budget is
+    /// also small.
     pub quota: u64,
+    /// The machine whose disk is slower than the others until the faults end, or 0.
+    pub slow_machine: u64,
     /// The maximum time that a client waits between two operations.
     pub think_us: u64,
     /// The shortest and the longest delay of a message.
@@ -216,6 +218,7 @@ impl Scenario {
         };
         scenario.draw_limits(rng);
         scenario.draw_quota();
+        scenario.draw_slow_machine();
         // In this combination, the largest snapshots would travel in the smallest chunks over the
         // worst links or between the slowest disks. That would take half of the time that the
         // members have to agree, and a second leader could not begin again in time.
@@ -236,8 +239,30 @@ impl Scenario {
         let mut rng = Rng::stream(self.seed, "quota");
         if rng.chance(120) {
             let padding = u64::try_from(self.padding).unwrap_or(u64::MAX);
-            self.quota = self.keys * (8 + rng.between(0, padding));
+            let overhead = KvStore::default().item_overhead();
+            self.quota = self.keys * (overhead + 8 + rng.between(0, padding));
         }
+    }
+
+    /// Draws a machine with a slow disk, and clients that leave it no pause. Most seeds have none.
+    fn draw_slow_machine(&mut self) {
+        let mut rng = Rng::stream(self.seed, "slow machine");
+        if 3 <= self.nodes && self.write_us.1 <= 5_000 && rng.chance(150) {
+            self.slow_machine = rng.between(1, self.nodes);
+            self.think_us = self.think_us.min(20_000);
+        }
+    }
+
+    /// The factor by which the disk of a machine is always slower than usual, until the faults end. Its
+    /// syncs take up to a third of an election timeout.
+    pub(crate) fn slowness_of(&self, id: NodeId) -> u64 {
+        let times = self.election_us() / 3 / self.write_us.1.max(1);
+        if id.0 == self.slow_machine { times.max(1) } else { 1 }
+    }
+
+    /// The number of entries after which a node takes a snapshot.
+    pub(crate) fn snapshot_entries(&self) -> u64 {
+        self.template.snapshot_entries
     }
 
     /// Draws limits so small that the cluster often reaches them.
@@ -291,6 +316,7 @@ impl Scenario {
             keys: 1,
             padding: 0,
             quota: u64::MAX,
+            slow_machine: 0,
             think_us: 20_000,
             delay_us: (100, 300),
             loss_permille: 0,

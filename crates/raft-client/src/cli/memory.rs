@@ -16,6 +16,8 @@ use super::{Context, Done, Failure};
 /// The used part of the quota, in percent, from which on `status` mentions it.
 const NOTABLE: u64 = 90;
 
+const REMEDY: &str = "delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
+
 const COLUMNS: [&str; 9] =
     ["NODE", "PROCESS", "STATE", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "DATA", "QUOTA"];
 
@@ -34,19 +36,22 @@ impl Memory {
         Self(join_all(memory).await.into_iter().flatten().collect())
     }
 
-    /// The remark if the data needs most of the quota.
+    /// The remark if the state needs most of the quota. A state above the quota is a problem instead.
     pub(super) fn note(&self) -> Option<String> {
-        let fullest = self.0.values().max_by_key(|it| percent(it.data, it.quota))?;
-        let NodeMemory { data, quota, .. } = *fullest;
-        let used = percent(data, quota);
-        (NOTABLE <= used).then(|| {
-            format!(
-                "all keys and values have {}, {used} % of the quota of {}. The cluster refuses writes that would exceed \
-                 the quota: delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes\n",
-                binary_size(data),
-                binary_size(quota)
-            )
+        let within = self.0.values().filter(|it| it.state <= it.quota);
+        let fullest = within.max_by_key(|it| percent(it.state, it.quota))?;
+        (NOTABLE <= percent(fullest.state, fullest.quota)).then(|| {
+            let used = used_quota(fullest);
+            format!("all keys and values need {used}. The cluster refuses writes that would exceed the quota: {REMEDY}\n")
         })
+    }
+
+    /// The problem if the node at this address has more state than its own quota. Only the quota of
+    /// the leader limits the writes.
+    pub(super) fn over_quota(&self, id: u64, addr: &str) -> Option<String> {
+        let memory = self.0.get(addr).filter(|it| it.quota < it.state)?;
+        let used = used_quota(memory);
+        Some(format!("n{id} may run out of memory: all keys and values need {used}; {REMEDY}"))
     }
 
     /// Whether the node at this address has no space for its next snapshot.
@@ -91,6 +96,11 @@ fn short_size(bytes: u64) -> String {
     binary_size(bytes).replace(' ', "")
 }
 
+fn used_quota(&NodeMemory { state, quota, .. }: &NodeMemory) -> String {
+    let used = percent(state, quota);
+    format!("{}, {used} % of the quota of {}", binary_size(state), binary_size(quota))
+}
+
 fn percent(part: u64, whole: u64) -> u64 {
     part.saturating_mul(100) / whole.max(1)
 }
@@ -133,17 +143,29 @@ mod tests {
 
     #[test]
     fn a_nearly_full_quota_is_mentioned() {
-        let note = |data, quota| {
+        let note = |state, quota| {
             let mut memory = NodeMemory::default();
-            (memory.data, memory.quota) = (data, quota);
+            (memory.state, memory.quota) = (state, quota);
             Memory([(String::new(), memory)].into()).note()
         };
         assert_eq!(note(89, 100), None);
         let said = note(94 << 20, 100 << 20).unwrap();
         assert!(
-            said.starts_with("all keys and values have 94.0 MiB, 94 % of the quota of 100 MiB."),
+            said.starts_with("all keys and values need 94.0 MiB, 94 % of the quota of 100 MiB."),
             "{said}"
         );
         assert_eq!(Memory::default().note(), None);
+    }
+
+    #[test]
+    fn a_state_above_the_quota_is_a_problem() {
+        let mut memory = NodeMemory::default();
+        (memory.state, memory.quota) = (100, 100);
+        assert_eq!(Memory([(String::new(), memory)].into()).over_quota(2, ""), None);
+        memory.state = 1500;
+        let memory = Memory([(String::new(), memory)].into());
+        let said = memory.over_quota(2, "").unwrap();
+        assert!(said.starts_with("n2 may run out of memory") && said.contains("1500 %"), "{said}");
+        assert_eq!(memory.note(), None);
     }
 }

@@ -26,7 +26,7 @@ pub struct NodeMemory {
     pub budget: u64,
     /// The length of all keys and values.
     pub data: u64,
-    /// The maximum length of all keys and values.
+    /// The limit of `state`. Older programs limit `data` instead.
     pub quota: u64,
     /// Whether the disk had no space for the node's last snapshot. Until it has space, the log grows in
     /// memory and on the disk.

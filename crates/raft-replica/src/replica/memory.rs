@@ -1,16 +1,17 @@
 //! The memory that a replica uses, and its limits.
 //!
-//! The budget covers the state, the log, and the data that a running snapshot still needs. If little
-//! of the budget is left for the log, the replica takes its snapshots earlier. The driver must slow
-//! down the writers, because only the driver knows how fast a snapshot is written. The quota limits
-//! the state alone: a leader appends no command that would exceed it.
+//! The quota limits the state: a leader appends no command that would exceed it. The rest of the
+//! budget is the spare memory. It holds the log, and the old data that a running snapshot still needs:
+//!
+//! * The replica takes a snapshot when new entries have a third of it, or the log has two thirds.
+//! * After a snapshot, at most a third of it holds older entries for peers.
+//! * When it is used up, the driver must add no entries, see [`Replica::room`].
 
-use std::time::Duration;
-
-use raft_core::{Index, Instant, Payload};
+use raft_core::{Index, Payload};
 
 use super::Replica;
 use crate::envelope::{Content, Envelope};
+use crate::jobs::{Job, SnapshotJob};
 use crate::request::{Request, RequestKind};
 use crate::state_machine::StateMachine;
 
@@ -19,9 +20,9 @@ use crate::state_machine::StateMachine;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemoryUse {
-    /// The state machine's data, without any overhead. The quota limits this number.
+    /// The state machine's data, without any overhead.
     pub data: u64,
-    /// The state: the data with the overhead of its items.
+    /// The state: the data with the overhead of its items. The quota limits this number.
     pub state: u64,
     /// The log in memory.
     pub log: u64,
@@ -38,12 +39,12 @@ impl MemoryUse {
 
 /// The limits, and the state of which a snapshot is being written.
 #[derive(Debug)]
-pub(super) struct Memory {
+pub(super) struct Memory<S> {
     budget: u64,
     quota: u64,
     frozen: Option<Frozen>,
-    /// The time from which on a snapshot may be taken only because of the budget.
-    shorten_at: Instant,
+    /// Creates the state machine that stands in while a snapshot is loaded.
+    empty: Option<fn() -> S>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -52,24 +53,23 @@ struct Frozen {
     bytes: u64,
 }
 
-/// The typical memory that an item needs besides its data.
-const ITEM_OVERHEAD: u64 = 100;
+/// The memory that an entry needs beyond [`raft_core::Entry::size`], for its place in the log.
+const ENTRY_OVERHEAD: u64 = 64;
 
-/// The part of the budget's free rest that the log can fill before the next snapshot begins. The
-/// other parts are for entries that arrive while the snapshot is written, and for the data that they
-/// replace.
-const LOG_PART: u64 = 3;
+/// A command that changes a frozen state copies a part of its structure, such as a node of a tree.
+/// This part has the overhead of about this many items.
+const COPIED_ITEMS: u64 = 10;
 
-/// The time between two snapshots that are only taken because of the budget.
-const SHORTEN_AGAIN: Duration = Duration::from_secs(5);
+/// The spare memory is at least one part in this many of the budget, however large the state is.
+/// Otherwise no client could delete anything.
+const SPARE_PART_MIN: u64 = 4;
 
 /// If more entries than this are not applied yet, the replica estimates their growth by their length.
 const COUNTED_MAX: u64 = 4096;
 
-impl Default for Memory {
+impl<S> Default for Memory<S> {
     fn default() -> Self {
-        let (budget, quota) = (u64::MAX, u64::MAX);
-        Self { budget, quota, frozen: None, shorten_at: Instant::default() }
+        Self { budget: u64::MAX, quota: u64::MAX, frozen: None, empty: None }
     }
 }
 
@@ -79,11 +79,24 @@ impl<S: StateMachine> Replica<S> {
         self.memory.budget = bytes;
     }
 
-    /// Sets the maximum number of bytes of the state machine's data. A leader refuses a command that
+    /// Sets the maximum number of bytes of [`MemoryUse::state`]. A leader refuses a command that
     /// would exceed it with [`crate::Refused::DiskFull`], and accepts every command that frees
     /// space. There is no limit by default.
     pub fn set_quota(&mut self, bytes: u64) {
         self.memory.quota = bytes;
+    }
+
+    /// Lets the replica free its state before it loads a snapshot from the leader, so that it never
+    /// has two states. The result of `empty` stands in meanwhile. Internal.
+    #[doc(hidden)]
+    pub fn free_state_before_loading(&mut self, empty: fn() -> S) {
+        self.memory.empty = Some(empty);
+    }
+
+    /// Whether the replica is loading a snapshot, so that [`Replica::machine`] may be empty. Internal.
+    #[doc(hidden)]
+    pub fn is_loading(&self) -> bool {
+        self.loading.is_some()
     }
 
     /// The memory that the replica uses now.
@@ -91,14 +104,75 @@ impl<S: StateMachine> Replica<S> {
         let (data, state) = (self.state.machine.bytes(), self.state_bytes());
         let snapshot = self.memory.frozen.map_or(0, |frozen| {
             // What was added since is either in the state, or has replaced other data.
-            let added = self.node.log_bytes_after(frozen.applied);
+            let copied = COPIED_ITEMS * self.state.machine.item_overhead();
+            let added = self.log_bytes_with(frozen.applied, copied);
             (frozen.bytes + added).saturating_sub(state).min(frozen.bytes)
         });
-        MemoryUse { data, state, log: self.node.log_bytes_after(Index(0)), snapshot }
+        MemoryUse { data, state, log: self.log_bytes_with(Index(0), ENTRY_OVERHEAD), snapshot }
+    }
+
+    /// The number of bytes by which the memory may grow through new entries. Without room, the driver
+    /// must delay writes, and appends from the leader. There will be room again without them. Internal.
+    #[doc(hidden)]
+    pub fn room(&self) -> u64 {
+        let MemoryUse { log, snapshot, .. } = self.memory_use();
+        let allowed = self.catch_up.allowed().unwrap_or_else(|| self.spare_memory());
+        match allowed.saturating_sub(log + snapshot) {
+            // The log may be full of entries that only a further entry can commit or replace.
+            0 => u64::from(!self.will_shorten_log()),
+            room => room,
+        }
+    }
+
+    /// The most memory that an entry needs besides twice its size. Internal.
+    #[doc(hidden)]
+    pub fn entry_overhead_max(&self) -> u64 {
+        let copies = if self.is_frozen() { COPIED_ITEMS } else { 1 };
+        ENTRY_OVERHEAD + copies * self.state.machine.item_overhead()
     }
 
     fn state_bytes(&self) -> u64 {
-        self.state.machine.bytes() + ITEM_OVERHEAD * self.state.machine.len()
+        let machine = &self.state.machine;
+        machine.bytes() + machine.item_overhead() * machine.len()
+    }
+
+    /// The size of the entries after `index` in the log, if each has `overhead` more bytes.
+    fn log_bytes_with(&self, index: Index, overhead: u64) -> u64 {
+        let after = index.max(self.node.first_index().prev());
+        let entries = self.node.last().index.0.saturating_sub(after.0);
+        self.node.log_bytes_after(after) + entries * overhead
+    }
+
+    /// The memory for the log, and for the old data that a snapshot needs. A state that is being loaded
+    /// may have any size.
+    fn spare_memory(&self) -> u64 {
+        let state = if self.is_loading() { u64::MAX } else { self.state_bytes() };
+        self.memory.budget.saturating_sub(state).max(self.memory.budget / SPARE_PART_MIN)
+    }
+
+    /// The memory that the log may use before a snapshot begins.
+    pub(super) fn log_memory_max(&self) -> u64 {
+        self.spare_memory() / 3 * 2
+    }
+
+    /// The size of the entries that need a third of the spare memory.
+    pub(super) fn kept_bytes_max(&self) -> u64 {
+        let bytes = self.node.log_bytes_after(Index(0)).max(1);
+        let memory = self.log_bytes_with(Index(0), ENTRY_OVERHEAD).max(1);
+        let kept = u128::from(self.spare_memory() / 3) * u128::from(bytes) / u128::from(memory);
+        u64::try_from(kept).unwrap_or(u64::MAX)
+    }
+
+    /// Frees the state, because a snapshot will replace it.
+    pub(super) fn make_memory_for_loading(&mut self) {
+        let Some(empty) = self.memory.empty else { return };
+        let old = std::mem::replace(&mut self.state.machine, empty());
+        self.discard(old);
+    }
+
+    /// Freeing a state may take as long as building it, so a snapshot job does it.
+    pub(super) fn discard(&mut self, machine: S) {
+        self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(machine))));
     }
 
     /// Notes that a snapshot of the current state is being written.
@@ -121,36 +195,25 @@ impl<S: StateMachine> Replica<S> {
     /// last snapshot, so that snapshots cost half as much as the log itself, unless the budget requires
     /// more frequent snapshots.
     pub(super) fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
-        let affordable = self.memory.budget.saturating_sub(self.state_bytes()) / LOG_PART;
-        self.policy.snapshot_bytes.max((2 * last_size).min(affordable))
+        self.policy.snapshot_bytes.max(2 * last_size).min(self.kept_bytes_max())
     }
 
-    /// Whether the replica uses more memory than its budget.
-    pub(super) fn exceeds_budget(&self) -> bool {
-        self.memory.budget < self.memory_use().total()
-    }
-
-    /// Whether to take a snapshot only because the replica exceeds its budget. The log may keep many
-    /// entries for a member that was receiving a snapshot, and only a new snapshot removes them.
-    pub(super) fn must_shorten_log(&mut self) -> bool {
-        let now = self.node.now();
-        let must = self.memory.shorten_at <= now && self.exceeds_budget();
-        if must {
-            self.memory.shorten_at = now.after(SHORTEN_AGAIN);
-        }
-        must
+    /// Whether the log needs so much memory that writes will soon wait for a snapshot.
+    pub(super) fn must_shorten_log(&self) -> bool {
+        self.log_memory_max() < self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
     }
 
     /// The growth through the log, if these requests could exceed the quota of a leader. Other nodes
     /// refer the client to the leader instead.
     pub(super) fn growth_before(&self, requests: &[Request]) -> Option<u64> {
+        let overhead = self.state.machine.item_overhead();
         let length = |request: &Request| match &request.kind {
-            RequestKind::Command { command, .. } => command.len() as u64,
+            RequestKind::Command { command, .. } => command.len() as u64 + overhead,
             RequestKind::OpenSession => 0,
         };
-        // No entry enlarges the state by more than its length.
-        let log = self.node.log_bytes_after(self.state.applied.index);
-        let most = self.state.machine.bytes() + log + requests.iter().map(length).sum::<u64>();
+        // No entry enlarges the state by more than its length and the overhead of an item.
+        let log = self.log_bytes_with(self.state.applied.index, overhead);
+        let most = self.state_bytes() + log + requests.iter().map(length).sum::<u64>();
         (self.memory.quota < most && self.is_leader()).then(|| self.growth_of_log())
     }
 
@@ -158,7 +221,7 @@ impl<S: StateMachine> Replica<S> {
     /// adds its own growth.
     pub(super) fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
         let own = self.state.machine.growth(command);
-        let exceeds = own != 0 && self.memory.quota < self.state.machine.bytes() + *growth + own;
+        let exceeds = own != 0 && self.memory.quota < self.state_bytes() + *growth + own;
         if !exceeds {
             *growth += own;
         }
@@ -171,7 +234,7 @@ impl<S: StateMachine> Replica<S> {
     fn growth_of_log(&self) -> u64 {
         let (applied, last) = (self.state.applied.index, self.node.last().index);
         if COUNTED_MAX < last.0.saturating_sub(applied.0) {
-            return self.node.log_bytes_after(applied);
+            return self.log_bytes_with(applied, self.state.machine.item_overhead());
         }
         let growth = (applied.next().0..=last.0).map(|index| {
             let Some(Payload::Data(data)) = self.node.entry(Index(index)).map(|it| &it.payload)

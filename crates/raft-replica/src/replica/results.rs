@@ -18,7 +18,7 @@ impl<S: StateMachine> Replica<S> {
     /// Whether the last turn ended at its limit, so that the next turn has more results at once. Before that turn, the
     /// driver should send the results that it has.
     pub fn has_more_results(&self) -> bool {
-        !self.due.is_empty() || self.loading.is_none() && !self.backlog.is_empty()
+        self.loading.is_none() && !(self.due.is_empty() && self.backlog.is_empty())
     }
 
     /// Sets the limit in bytes for the results of a turn. The default is 8 MiB.
@@ -49,13 +49,14 @@ impl<S: StateMachine> Replica<S> {
         self.backlog.push_front(Apply::Entries(Committed { entries, tokens }));
     }
 
-    /// Answers queries whose index is applied until the turn is full.
+    /// Answers queries whose index is applied until the turn is full. They wait while a snapshot is being loaded.
     pub(super) fn answer_ready(&mut self) {
         let applied = self.state.applied.index;
         while let Some((_, token)) = self.ready.pop_front_if(|(index, _)| *index <= applied) {
             self.due.push_back(token);
         }
-        while !self.is_full()
+        while self.loading.is_none()
+            && !self.is_full()
             && let Some(token) = self.due.pop_front()
         {
             match self.queries.remove(&token) {

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use raft_core::{Index, Instant, Persist, SnapshotMeta};
+use raft_core::{Index, Instant, Membership, Persist, SnapshotMeta};
 
 use super::Replica;
 use crate::jobs::{Job, Retained, SnapshotJob};
 use crate::snapshot_schedule;
+use crate::state::StateImage;
 use crate::state_machine::StateMachine;
 
 /// The pause after a snapshot for which the disk had no space. Each further failure doubles it, up to
@@ -16,6 +17,19 @@ const DOUBLED_MAX: u32 = 6;
 
 /// The longest pause while a backup or writes wait for the snapshot.
 const AWAITED_PAUSE: Duration = Duration::from_secs(2);
+
+/// The steps before the replica writes a snapshot. Each step waits for a fixed index, so that it ends
+/// although further entries arrive.
+#[derive(Debug)]
+pub(super) enum NextSnapshot<I> {
+    NotDue,
+    /// The replica first applies the entries up to this index, which were committed already. If it
+    /// applied a long backlog to a frozen state, it would copy most of the state.
+    Due(Index),
+    /// The state is frozen, and waits until its last entry is durable, because the log must continue
+    /// the snapshot. A follower applies entries that only other nodes have synced.
+    Frozen(Membership, Box<StateImage<I>>),
+}
 
 /// The snapshots in a row for which the disk had no space. The replica tries again after a pause,
 /// because otherwise each turn would start a snapshot in vain. The pause is a time and not a number of
@@ -45,7 +59,7 @@ impl<S: StateMachine> Replica<S> {
     /// the disk has space again, so clients must not wait for the end of a long pause.
     fn pauses_for_space(&self) -> bool {
         let Some((since, length)) = self.failed_snapshots.pause else { return false };
-        let is_awaited = self.backups.need_snapshot() || self.exceeds_budget();
+        let is_awaited = self.backups.need_snapshot() || self.must_shorten_log();
         let length = if is_awaited { length.min(AWAITED_PAUSE) } else { length };
         self.node.now() < since.after(length)
     }
@@ -88,37 +102,74 @@ impl<S: StateMachine> Replica<S> {
         )
     }
 
-    /// Builds a snapshot if enough entries were applied since the last snapshot. Every turn checks
-    /// this again, so a snapshot that is not possible now is built later.
-    pub(super) fn build_snapshot_if_due(&mut self) {
-        let applied = self.state.applied;
-        let (last, size) =
-            self.node.snapshot().map_or((Index(0), 0), |meta| (meta.last.index, meta.size));
-        let entries = applied.index.0.saturating_sub(last.0);
+    /// The last entry and the size of the newest snapshot.
+    fn newest_snapshot(&self) -> (Index, u64) {
+        self.node.snapshot().map_or((Index(0), 0), |meta| (meta.last.index, meta.size))
+    }
+
+    /// Whether the state differs from the newest snapshot, and can become a snapshot. A new member
+    /// must first apply a configuration.
+    fn has_new_state(&self) -> bool {
+        let applied = self.state.applied.index;
+        self.newest_snapshot().0 < applied && !self.node.membership_at(applied).is_empty()
+    }
+
+    /// Whether a snapshot can shorten the log without further entries.
+    pub(super) fn will_shorten_log(&self) -> bool {
+        self.has_new_state() || self.state.applied.index < self.node.commit_index()
+    }
+
+    fn is_snapshot_due(&self) -> bool {
+        if self.backups.need_snapshot() {
+            return true;
+        }
+        let (last, size) = self.newest_snapshot();
         let (distance, bytes) = self.distance_of_snapshots(last, size);
         // Reading and sending a snapshot competes with writing the next one. The peer also needs the
         // log since its snapshot, so a new snapshot would not make the log shorter yet.
         let patience = if self.node.sends_snapshot() { 2 } else { 1 };
         let (distance, bytes) = (distance.saturating_mul(patience), bytes.saturating_mul(patience));
-        let due = distance <= entries
-            || bytes <= self.node.log_bytes_after(last)
-            || self.backups.need_snapshot();
-        // A snapshot must not contain entries that are not durable in the log, because the log
-        // continues after it.
-        let possible = 0 < entries
-            && !self.pauses_for_space()
+        self.catch_up.allowed().is_none()
+            && (distance <= self.state.applied.index.0.saturating_sub(last.0)
+                || bytes <= self.node.log_bytes_after(last)
+                || self.must_shorten_log())
+    }
+
+    /// Builds a snapshot if enough entries were applied since the last snapshot. Every turn checks
+    /// this again, so a snapshot that is not possible now is built later.
+    pub(super) fn build_snapshot_if_due(&mut self) {
+        let applied = self.state.applied.index;
+        if matches!(self.next_snapshot, NextSnapshot::NotDue)
             && !self.is_frozen()
-            && self.loading.is_none()
-            && applied.index <= self.node.durable_index();
-        if possible && (due || self.must_shorten_log()) {
-            let membership = self.node.membership_at(applied.index).clone();
-            if membership.is_empty() {
-                return; // This new member has not applied a configuration yet.
-            }
+            && !self.is_loading()
+            && !self.pauses_for_space()
+            && self.has_new_state()
+            && self.is_snapshot_due()
+        {
+            self.next_snapshot = NextSnapshot::Due(self.node.commit_index());
+        }
+        if matches!(self.next_snapshot, NextSnapshot::Due(index) if index <= applied) {
             self.freeze();
+            let membership = self.node.membership_at(applied).clone();
             let image = Box::new(self.state.image());
-            let retained = self.marked.clone().map(|newest| self.retained(newest));
-            self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image, retained }));
+            self.next_snapshot = NextSnapshot::Frozen(membership, image);
+        }
+        match std::mem::replace(&mut self.next_snapshot, NextSnapshot::NotDue) {
+            NextSnapshot::Frozen(membership, image)
+                if image.applied().index <= self.node.durable_index() =>
+            {
+                let retained = self.marked.clone().map(|newest| self.retained(newest));
+                self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image, retained }));
+            }
+            waiting => self.next_snapshot = waiting,
+        }
+    }
+
+    /// Forgets a snapshot that is not being written yet, because the leader has sent a newer snapshot.
+    pub(super) fn give_up_next_snapshot(&mut self) {
+        let next = std::mem::replace(&mut self.next_snapshot, NextSnapshot::NotDue);
+        if matches!(next, NextSnapshot::Frozen(..)) {
+            self.thaw();
         }
     }
 }

@@ -208,6 +208,7 @@ impl Replay {
             Record::Install(meta) => {
                 let dropped_from = self.log_metadata.install(&meta)?;
                 self.truncate_from(dropped_from);
+                self.forget_compacted();
             }
             Record::Compact(compact) => {
                 self.log_metadata.compact(&compact)?;

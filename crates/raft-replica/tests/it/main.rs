@@ -26,6 +26,8 @@ mod reads;
 mod replicas;
 mod results;
 #[cfg(test)]
+mod slow_follower;
+#[cfg(test)]
 mod slow_start;
 #[cfg(test)]
 mod snapshot;

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Config, Incarnation, Instant, Membership, Message, NodeId, RoleName, Token};
+use raft_core::{
+    Config, Incarnation, Instant, Membership, Message, NodeId, Persist, RoleName, Token,
+};
 use raft_replica::{
-    Disk, Image, Invalid, Opened, Options, Outcome, Replica, Request, RequestKind, SnapshotStore,
-    StateMachine, Turn, Wal, open,
+    Disk, Image, Invalid, Opened, Options, Outcome, Replica, Request, RequestKind, SnapshotJob,
+    SnapshotStore, StateMachine, Turn, Wal, open,
 };
 
 use crate::machine::options;
@@ -19,8 +21,8 @@ use crate::support::root;
 /// Counts its commands. A broken counter counts the command "break" twice.
 #[derive(Clone, Debug)]
 pub(crate) struct Counter {
-    count: u64,
-    is_broken: bool,
+    pub(crate) count: u64,
+    pub(crate) is_broken: bool,
 }
 
 impl StateMachine for Counter {
@@ -61,6 +63,12 @@ pub(crate) struct Process {
     pub(crate) replica: Replica<Counter>,
     wal: Wal,
     snapshots: SnapshotStore,
+    /// The number of the latest writes of the log that are not durable yet, and these writes.
+    pub(crate) syncs_behind: usize,
+    unsynced: VecDeque<Persist>,
+    /// Whether the jobs on snapshot files wait, and these jobs.
+    pub(crate) holds_jobs: bool,
+    jobs: VecDeque<SnapshotJob<Counter>>,
 }
 
 /// Three nodes and the network between them.
@@ -120,7 +128,9 @@ impl Cluster {
         let empty = || Counter { count: 0, is_broken };
         let Opened { replica, wal, snapshots, .. } =
             open(&disk, root(), options, empty, self.now).unwrap();
-        self.processes.insert(id, Process { replica, wal, snapshots });
+        let (syncs_behind, unsynced, holds_jobs, jobs) = Default::default();
+        let process = Process { replica, wal, snapshots, syncs_behind, unsynced, holds_jobs, jobs };
+        self.processes.insert(id, process);
     }
 
     /// Stops the process. Its disk does not change.
@@ -222,6 +232,14 @@ impl Cluster {
 }
 
 impl Process {
+    /// Runs the next job on snapshot files. Returns whether there was one.
+    pub(crate) fn run_job(&mut self, now: Instant) -> bool {
+        let Some(job) = self.jobs.pop_front() else { return false };
+        let done = self.snapshots.run(job).unwrap();
+        self.replica.snapshot_done(now, done);
+        true
+    }
+
     /// Runs a turn. Returns whether there was nothing to do.
     fn turn(
         &mut self,
@@ -233,16 +251,18 @@ impl Process {
             self.replica.tick(now);
         }
         let Turn { send, persist, answers: said, snapshots, .. } = self.replica.take();
-        let idle = send.is_empty() && persist.is_none() && snapshots.is_empty();
+        let mut idle = send.is_empty() && persist.is_none() && snapshots.is_empty();
         messages.extend(send);
-        if let Some(persist) = persist {
+        self.unsynced.extend(persist);
+        while self.syncs_behind < self.unsynced.len() {
+            let persist = self.unsynced.pop_front().unwrap();
             let durable = self.wal.run(vec![persist]).unwrap();
             messages.extend(durable.then_send);
             self.replica.persisted(now, durable.seq);
         }
-        for job in snapshots {
-            let done = self.snapshots.run(job).unwrap();
-            self.replica.snapshot_done(now, done);
+        self.jobs.extend(snapshots);
+        while !self.holds_jobs && self.run_job(now) {
+            idle = false;
         }
         for answer in said {
             assert!(answer.token.0 < 1_000, "its own proposals are nobody's request");

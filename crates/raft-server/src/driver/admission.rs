@@ -67,6 +67,11 @@ impl<S: StateMachine> Driver<S> {
         any
     }
 
+    /// The most memory that an entry of this size needs: in the log, and in the state.
+    pub(super) fn memory_of_entry(&self, bytes: usize) -> u64 {
+        2 * bytes as u64 + self.replica.entry_overhead_max()
+    }
+
     fn is_leader(&self) -> bool {
         self.view.leader == Some(self.me)
     }
@@ -78,7 +83,8 @@ impl<S: StateMachine> Driver<S> {
             return request.reply_channel.tell(Err(Rejection::Replica(Refused::Invalid(why))));
         }
         if matches!(request.operation, Operation::Propose(_)) {
-            self.delayed.note_appended(request.operation.bytes());
+            let bytes = request.operation.bytes();
+            self.delayed.note_appended(bytes, self.memory_of_entry(bytes));
         }
         let (token, operation) = self.requests.admit(request);
         match operation {

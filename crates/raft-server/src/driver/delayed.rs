@@ -82,15 +82,14 @@ impl DelayedWrites {
         self.room = [budget.room(true), budget.room(false)];
     }
 
-    /// Notes that the log grows by a write of this size.
-    pub(super) fn note_appended(&mut self, bytes: usize) {
+    /// Notes that the log grows by a write of this size, which needs this much memory.
+    pub(super) fn note_appended(&mut self, bytes: usize, memory: u64) {
         if bytes <= SMALL_MAX {
             self.last_small = Some(self.now);
         } else {
             self.in_turn += bytes;
         }
-        let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
-        self.room = self.room.map(|room| room.saturating_sub(bytes));
+        self.room = self.room.map(|room| room.saturating_sub(memory));
     }
 
     /// Whether a write must wait. `in_progress` is the size of all large writes without an answer.
@@ -236,7 +235,7 @@ mod tests {
 
         let half = LARGE_BESIDE_SMALL_MAX;
         assert_eq!(send(&mut writes, half, &[(10_000, None)]), [10_000]);
-        writes.note_appended(1);
+        writes.note_appended(1, 1);
         assert!(send(&mut writes, half, &[(10_000, None)]).is_empty(), "small writes come first");
         writes.now = Instant(0).after(BESIDE_SMALL);
         assert_eq!(take_all(&mut writes, half), [10_000]);
@@ -255,7 +254,7 @@ mod tests {
             writes.look(Instant(0), &budget);
             let sizes = std::iter::from_fn(|| {
                 let bytes = writes.take(0)?.operation.bytes();
-                writes.note_appended(bytes);
+                writes.note_appended(bytes, 0);
                 Some(bytes)
             });
             turns.push(sizes.count());

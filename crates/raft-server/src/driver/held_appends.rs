@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use raft_core::{Body, Entry, Message};
+use raft_core::{Body, Entry, Instant, Message};
 use raft_replica::StateMachine;
 
 use super::Driver;
@@ -21,6 +21,8 @@ pub(super) struct HeldAppends {
     messages: VecDeque<Message>,
     /// The size of their entries.
     bytes: usize,
+    /// The number of bytes by which appends may enlarge the replica in this turn.
+    room: u64,
 }
 
 fn bytes_of(message: &Message) -> usize {
@@ -31,9 +33,9 @@ fn bytes_of(message: &Message) -> usize {
 }
 
 impl HeldAppends {
-    /// Lets a message wait, or drops it if too many wait.
-    pub(super) fn push(&mut self, message: Message) {
-        if self.bytes < BYTES_MAX {
+    /// Lets a message wait, or drops it if the waiting entries have `memory` bytes.
+    fn push(&mut self, message: Message, memory: usize) {
+        if self.bytes < BYTES_MAX.min(memory) {
             self.bytes += bytes_of(&message);
             self.messages.push_back(message);
         }
@@ -52,20 +54,35 @@ impl HeldAppends {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// Whether an append with entries must wait.
-    pub(super) fn must_hold(&self) -> bool {
-        !self.held_appends.is_empty() || self.outlets.budget.room(false) == 0
+    /// Learns how much the appends of the next turn may enlarge the replica.
+    pub(super) fn look_for_room(&mut self) {
+        self.held_appends.room = self.outlets.budget.room(true);
+    }
+
+    /// Passes an append with entries to the replica, or lets it wait.
+    pub(super) fn on_entries(&mut self, now: Instant, message: Message) {
+        if self.held_appends.is_empty() && self.held_appends.room != 0 {
+            self.receive_entries(now, message);
+        } else {
+            self.held_appends.push(message, self.outlets.budget.for_buffers());
+        }
     }
 
     /// Passes waiting appends to the replica as long as the log may grow.
     pub(super) fn receive_held(&mut self) {
-        let mut room = self.outlets.budget.room(false);
-        while room != 0
+        while self.held_appends.room != 0
             && let Some(message) = self.held_appends.pop()
         {
-            room = room.saturating_sub(u64::try_from(bytes_of(&message)).unwrap_or(u64::MAX));
-            self.replica.receive(self.clock.now(), message);
+            self.receive_entries(self.clock.now(), message);
         }
+    }
+
+    fn receive_entries(&mut self, now: Instant, message: Message) {
+        if let Body::Append(append) = &message.body {
+            let memory = append.entries.iter().map(|entry| self.memory_of_entry(entry.size()));
+            self.held_appends.room = self.held_appends.room.saturating_sub(memory.sum());
+        }
+        self.replica.receive(now, message);
     }
 }
 
@@ -95,7 +112,7 @@ mod tests {
     #[test]
     fn waiting_appends_have_a_limit() {
         let mut held = HeldAppends::default();
-        (1..100).for_each(|index| held.push(append(index)));
+        (1..100).for_each(|index| held.push(append(index), usize::MAX));
         for index in 1..=16 {
             assert_eq!(held.pop(), Some(append(index)));
         }

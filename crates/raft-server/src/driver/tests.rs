@@ -43,7 +43,7 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
     let replica = opened.unwrap().replica;
     let stages = Arc::new(WriteLatency::default());
     let (_, ends) =
-        Handle::new(NodeView::of(replica.node()), (1 << 20, u64::MAX), Arc::clone(&stages));
+        Handle::new(NodeView::of(replica.node()), (1 << 20, usize::MAX), Arc::clone(&stages));
     let ((_, peers), (_, completions), (_, gone), (_, checkups)) =
         (mpsc::channel(1), mpsc::channel(1), mpsc::channel(1), mpsc::channel(1));
     let outlets = Outlets {
@@ -122,7 +122,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     };
 
     budget.begin_job(true);
-    budget.publish(&used(1 << 30));
+    budget.publish(&used(1 << 30), u64::MAX);
     driver.submit_delayed();
     send(&mut driver, write(b"a"));
     send(&mut driver, write(b"b"));

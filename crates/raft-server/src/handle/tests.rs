@@ -11,7 +11,7 @@ fn handle() -> (Handle, DriverChannels) {
         is_member: true,
         members_as_of: Index(1),
     };
-    Handle::new(view, (1 << 20, u64::MAX), Arc::default())
+    Handle::new(view, (1 << 20, usize::MAX), Arc::default())
 }
 
 /// A command with this cost in bytes.

@@ -54,9 +54,6 @@ const PATIENCE_WITH_FULL_DISKS: Duration = Duration::from_secs(2);
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// The maximum size of all requests that are being tried. Further requests are refused.
-const BYTES_MAX: usize = 240 << 20;
-
 /// The memory that a request needs in addition to its own bytes.
 const OVERHEAD: usize = 1 << 10;
 
@@ -122,12 +119,13 @@ impl Forwarder {
         message_bytes_max: usize,
         stop: CancellationToken,
     ) -> Self {
+        let room = Arc::new(Semaphore::new(front.handle.bytes_max()));
         Self {
             front,
             leader: LeaderChannel::default(),
             sessions: OwnSessions::default(),
             opening: tokio::sync::Mutex::default(),
-            room: Arc::new(Semaphore::new(BYTES_MAX)),
+            room,
             message_bytes_max,
             stop,
             ending: OnceLock::new(),

@@ -1,5 +1,6 @@
 //! The limits on the memory of a node, and the report about it.
 
+use bytes::Bytes;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_kv::Command;
@@ -47,4 +48,42 @@ async fn a_used_up_quota_stops_only_writes_that_need_space() {
     assert_eq!(memory.budget_bytes, 100 << 20);
     assert!(6001 < memory.state_bytes && 20_000 < memory.log_bytes, "{memory:?}");
     assert!(1 << 20 < memory.process_bytes, "{memory:?}");
+}
+
+/// Each key counts with its overhead. A node whose state is above a lower quota starts, and
+/// accepts writes that need no further memory.
+#[tokio::test]
+async fn tiny_keys_use_up_the_quota() {
+    let mut cluster = Cluster::with(1, "  quota: 8k\n");
+    cluster.start(1);
+    assert_eq!(cluster.leader().await, 1);
+    let key = |number: u8| Bytes::from(vec![number]);
+    let put = |number| Command::Put { key: key(number), value: "x".into() };
+    let mut accepted = 0;
+    while refusal(&cluster, put(accepted)).await == pb::Refusal::None {
+        accepted += 1;
+    }
+    assert_eq!(accepted, 40);
+    assert_eq!(cluster.memory(1).await.state_bytes, 40 * 202);
+
+    cluster.kill(1);
+    let file = std::fs::read_to_string(cluster.config()).unwrap();
+    std::fs::write(cluster.config(), file.replace("quota: 8k", "quota: 4k")).unwrap();
+    cluster.start(1);
+    assert_eq!(cluster.leader().await, 1);
+    assert_eq!(refusal(&cluster, put(0)).await, pb::Refusal::None);
+    for number in 0..20 {
+        assert_eq!(
+            refusal(&cluster, Command::Delete { key: key(number) }).await,
+            pb::Refusal::None
+        );
+        assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::DiskFull);
+    }
+    assert_eq!(refusal(&cluster, Command::Delete { key: key(20) }).await, pb::Refusal::None);
+    assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::None);
+}
+
+async fn refusal(cluster: &Cluster, command: Command) -> pb::Refusal {
+    let request = pb::ProposeRequest { data: command.encode(), session: None };
+    cluster.management(1).await.propose(request).await.expect("an answer").into_inner().refusal()
 }

@@ -141,7 +141,8 @@ async fn gauges_tell_the_state() {
         let leads = u64::from(id == leader);
         assert_eq!((value("raft_is_leader"), value("raft_has_leader")), (leads, 1));
         assert_eq!((value("raft_is_voter"), value("raft_keys")), (1, 1));
-        assert_eq!(value("raft_state_bytes"), 8, "`key` and `other`");
+        assert_eq!(value("raft_data_bytes"), 8, "`key` and `other`");
+        assert_eq!(value("raft_state_bytes"), 208, "the overhead of a key");
         assert_eq!(value("raft_term"), status.term);
         assert_eq!(value("raft_applied_index"), status.applied_index);
         assert_eq!(value("raft_disk_short"), 0);

@@ -3,12 +3,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use raft_core::{Index, Instant, LogId, MembershipChange, Persist, RoleName, Term, Token};
+use raft_core::{
+    Body, Index, Instant, LogId, MembershipChange, Message, Persist, RoleName, Term, Token,
+};
 use raft_replica::disk::DirLock;
 use raft_replica::{
     Consistency, LEVEL_MAX, Opened, PrepareJob, Replica, Request, SnapshotJob, SnapshotStore, Wal,
 };
 
+use super::log_length::LogLength;
 use super::work::Space;
 use crate::agenda::Arrival;
 use crate::client::Ask;
@@ -38,6 +41,7 @@ pub(super) struct Process {
     pub(super) reads: BTreeMap<Token, Term>,
     /// Whether the node transfers its leadership because its disk is full.
     pub(super) makes_way: bool,
+    pub(super) log_length: LogLength,
 }
 
 /// The state of a node before a turn.
@@ -45,6 +49,10 @@ pub(super) struct Before {
     pub(super) last: LogId,
     /// The entries that may not be committed, if a snapshot may soon replace them.
     pub(super) tail: Vec<LogId>,
+}
+
+fn has_entries(message: &Message) -> bool {
+    matches!(&message.body, Body::Append(append) if !append.entries.is_empty())
 }
 
 impl Process {
@@ -66,6 +74,7 @@ impl Process {
             preparation: None,
             reads: BTreeMap::new(),
             makes_way: false,
+            log_length: LogLength::default(),
         }
     }
 
@@ -89,10 +98,15 @@ impl Process {
         let mut requests = Vec::new();
         for arrival in std::mem::take(&mut self.inbox) {
             match arrival {
+                // A server lets such an append wait, and drops it if too many wait.
+                Arrival::Message(message) if has_entries(&message) && self.replica.room() == 0 => {}
                 Arrival::Message(message) => self.replica.receive(now, message),
                 Arrival::Persisted(seq) => self.replica.persisted(now, seq),
                 Arrival::Space => self.on_space(),
-                Arrival::Snapshot(done) => self.replica.snapshot_done(now, done),
+                Arrival::Snapshot(done) => {
+                    self.log_length.on_done(&done);
+                    self.replica.snapshot_done(now, done);
+                }
                 Arrival::PeerDown(peer) => self.replica.peer_down(now, peer),
                 Arrival::Ask(token, Ask::Write(kind)) => requests.push(Request { token, kind }),
                 Arrival::Ask(token, Ask::Read(query)) => {

@@ -51,6 +51,9 @@ impl Invariant for StateMachineSafety {
         if node.commit_index() < status.applied {
             return Err(format!("{} applied {}, which is not committed", view.id, status.applied));
         }
+        if view.replica.is_loading() {
+            return Ok(()); // The node has freed its state, and answers no read.
+        }
         let state = (status.state_hash, view.replica.machine().digest());
         let known = *self.states.entry(status.applied).or_insert(state);
         if known != state {

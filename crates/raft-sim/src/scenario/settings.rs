@@ -63,6 +63,7 @@ impl Scenario {
             ("keys", &mut self.keys),
             ("padding", &mut self.padding),
             ("quota", &mut self.quota),
+            ("slow_machine", &mut self.slow_machine),
             ("think_us", &mut self.think_us),
             ("delay_us", &mut self.delay_us),
             ("loss_permille", &mut self.loss_permille),

@@ -130,19 +130,12 @@ impl ClusterVerdict {
         problems.extend(foreign);
         let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
         problems.extend(security_problems(survey, &ours.collect::<Vec<_>>()));
-        let needs_space = |report: &StatusResponse| {
-            let node = nodes.iter().find(|node| {
-                node.status.as_ref().is_ok_and(|status| status.node_id == report.node_id)
-            });
-            node.is_some_and(|node| survey.memory.snapshot_needs_space(&node.addr))
-        };
         let mut members = reports.clone();
         members.sort_by_key(|report| report.node_id);
         for report in members {
             let without_state = if is_lost { None } else { without_state(report, leader) };
-            let snapshots =
-                if needs_space(report) { disks::without_snapshots(report) } else { None };
-            let found = [without_state, trouble::full_disk(report), snapshots];
+            let [snapshots, memory] = space_problems(survey, nodes, report);
+            let found = [without_state, trouble::full_disk(report), snapshots, memory];
             let found = found.into_iter().flatten();
             problems.extend(found.map(|text| about(Some(report.node_id), text)));
         }
@@ -169,6 +162,19 @@ impl ClusterVerdict {
     pub(in super::super) fn all_problems(&self) -> impl Iterator<Item = &ProblemText> {
         self.problems.iter().chain(&self.shown_above)
     }
+}
+
+/// The problems of a node that lacks space for a snapshot, and of a node that lacks memory.
+fn space_problems(
+    survey: &Survey,
+    nodes: &[NodeStatus],
+    report: &StatusResponse,
+) -> [Option<String>; 2] {
+    let id = report.node_id;
+    let node = nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it.node_id == id));
+    let Some(NodeStatus { addr, .. }) = node else { return [None, None] };
+    let needs_space = survey.memory.snapshot_needs_space(addr);
+    [disks::without_snapshots(report).filter(|_| needs_space), survey.memory.over_quota(id, addr)]
 }
 
 /// The problems of these nodes with their certificates and the rights of clients.

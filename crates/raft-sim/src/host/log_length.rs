@@ -1,0 +1,68 @@
+//! Checks that the length of the log does not depend on a pause in the load.
+//!
+//! When a snapshot is overdue, the node may still apply the entries that are committed by then, and
+//! wait until the entries that it has then applied are durable. After that, it must write a snapshot.
+//! So the log holds only the entries of this time, and of the time in which the snapshot is written.
+
+use raft_core::Index;
+use raft_replica::{Replica, SnapshotDone, SnapshotJob};
+
+use crate::invariants::Violation;
+use crate::machine::SimStore;
+
+/// What a process still may wait for before it must write a snapshot.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Step {
+    #[default]
+    NotDue,
+    Applies(Index),
+    Syncs(Index),
+    Writes,
+    /// The disk had no space, and the node pauses before its next attempt.
+    Pauses,
+}
+
+/// Follows the snapshots of a process.
+#[derive(Debug, Default)]
+pub(super) struct LogLength(Step);
+
+impl LogLength {
+    pub(super) fn on_done(&mut self, done: &SnapshotDone<SimStore>) {
+        if done.built().is_some() {
+            self.0 = Step::NotDue;
+        } else if done.full().is_some() {
+            self.0 = Step::Pauses;
+        }
+    }
+
+    /// Checks a replica after a turn with these jobs. It should take a snapshot after `distance`
+    /// entries.
+    pub(super) fn on_turn(
+        &mut self,
+        replica: &Replica<SimStore>,
+        jobs: &[SnapshotJob<SimStore>],
+        distance: u64,
+    ) -> Result<(), Violation> {
+        let (node, applied) = (replica.node(), replica.applied());
+        let last = node.snapshot().map_or(Index(0), |meta| meta.last.index);
+        let is_overdue = distance <= applied.0.saturating_sub(last.0)
+            && !node.sends_snapshot()
+            && !node.membership_at(applied).is_empty();
+        self.0 = match self.0 {
+            _ if jobs.iter().any(SnapshotJob::is_build) => Step::Writes,
+            Step::Writes | Step::Pauses => self.0,
+            _ if !is_overdue => Step::NotDue,
+            Step::NotDue => Step::Applies(node.commit_index()),
+            Step::Applies(index) if index <= applied => Step::Syncs(applied),
+            Step::Syncs(index) if index <= node.durable_index() => {
+                let what = format!(
+                    "{} has applied {applied} and synced {index}, but writes no snapshot after {last}",
+                    node.id()
+                );
+                return Err(Violation::named("the log stays bounded")(what));
+            }
+            Step::Applies(_) | Step::Syncs(_) => self.0,
+        };
+        Ok(())
+    }
+}
