@@ -61,6 +61,8 @@ pub use jobs::{SnapshotDone, SnapshotJob};
 pub use kv_store::{KvImage, KvStore};
 pub use open::{OpenError, OpenReport, Opened, Options, open};
 pub use recording::RecordSink;
+#[doc(hidden)]
+pub use replica::Reachability;
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
 pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup};

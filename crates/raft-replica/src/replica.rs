@@ -8,6 +8,7 @@
 
 mod backups;
 mod catch_up;
+mod founding;
 mod leading;
 mod memory;
 mod results;
@@ -26,6 +27,8 @@ use raft_core::{
 
 use self::backups::Backups;
 use self::catch_up::CatchUp;
+use self::founding::Founding;
+pub use self::founding::Reachability;
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::MemoryUse;
@@ -94,6 +97,8 @@ pub struct Replica<S: StateMachine> {
     /// The version of the state machine's rules with which this node founds a cluster now; 1 if the
     /// cluster has a log already.
     founds_with: u32,
+    /// `Some` while the first election of a cluster may have to wait.
+    founding: Option<Founding>,
     random: Random,
     log_time: LogTime,
     /// The leader's knowledge of log entries that are not applied yet.
@@ -144,6 +149,7 @@ impl<S: StateMachine> Replica<S> {
         let founds = LEVEL_OF_RULES <= founded_at && node.last().index == Index(0);
         let founds_with = if founds { state.machine.version() } else { 1 };
         Self {
+            founding: Founding::of(&node),
             node,
             state,
             policy,
@@ -175,7 +181,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Handles a message from a peer.
     pub fn receive(&mut self, now: Instant, message: Message) {
-        self.node.step(now, Input::Message(message));
+        let input = self.screen(message).map_or(Input::Tick, Input::Message);
+        self.node.step(now, input);
     }
 
     /// Tells the node the time, so that it can handle timeouts.
@@ -306,12 +313,14 @@ impl<S: StateMachine> Replica<S> {
     /// Takes the work that has accumulated since the last call. Returns an empty turn after the
     /// state has diverged.
     pub fn take(&mut self) -> Turn<S> {
+        let questions = self.advance_founding();
         self.begin_to_lead(self.node.now());
         self.propose_check();
         self.make_way();
         let Effects { send, persist, apply, reads, done, refused, snapshots, events } =
             self.node.take_effects();
         self.turn.send = send;
+        self.turn.send.extend(questions);
         if let Some(persist) = &persist {
             self.note_marker(persist);
         }
@@ -363,7 +372,7 @@ impl<S: StateMachine> Replica<S> {
         if self.has_more_results() || self.state.checks.is_due() && self.is_leader() {
             return Instant::default();
         }
-        self.node.next_deadline()
+        self.node.next_deadline().min(self.founding_deadline())
     }
 
     /// The last entry whose effect the state contains. 0 if the replica began without a snapshot and

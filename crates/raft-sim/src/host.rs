@@ -8,6 +8,7 @@ mod note;
 mod process;
 mod work;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use raft_core::{
     ClusterId, Event as CoreEvent, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName,
     Term,
 };
-use raft_replica::{Answer, Disk, Opened, Replica, Turn};
+use raft_replica::{Answer, Disk, Opened, Reachability, Replica, Turn};
 
 use crate::agenda::{Arrival, Env, Event, Life, Party, Sender};
 use crate::client::Ask;
@@ -158,6 +159,24 @@ impl Host {
         (self.party, self.cluster) = (Party::Cluster, env.scenario.cluster());
         self.bootstrap = Membership::default();
         self.renewed = true;
+    }
+
+    /// Replaces the disk by an empty disk. The node then begins as an initial member again.
+    pub fn wipe_founder(&mut self, env: &mut Env) {
+        self.wipe(env);
+        self.bootstrap = env.scenario.bootstrap().clone();
+    }
+
+    /// Tells the replica which peers accept or refuse connections.
+    pub fn note_reachability(&mut self, peers: &BTreeMap<NodeId, Reachability>) {
+        if let Some(process) = &mut self.process {
+            process.replica.note_reachability(|id| peers.get(&id).copied().unwrap_or_default());
+        }
+    }
+
+    /// Whether the machine is paused.
+    pub fn is_paused(&self, env: &Env) -> bool {
+        env.now_us < self.paused_until
     }
 
     /// The replica, if the process runs.

@@ -44,7 +44,8 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
     let mut world = World::new(plan, Trace::new(out));
     let ran = catch_unwind(AssertUnwindSafe(|| {
         world.run()?;
-        judge_history(&mut world)
+        judge_history(&mut world)?;
+        world.empty_the_founders()
     }));
     let violation = match ran {
         Ok(result) => result.err(),

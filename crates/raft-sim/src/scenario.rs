@@ -64,6 +64,8 @@ pub enum Fault {
     Copy,
     /// A majority is lost for good, and the operator founds a new cluster from a survivor.
     MajorityLost,
+    /// At the end, a majority of the initial members start with empty disks beside a survivor.
+    EmptyFounders,
 }
 
 impl Fault {
@@ -91,6 +93,7 @@ impl Fault {
         Self::Swizzle,
         Self::Copy,
         Self::MajorityLost,
+        Self::EmptyFounders,
     ];
 
     /// Whether the fault is present during the whole run.
@@ -101,7 +104,7 @@ impl Fault {
     /// Whether the fault concerns the cluster as a whole or the identity of a disk. The plan draws
     /// such faults separately.
     pub fn is_singular(self) -> bool {
-        matches!(self, Self::Copy | Self::MajorityLost)
+        matches!(self, Self::Copy | Self::MajorityLost | Self::EmptyFounders)
     }
 }
 

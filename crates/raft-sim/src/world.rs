@@ -2,6 +2,7 @@
 //! their events in order.
 
 mod arrivals;
+mod empty_founders;
 mod faults;
 mod heirs;
 mod operator;
@@ -158,7 +159,10 @@ impl World {
                 host.arrive(env, arrival);
                 Ok(())
             }),
-            Event::Wake(id, life) => self.of_life(id, life, Host::wake),
+            Event::Wake(id, life) => {
+                self.tell_reachability(id);
+                self.of_life(id, life, Host::wake)
+            }
             Event::Write(id, life) => self.of_life(id, life, Host::write),
             Event::Snapshot(id, life) => self.of_life(id, life, Host::snapshot),
             Event::Prepare(id, life) => self.of_life(id, life, Host::prepare),

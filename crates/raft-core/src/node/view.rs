@@ -6,12 +6,31 @@ use super::Node;
 use crate::effects::RoleName;
 use crate::membership::Membership;
 use crate::role::Role;
-use crate::types::{Entry, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term};
+use crate::types::{ClusterId, Entry, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term};
 
 impl Node {
     /// The node's id.
     pub fn id(&self) -> NodeId {
         self.config.id
+    }
+
+    /// The node's cluster. Internal.
+    #[doc(hidden)]
+    pub fn cluster(&self) -> ClusterId {
+        self.config.cluster
+    }
+
+    /// Whether the active configuration has a member with the node's id, and this disk is that
+    /// member, as far as the node knows. Internal.
+    #[doc(hidden)]
+    pub fn is_own_member(&self) -> bool {
+        self.is_member_in(self.members.active())
+    }
+
+    /// Whether the node lacks entries that it had acknowledged, according to a leader. Internal.
+    #[doc(hidden)]
+    pub fn has_lost_entries(&self) -> bool {
+        self.log.last().index < self.lost_commit
     }
 
     /// The node's incarnation.

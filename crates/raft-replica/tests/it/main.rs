@@ -9,6 +9,8 @@ mod data_dir;
 #[cfg(test)]
 mod force_new_cluster;
 #[cfg(test)]
+mod founding;
+#[cfg(test)]
 mod full_disk;
 #[cfg(test)]
 mod golden;

@@ -106,12 +106,20 @@ impl Cluster {
     }
 
     pub(crate) fn start(&mut self, id: u64) {
-        let id = NodeId(id);
-        let incarnation = Incarnation(id.0);
+        self.start_as(NodeId(id), Incarnation(id), &[1, 2, 3]);
+    }
+
+    /// Starts a node with a new disk and these initial members.
+    pub(crate) fn start_empty(&mut self, id: u64, founders: &[u64]) {
+        self.disks.insert(NodeId(id), MemDisk::new());
+        self.start_as(NodeId(id), Incarnation(self.now.0 + 10 + id), founders);
+    }
+
+    fn start_as(&mut self, id: NodeId, incarnation: Incarnation, founders: &[u64]) {
         let base = options();
         let options = Options {
             id,
-            bootstrap: Membership::of_voters([1, 2, 3].map(NodeId)),
+            bootstrap: Membership::of_voters(founders.iter().copied().map(NodeId)),
             fresh_incarnation: incarnation,
             core: Config {
                 trailing_entries: 2,

@@ -102,6 +102,9 @@ impl Host {
                 reason: DropReason::Contradiction | DropReason::NotAMember, ..
             } => (),
             Event::Dropped { reason: DropReason::Forgotten, .. } if self.renewed => {}
+            // Initial members with empty disks have recorded each other's new disks.
+            Event::Dropped { reason: DropReason::OtherDisk { .. }, .. }
+                if self.renewed && !self.bootstrap.is_empty() => {}
             Event::Dropped { from, reason: DropReason::WrongIncarnation }
                 if env.witness.ledger.was_wiped(*from) => {}
             // The nodes of the former cluster continue to run.

@@ -128,7 +128,8 @@ fn mishap(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) -> O
         | Fault::Reorder
         | Fault::Drift
         | Fault::Copy
-        | Fault::MajorityLost => return None,
+        | Fault::MajorityLost
+        | Fault::EmptyFounders => return None,
     })
 }
 

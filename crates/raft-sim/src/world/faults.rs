@@ -165,6 +165,11 @@ impl World {
     }
 
     fn can_be_lost(&mut self, id: NodeId) -> bool {
+        self.is_disk_known(id) && self.can_do_without(&BTreeSet::from([id]))
+    }
+
+    /// Whether a member runs on its own disk, and all other members have recorded this disk.
+    pub(super) fn is_disk_known(&self, id: NodeId) -> bool {
         let ledger = &self.env.witness.ledger;
         let Some(host) = self.hosts.get(&id) else { return false };
         let Some(incarnation) = host.incarnation() else { return false };
@@ -176,8 +181,7 @@ impl World {
                     == Some(&incarnation)
         };
         let members: BTreeSet<NodeId> = ledger.possible().flat_map(Membership::members).collect();
-        let fit = !ledger.is_lost(membership, id) && members.into_iter().all(met);
-        fit && self.can_do_without(&BTreeSet::from([id]))
+        !ledger.is_lost(membership, id) && members.into_iter().all(met)
     }
 
     pub(super) fn end(&mut self, id: NodeId, how: End, down: Span) {
@@ -196,7 +200,7 @@ impl World {
         self.cut(links, lasts);
     }
 
-    fn cut(&mut self, links: Vec<Path>, lasts: Span) {
+    pub(super) fn cut(&mut self, links: Vec<Path>, lasts: Span) {
         self.env.network.cut(&links);
         self.env.after(lasts.0, Event::Mend(self.healings, links));
     }

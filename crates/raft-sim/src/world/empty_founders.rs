@@ -1,0 +1,142 @@
+//! A majority of the initial members lose their disks and start as before, while another initial
+//! member runs with the data. They must not elect a leader.
+//!
+//! The cluster may have no majority afterwards, so this fault comes after all other checks of a
+//! run. It meets the memberships that the run has left.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raft_core::{NodeId, RoleName};
+use raft_replica::{Reachability, Replica};
+
+use super::World;
+use crate::agenda::Event;
+use crate::host::{End, Host};
+use crate::invariants::{Violation, has_quorum};
+use crate::rng::Rng;
+use crate::scenario::Fault;
+use crate::sometimes::Mark;
+use crate::word::Span;
+
+/// The maximum time until a node starts with its empty disk.
+const START_MAX_US: u64 = 1_000_000;
+
+/// The maximum time for which the survivor gives no sign. A node waits 5 s by its own clock, which
+/// may be fast.
+const SILENCE_MAX_US: u64 = 3_500_000;
+
+/// How long the simulator watches the empty nodes. It is longer than they wait for a silent member.
+const WATCH_US: u64 = 9_000_000;
+
+impl World {
+    /// Replaces the disks of a majority of the initial members, if the scenario has this fault.
+    pub(crate) fn empty_the_founders(&mut self) -> Result<(), Violation> {
+        if !self.env.scenario.has(Fault::EmptyFounders) {
+            return Ok(());
+        }
+        let mut rng = Rng::stream(self.env.scenario.seed, "empty founders");
+        let Some((survivor, lost)) = self.draw_the_lost(&mut rng) else { return Ok(()) };
+        self.env.witness.sometimes.hit(Mark::FoundersEmptied);
+        self.env.witness.trace.note(
+            self.env.now_us,
+            format_args!("{lost:?} lose their disks, and {survivor} keeps running"),
+        );
+        for id in self.env.scenario.ids() {
+            // A former member may never have known the lost disks, and would accept the new ones.
+            let runs = self.env.witness.ledger.membership().contains(id) && rng.chance(300);
+            if lost.contains(&id) {
+                self.on_host(id, Host::wipe_founder);
+                self.env.after(rng.between(1_000, START_MAX_US), Event::Start(id));
+            } else if id != survivor && !runs {
+                self.on_host(id, |host, env| host.end(env, End::Kill));
+            }
+        }
+        self.hinder(survivor, &lost, &mut rng)?;
+        let leader = |world: &Self| {
+            let leads = |id: &&NodeId| {
+                let replica = world.hosts.get(*id).and_then(Host::replica);
+                replica.is_some_and(|it| it.node().role() == RoleName::Leader)
+            };
+            lost.iter().find(leads).copied()
+        };
+        self.run_until(self.env.now_us + WATCH_US, |world| leader(world).is_some())?;
+        leader(self).map_or(Ok(()), |id| {
+            let what = format!("{id} leads with an empty disk, while {survivor} has the data");
+            Err(Violation::named("empty nodes form no second cluster")(what))
+        })
+    }
+
+    /// Chooses a member that keeps its disk, and a majority of the initial members without it.
+    fn draw_the_lost(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
+        let (founders, ledger) = (self.env.scenario.bootstrap(), &self.env.witness.ledger);
+        let members = ledger.membership();
+        let staying: Vec<NodeId> =
+            founders.members().intersection(&members.members()).copied().collect();
+        // A single voter leads at once. The cluster file of a server has no learners that it could ask.
+        if staying.is_empty() || founders.voters.len() < 2 {
+            return None;
+        }
+        let survivor = rng.pick(&staying);
+        let mut lost = founders.voters.clone();
+        lost.remove(&survivor);
+        for id in lost.clone() {
+            if rng.chance(500) && has_quorum(founders, |it| it != id && lost.contains(&it)) {
+                lost.remove(&id);
+            }
+        }
+        let is_known = |&id: &NodeId| !members.contains(id) || self.is_disk_known(id);
+        let is_fit = has_quorum(founders, |id| lost.contains(&id)) && lost.iter().all(is_known);
+        is_fit.then_some((survivor, lost))
+    }
+
+    /// Delays the answers of the survivor in one of several ways.
+    fn hinder(
+        &mut self,
+        survivor: NodeId,
+        lost: &BTreeSet<NodeId>,
+        rng: &mut Rng,
+    ) -> Result<(), Violation> {
+        if rng.chance(300) {
+            // After a restart, the survivor does not know that its configuration is committed.
+            self.on_host(survivor, |host, env| host.end(env, End::Kill));
+            self.demand(survivor, Host::start)?;
+        }
+        let silence_us = rng.between(0, SILENCE_MAX_US);
+        // A survivor that accepts connections may be silent for any time.
+        let answerless_us = if self.knows_connections() { WATCH_US } else { silence_us };
+        let now_us = self.env.now_us;
+        match rng.between(0, 4) {
+            0 => self.env.network.clog(survivor, now_us + silence_us),
+            1 => drop(self.on_host(survivor, |host, env| host.pause(env, silence_us))),
+            2 => self.cut_off(&BTreeSet::from([survivor]), Span(silence_us)),
+            3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(answerless_us)),
+            _ => drop(self.on_host(survivor, |host, _| host.stall(now_us + answerless_us))),
+        }
+        Ok(())
+    }
+
+    /// Tells a node with an empty log which of its peers accept or refuse connections.
+    pub(super) fn tell_reachability(&mut self, at: NodeId) {
+        let replica = self.hosts.get(&at).and_then(Host::replica);
+        if !replica.is_some_and(Replica::is_founding) || !self.knows_connections() {
+            return;
+        }
+        let of = |(&id, peer): (&NodeId, &Host)| {
+            let reachability = match peer.replica() {
+                _ if self.env.network.is_cut(at, id) || peer.is_paused(&self.env) => {
+                    Reachability::Unknown
+                }
+                Some(_) => Reachability::Connected,
+                None => Reachability::Refused,
+            };
+            (id, reachability)
+        };
+        let peers: BTreeMap<NodeId, Reachability> = self.hosts.iter().map(of).collect();
+        self.on_host(at, |host, _| host.note_reachability(&peers));
+    }
+
+    /// Whether the drivers of this scenario tell their replicas about connections.
+    fn knows_connections(&self) -> bool {
+        0 < self.env.scenario.hints_permille
+    }
+}
