@@ -140,9 +140,10 @@ impl StorageError {
                  format, the file is damaged: restore it as it was when the node stopped",
             ),
             Self::Foreign { .. } => Some("move the file back to the directory that it came from"),
-            Self::NotOurs { found, .. } if found == UNFINISHED_RECOVERY => {
-                Some("`raft-server recover` or `restore` did not finish there: repeat that command")
-            }
+            Self::NotOurs { found, .. } if found == UNFINISHED_RECOVERY => Some(
+                "`raft-server recover` or `restore` did not finish there: repeat that command. To start \
+                 without its data, remove `recovery-unfinished`",
+            ),
             Self::NotOurs { .. } => Some(
                 "restore IDENTITY if this was a data directory. Otherwise set storage.dir to an empty or new \
                  directory",

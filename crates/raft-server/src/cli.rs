@@ -210,6 +210,7 @@ impl Cli {
         match done {
             Ok(code) => code,
             Err(Failure { error, hint }) => {
+                fatal::report_exit(fatal::Cause::Other, &error);
                 say("error", error);
                 if let Some(hint) = hint {
                     say("hint", hint);
@@ -222,12 +223,16 @@ impl Cli {
 
 impl Serve {
     fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
+        let exit_file = fatal::open_exit_file();
         let id = if self.dev { Some(1) } else { self.id };
         let id = id.map_or_else(id_from_environment, |id| Ok(NodeId(id)))?;
         let (stop, serving) = (CancellationToken::new(), CancellationToken::new());
         listen_to_signals(stop.clone(), serving.clone())?;
         logging::init(self.log_level, self.log_format)
             .map_err(|error| Failure { error, hint: None })?;
+        if let Err(error) = exit_file {
+            tracing::warn!(%error, "could not create the file of RAFT_EXIT_FILE: continuing without it");
+        }
         let dial = ways(id, self.dial)?;
         let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
         let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
@@ -254,6 +259,9 @@ impl Serve {
         drop(runtime.spawn(service_manager::report_ready(serving.clone())));
         let ended = runtime.block_on(start::run_until::<S>(options, stop, serving));
         runtime.shutdown_background();
+        if let Err(error) = &ended {
+            fatal::report_exit(error.into(), error);
+        }
         ended.map(|()| ExitCode::SUCCESS).map_err(if self.dev {
             dev::failure
         } else {

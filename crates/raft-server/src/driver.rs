@@ -38,7 +38,7 @@ use self::watchdog::{STALL_MAX, Watchdog};
 use crate::address_book::SharedAddressBook;
 use crate::clock::{Clock, wall_ms};
 use crate::cluster_identity::{ClusterIdentity, used};
-use crate::fatal;
+use crate::fatal::{self, Cause};
 use crate::handle::{DriverChannels, NodeView, Rejection, StatusQuery};
 use crate::http::Checkup;
 use crate::latency::{StdInstant, WriteLatency};
@@ -301,13 +301,15 @@ impl<S: StateMachine> Driver<S> {
         self.delayed.expire(now);
         if self.watchdog.is_stalled(now) {
             let limit = STALL_MAX.as_secs();
-            fatal::end(format_args!("the disk has not finished a write in {limit} s"));
+            let what = format_args!("the disk has not finished a write in {limit} s");
+            fatal::end(Cause::DiskStalled, what);
         }
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
             self.requests.proposed(StdInstant::now(), &self.outlets.stages);
             self.replica.propose(now, wall_ms(), proposals);
         }
+        self.note_reachability();
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
@@ -318,7 +320,7 @@ impl<S: StateMachine> Driver<S> {
         self.release.if_large(now, self.outlets.budget.bytes);
         self.outlets.identity.learn(self.replica.cluster_id(), used(&self.replica));
         if let Some(divergence) = self.replica.divergence() {
-            fatal::end(format_args!("{divergence}; {}", divergence.hint(self.me)));
+            fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));
         }
         self.sends |= !send.is_empty();
         self.outlets.peers.send(send);
@@ -371,7 +373,8 @@ impl<S: StateMachine> Driver<S> {
         }
         for (persist, origin) in self.unwritten.drain(..) {
             if self.outlets.jobs.push(writer::Job::Persist(persist, origin)).is_err() {
-                fatal::end("the disk is too far behind: the queue of the log's writer is full");
+                let what = "the disk is too far behind: the queue of the log's writer is full";
+                fatal::end(Cause::DiskStalled, what);
             }
         }
     }
@@ -381,6 +384,7 @@ impl<S: StateMachine> Driver<S> {
             return;
         }
         for event in &events {
+            self.hearsay.note(event, self.replica.node().leader());
             match event {
                 Event::Transferring { .. } => self.handing_over = true,
                 Event::TransferFailed { .. } | Event::Became { .. } => self.handing_over = false,
@@ -390,7 +394,8 @@ impl<S: StateMachine> Driver<S> {
                 _ => (),
             }
         }
-        let view = self.reporter.report(self.view, events);
+        let view = self.reporter.report(self.view, events, self.replica.node().last());
+        self.reporter.report_awaited(&self.replica.awaited_founders(), view.role);
         if view.leader != self.view.leader {
             self.hearsay.on_new_leader();
         }
@@ -434,7 +439,13 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
+    /// Tells a replica with an empty log about the connections, on which its first election depends.
+    fn note_reachability(&mut self) {
+        self.replica.note_reachability(|peer| self.outlets.peers.reachability(peer));
+    }
+
     fn on_messages(&mut self, batch: Vec<Message>) {
+        self.note_reachability();
         let now = self.clock.now();
         for message in batch {
             self.hearsay.hear(&message);

@@ -1,10 +1,120 @@
-//! Ends a process that must not continue.
+//! Ends a process that must not continue, and reports the cause to programs.
 
 use std::fmt::Display;
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use crate::{logging, recording};
+use nix::errno::Errno;
+use raft_replica::{DiskError, LockError, OpenError, StorageError};
+
+use crate::{StartError, logging, recording};
+
+/// The file for the cause of an exit, until a cause is written. It is open from the start, because
+/// the process may have no free descriptor at its end.
+static EXIT_FILE: Mutex<Option<File>> = Mutex::new(None);
+
+/// Time limit for writing that file. It may be on the disk that hangs.
+const WRITE_MAX: Duration = Duration::from_secs(1);
+
+/// The reason why a node exits or does not start. `docs/operations.md` lists the names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    OpenFiles,
+    DiskFull,
+    DiskError,
+    DiskStalled,
+    Damaged,
+    Diverged,
+    Duplicate,
+    Panic,
+    Other,
+}
+
+impl Cause {
+    fn name(self) -> &'static str {
+        match self {
+            Self::OpenFiles => "open_files",
+            Self::DiskFull => "disk_full",
+            Self::DiskError => "disk_error",
+            Self::DiskStalled => "disk_stalled",
+            Self::Damaged => "damaged",
+            Self::Diverged => "diverged",
+            Self::Duplicate => "duplicate",
+            Self::Panic => "panic",
+            Self::Other => "other",
+        }
+    }
+}
+
+impl From<&io::Error> for Cause {
+    fn from(error: &io::Error) -> Self {
+        if lacks_descriptors(error) { Self::OpenFiles } else { Self::Other }
+    }
+}
+
+impl From<&DiskError> for Cause {
+    fn from(error: &DiskError) -> Self {
+        match Self::from(&error.source) {
+            Self::Other if error.is_full() => Self::DiskFull,
+            Self::Other => Self::DiskError,
+            cause => cause,
+        }
+    }
+}
+
+impl From<&StorageError> for Cause {
+    fn from(error: &StorageError) -> Self {
+        match error {
+            StorageError::Disk(error) => error.into(),
+            StorageError::Damaged(_) => Self::Damaged,
+            _ => Self::Other,
+        }
+    }
+}
+
+impl From<&StartError> for Cause {
+    fn from(error: &StartError) -> Self {
+        match error {
+            StartError::Open(error) | StartError::Lost { error, .. } => match error {
+                OpenError::Storage(error) => error.into(),
+                OpenError::Lock(LockError::Disk(error)) => error.into(),
+                OpenError::Inconsistent { .. } => Self::Damaged,
+                _ => Self::Other,
+            },
+            StartError::Listen { error, .. } | StartError::Thread(error) => error.into(),
+            _ => Self::Other,
+        }
+    }
+}
+
+/// Whether an error means that the process or the system has no free file descriptor.
+pub(crate) fn lacks_descriptors(error: &io::Error) -> bool {
+    matches!(error.raw_os_error().map(Errno::from_raw), Some(Errno::EMFILE | Errno::ENFILE))
+}
+
+/// Creates or empties the file for the cause of an exit, if the environment names one.
+pub(crate) fn open_exit_file() -> io::Result<()> {
+    let path = std::env::var_os("RAFT_EXIT_FILE").filter(|path| !path.is_empty());
+    let Some(path) = path else { return Ok(()) };
+    *EXIT_FILE.lock().unwrap_or_else(PoisonError::into_inner) = Some(File::create(path)?);
+    Ok(())
+}
+
+/// Writes the first cause to the file for the cause of an exit, if there is such a file. A later
+/// caller waits until the first has finished, so that it does not end the process before.
+pub(crate) fn report_exit(cause: Cause, message: impl Display) {
+    let mut unwritten = EXIT_FILE.lock().unwrap_or_else(PoisonError::into_inner);
+    let Some(mut file) = unwritten.take() else { return };
+    let report = serde_json::json!({"cause": cause.name(), "message": message.to_string()});
+    let (done, written) = mpsc::sync_channel(1);
+    let write = move || done.send(file.write_all(format!("{report}\n").as_bytes()));
+    // Errors are ignored: the log and the exit code remain.
+    drop(thread::Builder::new().name("exit file".to_owned()).spawn(write));
+    drop(written.recv_timeout(WRITE_MAX));
+}
 
 /// Time limit for reporting a panic. The report goes to standard error, which may be a pipe without
 /// an active reader.
@@ -14,8 +124,10 @@ const REPORT_MAX: Duration = Duration::from_secs(3);
 /// retry or clean up anything: data that one fsync failed to write is lost, even if the next fsync
 /// succeeds. After a restart, the node reads the actual content of the disk.
 #[expect(clippy::exit, reason = "going on would risk acknowledging what is not durable")]
-pub(crate) fn end(what: impl Display) -> ! {
-    tracing::error!("{what}; exiting");
+pub(crate) fn end(cause: impl Into<Cause>, what: impl Display) -> ! {
+    let cause = cause.into();
+    tracing::error!(cause = %cause.name(), "{what}; exiting");
+    report_exit(cause, what);
     last_words();
     std::process::exit(1)
 }
@@ -37,6 +149,7 @@ pub fn abort_on_panic() {
         drop(thread::Builder::new().name("last words".to_owned()).spawn(abort_later));
         logging::flush();
         report(panic);
+        report_exit(Cause::Panic, panic);
         recording::flush();
         std::process::abort();
     }));

@@ -38,12 +38,16 @@ pub(crate) type Checkup = oneshot::Sender<Vitals>;
 
 /// The state of the node, as reported by the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a reason not to be ready")]
 pub(crate) struct Vitals {
     /// Whether the node is stopping.
     pub(crate) stopping: bool,
     /// Whether the node belongs to the cluster.
     pub(crate) is_member: bool,
-    /// Whether the node knows a leader, and has followed it long enough to know the end of the log.
+    /// Whether the node counts for no majority, because its data directory is not that of the member.
+    pub(crate) is_ignored: bool,
+    /// Whether the node is connected to a leader, and has followed it long enough to know the end of
+    /// the log.
     pub(crate) has_leader: bool,
     /// The highest index that is known to be committed, on this node or on the leader.
     pub(crate) committed: Index,
@@ -258,6 +262,9 @@ impl Patient {
             }
             if !vitals.is_member {
                 return Err("the node is not a member of the cluster".to_owned());
+            }
+            if vitals.is_ignored {
+                return Err("the node has lost data, and counts for no majority".to_owned());
             }
             if !vitals.has_leader {
                 return Err("the node knows no leader".to_owned());

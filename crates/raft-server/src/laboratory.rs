@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use raft_api::cluster::NodeConfig;
 use raft_core::NodeId;
+use raft_replica::Disk;
 use raft_replica::disk::{FaultInjector, SyncFate, Unsynced, VolatileDisk};
-use raft_replica::{Disk, RealDisk};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -38,10 +38,14 @@ struct Laboratory {
 /// The interval at which the control file is read.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
 
-/// The disk that the node uses: the disk of this machine, or if `dir` is given, a disk with the
+/// The disk that the node uses: `real`, or if `dir` is given, a disk with the
 /// faults that the files in `dir` request.
-pub(crate) fn disk(node: &NodeConfig, dir: Option<&Path>) -> Result<Arc<dyn Disk>, StartError> {
-    let Some(dir) = dir else { return Ok(Arc::new(RealDisk)) };
+pub(crate) fn disk(
+    real: Arc<dyn Disk>,
+    node: &NodeConfig,
+    dir: Option<&Path>,
+) -> Result<Arc<dyn Disk>, StartError> {
+    let Some(dir) = dir else { return Ok(real) };
     let wrong = |what: String| StartError::Laboratory { dir: dir.to_owned(), what };
     let laboratory = Laboratory::open(node, dir).map_err(|error| wrong(error.to_string()))?;
     let laboratory = Arc::new(laboratory);
@@ -57,7 +61,7 @@ pub(crate) fn disk(node: &NodeConfig, dir: Option<&Path>) -> Result<Arc<dyn Disk
     let watcher = Arc::clone(&laboratory);
     let thread = std::thread::Builder::new().name("laboratory".to_owned());
     thread.spawn(move || watcher.watch(&mut source)).map_err(StartError::Thread)?;
-    Ok(Arc::new(VolatileDisk::new(Arc::new(RealDisk), &node.data_dir, laboratory)))
+    Ok(Arc::new(VolatileDisk::new(real, &node.data_dir, laboratory)))
 }
 
 impl Laboratory {

@@ -81,11 +81,11 @@ impl Instruments {
 
     fn write_consensus(&self, text: &mut MetricsText, vitals: &Vitals) {
         let (status, counters) = (&vitals.status, &self.front.node.counters);
-        let has_leader = u8::from(status.leader.is_some());
+        let has_leader = u8::from(status.leader.is_some() && !vitals.is_ignored);
         text.gauge("raft_has_leader", "1 if the node knows a leader.", has_leader);
         let leads = status.leader == Some(status.id);
         text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(leads));
-        let votes = vitals.is_member && !status.is_learner;
+        let votes = vitals.is_member && !vitals.is_ignored && !status.is_learner;
         text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(votes));
         text.gauge("raft_term", "The current term.", status.term.0);
         text.counter(

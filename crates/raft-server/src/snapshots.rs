@@ -75,7 +75,9 @@ pub(crate) fn run<S: StateMachine>(
                 // An error is ignored: the driver no longer receives completions when the process
                 // is about to exit.
                 Ok(done) => drop(completions.blocking_send(Completion::Snapshot(Box::new(done)))),
-                Err(error) => fatal::end(format_args!("could not work on a snapshot: {error}")),
+                Err(error) => {
+                    fatal::end(&error, format_args!("could not work on a snapshot: {error}"))
+                }
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Starts a node from its configuration, runs it and stops it.
 
 mod addresses;
+mod disk;
 mod error;
 mod origin;
 mod surroundings;
@@ -26,6 +27,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use self::addresses::{ListenAddresses, describe};
+use self::disk::NodeDisk;
 pub use self::error::StartError;
 use self::error::{unknown_node, unopened};
 use crate::address_book::SharedAddressBook;
@@ -137,7 +139,7 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
         http::start(id, listen.http, Arc::clone(&instruments)).map_err(StartError::Thread)?;
     let recording = record.map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
-    let disk = laboratory::disk(&node, debug_faults.as_deref())?;
+    let disk = laboratory::disk(Arc::<NodeDisk>::default(), &node, debug_faults.as_deref())?;
     let opened = open::<S>(&config, &node, &disk, (bootstrap, sink, distrust), (clock, &budget))
         .map_err(|error| unopened(error, &config, &node))?;
     let numbers = Arc::new(identify(&opened.replica));

@@ -30,6 +30,7 @@ use std::time::Duration;
 use raft_api::cluster::ClusterConfig;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{ClusterId, Incarnation, Message, NodeId};
+use raft_replica::Reachability;
 use raft_rpc::KeepAlive;
 
 use tokio::sync::{mpsc, watch};
@@ -207,6 +208,12 @@ impl Peers {
         if let Some(outbox) = outboxes.get(&peer) {
             outbox.wake_dialer();
         }
+    }
+
+    /// The result of the last attempt to connect to a peer.
+    pub(crate) fn reachability(&self, peer: NodeId) -> Reachability {
+        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        outboxes.get(&peer).map(|outbox| outbox.reachability()).unwrap_or_default()
     }
 
     /// The number of messages that were dropped since the start, for all peers together.

@@ -146,7 +146,7 @@ impl<S: StateMachine> Writer<S> {
             let count = first_write(&persists);
             if let Err(error) = self.wal.make_room(&persists[..count]) {
                 if !error.is_full() {
-                    fatal::end(format_args!("could not write to the log: {error}"));
+                    fatal::end(&error, format_args!("could not write to the log: {error}"));
                 }
                 self.tell_space(Space::Out);
                 let Some(more) = self.jobs.take_all_within(LOOK_AGAIN) else { return false };
@@ -183,7 +183,7 @@ impl<S: StateMachine> Writer<S> {
                 self.stats.note(&self.wal);
                 seq
             }
-            Err(error) => fatal::end(format_args!("could not write to the log: {error}")),
+            Err(error) => fatal::end(&error, format_args!("could not write to the log: {error}")),
         }
     }
 
@@ -245,9 +245,10 @@ pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<
                     said = prepared.full().is_some();
                     drop(writer.push(Job::Prepared(prepared)));
                 }
-                Err(error) => {
-                    fatal::end(format_args!("could not make a segment of the log ready: {error}"))
-                }
+                Err(error) => fatal::end(
+                    &error,
+                    format_args!("could not make a segment of the log ready: {error}"),
+                ),
             }
         }
     }

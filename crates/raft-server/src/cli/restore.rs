@@ -32,7 +32,8 @@ Steps:
 /// `raft-client backup` makes backups. This command does not change the backup. The data directory of the
 /// new node must be missing or empty.
 ///
-/// Exit code: 0 the new cluster was created, 2 it was not, and nothing has changed.
+/// Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start
+/// until the command has succeeded.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]

@@ -1,7 +1,7 @@
 //! Answers health checks and monitoring with the state of this node.
 
-use raft_core::{Body, Index, Message};
-use raft_replica::StateMachine;
+use raft_core::{Body, DropReason, Event, Index, Message, NodeId};
+use raft_replica::{Reachability, StateMachine};
 
 use super::Driver;
 use super::requests::tell;
@@ -13,8 +13,11 @@ pub(super) struct Hearsay {
     /// The highest index that a leader has reported as committed. This node may not have the entry
     /// yet.
     committed: Index,
-    /// Number of heartbeats from the current leader.
+    /// Number of heartbeats from the current leader, since the last sign that this node is ignored.
     heartbeats: u32,
+    /// Whether there was a sign that the current leader and this node ignore each other. Each
+    /// heartbeat causes another sign as long as they do.
+    was_ignored: bool,
 }
 
 /// After this number of heartbeats, a new leader has found out which entries this node lacks, and
@@ -38,7 +41,21 @@ impl Hearsay {
     /// Resets the number of heartbeats, because a new leader first has to find out which entries
     /// this node lacks.
     pub(super) fn on_new_leader(&mut self) {
-        self.heartbeats = 0;
+        (self.heartbeats, self.was_ignored) = (0, false);
+    }
+
+    /// Notes whether an event shows that this node and its leader ignore each other.
+    pub(super) fn note(&mut self, event: &Event, leader: Option<NodeId>) {
+        if let Event::Stranger { by: peer, .. }
+        | Event::Dropped { from: peer, reason: DropReason::OtherDisk { .. } } = event
+            && leader == Some(*peer)
+        {
+            (self.heartbeats, self.was_ignored) = (0, true);
+        }
+    }
+
+    fn is_ignored(&self) -> bool {
+        self.was_ignored && self.heartbeats < HEARTBEATS_MIN
     }
 }
 
@@ -46,12 +63,25 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn on_checkup(&self, checkup: Checkup) {
         let status = self.replica.status(self.clock.now());
         let leads = status.leader == Some(self.me);
-        let informed = leads || HEARTBEATS_MIN <= self.hearsay.heartbeats;
+        let hears_node =
+            |leader| self.outlets.peers.reachability(leader) == Reachability::Connected;
+        let follows =
+            HEARTBEATS_MIN <= self.hearsay.heartbeats && status.leader.is_some_and(hears_node);
+        let (node, is_member) =
+            (self.replica.node(), !status.removed && status.membership.contains(self.me));
+        // A member that was added learns from its leader that its own disk is meant.
+        let is_replacement = !node.is_own_member() && !status.is_learner;
         let vitals = Vitals {
             stopping: self.stopping.is_some(),
-            is_member: !status.removed && status.membership.contains(self.me),
-            has_leader: status.leader.is_some() && informed,
-            committed: status.commit.max(self.hearsay.committed),
+            is_member,
+            is_ignored: is_member
+                && (is_replacement || node.has_lost_entries() || self.hearsay.is_ignored()),
+            has_leader: leads || follows,
+            // Every leader appends an entry, so an empty state is never up to date.
+            committed: status
+                .commit
+                .max(self.hearsay.committed)
+                .max(Index(status.leader.is_some().into())),
             requests_waiting: self.requests.len()
                 + self.delayed.len()
                 + self.inbox.ends.requests.len(),

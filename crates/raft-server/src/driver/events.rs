@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use raft_core::{DropReason, ElectionCause, Event, Incarnation, NodeId, RoleName, Term};
+use raft_core::{DropReason, ElectionCause, Event, Incarnation, LogId, NodeId, RoleName, Term};
 
 use crate::handle::NodeView;
 use crate::log_throttle::LogThrottle;
@@ -41,6 +41,8 @@ pub(super) struct Reporter {
     disputed: Option<(NodeId, Term)>,
     /// The peers that have another data directory than before, if that was logged.
     replaced: BTreeSet<NodeId>,
+    /// Whether it was logged that the first election waits for other initial members.
+    is_waiting_logged: bool,
     /// Limits the log lines about elections. A node without a connection to the others starts an
     /// election several times a second.
     campaigns: LogThrottle<(Term, &'static str)>,
@@ -66,19 +68,47 @@ impl Reporter {
             forgotten: None,
             disputed: None,
             replaced: BTreeSet::new(),
+            is_waiting_logged: false,
             campaigns: LogThrottle::default(),
             way_back,
         }
     }
 
-    /// Logs events, and returns the updated view.
-    pub(super) fn report(&mut self, mut view: NodeView, events: Vec<Event>) -> NodeView {
+    /// Logs the events of a node whose log ends with `last`, and returns the updated view.
+    pub(super) fn report(
+        &mut self,
+        mut view: NodeView,
+        events: Vec<Event>,
+        last: LogId,
+    ) -> NodeView {
         let before = view;
         for event in events {
-            self.on_event(&mut view, event);
+            match event {
+                // The node has never taken part, so no operator has removed this data directory.
+                Event::Removed { by, .. } if last == LogId::ZERO => tracing::warn!(
+                    node = %self.me, %by,
+                    "the cluster exists already, and this node is not a member: add it with `raft-client \
+                     set-config --add {} --wait`",
+                    self.me.0
+                ),
+                event => self.on_event(&mut view, event),
+            }
         }
         self.report_view(before, view);
         view
+    }
+
+    /// Logs once for which initial members the first election waits.
+    pub(super) fn report_awaited(&mut self, awaited: &[NodeId], role: RoleName) {
+        if role == RoleName::PreCandidate && !awaited.is_empty() && !self.is_waiting_logged {
+            self.is_waiting_logged = true;
+            let peers = awaited.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
+            tracing::info!(
+                node = %self.me, %peers,
+                "not forming a new cluster before these peers confirm that they have no data, or are \
+                 unreachable for 5 s"
+            );
+        }
     }
 
     /// Logs a change of the role or the leader in a single line, even if several events caused it.

@@ -5,13 +5,17 @@ use std::path::Path;
 use std::sync::Arc;
 
 use raft_api::cluster::NodeConfig;
-use raft_replica::{Disk, RealDisk};
+use raft_replica::Disk;
 
 use crate::start::StartError;
 
-/// The disk of this machine. Returns an error if faults are requested.
-pub(crate) fn disk(_: &NodeConfig, dir: Option<&Path>) -> Result<Arc<dyn Disk>, StartError> {
-    let Some(dir) = dir else { return Ok(Arc::new(RealDisk)) };
+/// Returns `real`, or an error if faults are requested.
+pub(crate) fn disk(
+    real: Arc<dyn Disk>,
+    _: &NodeConfig,
+    dir: Option<&Path>,
+) -> Result<Arc<dyn Disk>, StartError> {
+    let Some(dir) = dir else { return Ok(real) };
     let what = "this program was built without fault injection".to_owned();
     Err(StartError::Laboratory { dir: dir.to_owned(), what })
 }

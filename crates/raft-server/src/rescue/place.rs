@@ -1,5 +1,5 @@
-//! Puts a new data directory in its place. The process can end at any moment: no node starts from a
-//! directory that is incomplete, and the next recovery removes the incomplete files.
+//! Puts a new data directory in its place. The process can fail or end at any moment: no node starts
+//! from a directory that is incomplete, and the next recovery removes the incomplete files.
 
 use std::ffi::OsString;
 use std::fs::{self, Metadata};
@@ -24,7 +24,8 @@ const ROOT: u32 = 0;
 const CONTENT: [&str; 2] = ["snapshots", "wal"];
 
 /// Creates the data directory `dir`, which must be missing or empty. `fill` writes it at another
-/// path. After an error, `dir` is as it was before. The new directory has the owner and the permissions
+/// path. After an error, this path remains as an empty directory, because a node would take an empty
+/// `dir` for that of a new cluster. The new directory has the owner and the permissions
 /// of `old`, unless `dir` exists and belongs to another user than root. Without `old`, it has the owner
 /// of the directory above it.
 ///
@@ -38,7 +39,7 @@ pub(super) fn create<T, E: From<RescueError>>(
     let above = dir.ancestors().find(|dir| dir.exists()).unwrap_or(dir);
     let missing: Vec<_> = dir.ancestors().take_while(|dir| !dir.exists()).collect();
     let done = create_in(dir, |unfinished| {
-        let done = fill(unfinished)?;
+        // The owner comes first: after a failure, the next attempt finds `dir` and keeps its owner.
         let mut owner = metadata(dir)?;
         if !missing.is_empty() || owner.uid() == ROOT {
             owner = metadata(old.unwrap_or(above))?;
@@ -47,6 +48,7 @@ pub(super) fn create<T, E: From<RescueError>>(
         if !missing.is_empty() && old.is_some() {
             set_permissions(dir, &owner)?;
         }
+        let done = fill(unfinished)?;
         set_owner_of_all(unfinished, &owner)?;
         Ok(done)
     });
@@ -97,7 +99,8 @@ fn refuse_complete(dir: &Path) -> Result<(), RescueError> {
 
 fn refuse_other_files(dir: &Path) -> Result<(), RescueError> {
     let names = RealDisk.list(dir).map_err(|error| during("read", dir, error))?;
-    match names.into_iter().find(|name| ![LOCK_FILE, "lost+found"].contains(&name.as_str())) {
+    let harmless = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
+    match names.into_iter().find(|name| !harmless.contains(&name.as_str())) {
         None => Ok(()),
         Some(found) => {
             Err(ForceNewClusterError::from(StorageError::NotOurs { dir: dir.into(), found }).into())
@@ -123,14 +126,22 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RescueError> {
     Ok(())
 }
 
-/// Removes the files of an incomplete recovery from `dir`.
+/// Removes the files of an incomplete recovery from `dir`. The directory that marks it stays.
 fn clear(dir: &Path) -> Result<(), RescueError> {
     let unfinished = dir.join(UNFINISHED_RECOVERY);
     // As long as `IDENTITY` is still there, the content of `dir` can only come from `publish`.
     if unfinished.join(IDENTITY).exists() {
         CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))?;
+        RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
     }
-    remove(&unfinished)
+    if !fs::symlink_metadata(&unfinished).is_ok_and(|it| it.is_dir()) {
+        return remove(&unfinished);
+    }
+    for name in RealDisk.list(&unfinished).map_err(|error| during("read", &unfinished, error))? {
+        let path = unfinished.join(name);
+        fs::remove_file(&path).or_else(|_| remove(&path))?;
+    }
+    Ok(())
 }
 
 /// Replaces the data directory `dir` by a new directory, which `fill` writes beside it. Returns the
@@ -273,13 +284,16 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_leaves_nothing_behind() {
+    fn a_full_disk_leaves_only_the_mark_behind() {
         let root = tempfile::tempdir().unwrap();
         let error = create(&root.path().join("data/n1"), None, fill_until_full).unwrap_err();
         let hint = error.hint().unwrap();
         assert!(hint.starts_with("free some space, then repeat `raft-server recover`"), "{hint}");
-        assert!(names(root.path()).is_empty());
+        let dir = root.path().join("data/n1");
+        assert_eq!(names(&dir), [UNFINISHED_RECOVERY]);
+        assert!(names(&dir.join(UNFINISHED_RECOVERY)).is_empty());
 
+        let root = tempfile::tempdir().unwrap();
         let old = root.path().join("n1");
         fs::create_dir(&old).unwrap();
         fs::write(old.join(IDENTITY), "old").unwrap();
@@ -299,6 +313,8 @@ mod tests {
             for name in &CONTENT[..moved] {
                 fs::rename(unfinished.join(name), dir.join(name)).unwrap();
             }
+            clear(dir).unwrap();
+            assert_eq!(names(dir), [UNFINISHED_RECOVERY], "no node starts between two attempts");
             create(dir, None, fill).unwrap();
             assert_eq!(names(dir), [IDENTITY, "snapshots", "wal"]);
             assert_eq!(names(&dir.join("wal")), ["log"]);
@@ -320,6 +336,7 @@ mod tests {
             lchown(root.path(), Some(4321), Some(4322)).unwrap();
         }
         let owner = fs::metadata(root.path()).unwrap().uid();
+        create(&root.path().join("data/n1"), None, fill_until_full).unwrap_err();
         create(&root.path().join("data/n1"), None, fill).unwrap();
         for path in ["data", "data/n1", "data/n1/IDENTITY", "data/n1/wal/log"] {
             assert_eq!(fs::metadata(root.path().join(path)).unwrap().uid(), owner, "{path}");

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::{ClusterConfig, NodeConfig};
 use raft_core::NodeId;
 use raft_replica::{
     BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
@@ -21,7 +21,7 @@ pub(crate) struct Restored {
     pub(crate) data_dir: PathBuf,
 }
 
-/// An error that prevented the restoration. Nothing has changed.
+/// An error that prevented the restoration. No node starts in the new data directory.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreError {
     /// The cluster file or the new data directory does not fit.
@@ -39,10 +39,7 @@ pub(crate) fn restore<S: StateMachine>(
     id: NodeId,
     config: &ClusterConfig,
 ) -> Result<Restored, RestoreError> {
-    let [member] = config.nodes.as_slice() else { return Err(wrong_nodes(config, id.0).into()) };
-    if member.id != id {
-        return Err(wrong_nodes(config, id.0).into());
-    }
+    let member = only_member(config, id)?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
         let source = BackupSource::new(backup, into);
@@ -51,6 +48,21 @@ pub(crate) fn restore<S: StateMachine>(
     };
     let state = place::create(&member.data_dir, None, fill)?;
     Ok(Restored { state, data_dir: member.data_dir.clone() })
+}
+
+/// Returns the only node of the cluster file, which must be node `id`. Otherwise the restoration has
+/// failed, and the node for which it was meant must not start without data.
+fn only_member(config: &ClusterConfig, id: NodeId) -> Result<&NodeConfig, RescueError> {
+    let meant = match config.nodes.as_slice() {
+        [member] if member.id == id => return Ok(member),
+        [member] => Some(member),
+        _ => config.node(id),
+    };
+    if let Some(node) = meant {
+        // A directory with data stays as it is.
+        drop(place::create(&node.data_dir, None, |_| Err::<(), _>(wrong_nodes(config, id.0))));
+    }
+    Err(wrong_nodes(config, id.0))
 }
 
 impl RestoreError {
@@ -90,9 +102,9 @@ pub(crate) fn hint_for(error: &BackupError) -> Option<&'static str> {
         StorageError::Version { .. } => Some(
             "use the program that the nodes of the cluster ran when the backup was made, or a newer version",
         ),
-        StorageError::Disk(error) if error.is_full() => Some(
-            "free some space, then repeat the command. Do not start the node before: it would have no data",
-        ),
+        StorageError::Disk(error) if error.is_full() => {
+            Some("free some space, then repeat the command")
+        }
         _ => None,
     }
 }

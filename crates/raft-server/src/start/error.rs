@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use raft_api::cluster::{ClusterConfig, ConfigError, NodeConfig};
 use raft_core::NodeId;
+use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{OpenError, StorageError};
 
 use super::{is_only_member, way_back};
@@ -130,6 +131,11 @@ impl Unfit {
 /// also says how the node can rejoin without it.
 pub(super) fn unopened(error: OpenError, config: &ClusterConfig, node: &NodeConfig) -> StartError {
     match error {
+        OpenError::Storage(StorageError::NotOurs { ref found, .. })
+            if found == UNFINISHED_RECOVERY =>
+        {
+            error.into()
+        }
         OpenError::Inconsistent { .. }
         | OpenError::Storage(
             StorageError::Damaged(_) | StorageError::NotOurs { .. } | StorageError::Foreign { .. },

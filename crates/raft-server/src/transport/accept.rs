@@ -179,11 +179,13 @@ impl Handshakes {
                 Ok(runtime) => {
                     runtime.block_on(perform(newcomers, done_end, &tls, (whom, &places)));
                 }
-                Err(error) => fatal::end(format_args!("cannot start the TLS thread: {error}")),
+                Err(error) => {
+                    fatal::end(&error, format_args!("cannot start the TLS thread: {error}"))
+                }
             }
         });
         if let Err(error) = started {
-            fatal::end(format_args!("cannot start the TLS thread: {error}"));
+            fatal::end(&error, format_args!("cannot start the TLS thread: {error}"));
         }
         handshakes
     }

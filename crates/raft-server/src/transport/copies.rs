@@ -47,7 +47,10 @@ impl Watch {
             let in_log = self.address_books.own_address_in_log();
             let differs = !in_log.is_empty() && in_log != self.address;
             if differs && let Some(address) = find_original(&self.me, &in_log).await {
-                fatal::end(format_args!("{}; {}", runs_elsewhere(&self.me, address), way_out()));
+                fatal::end(
+                    fatal::Cause::Duplicate,
+                    format_args!("{}; {}", runs_elsewhere(&self.me, address), way_out()),
+                );
             }
             tokio::select! {
                 () = sleep(pause), if differs => pause = (pause * 2).min(PAUSE_MAX),

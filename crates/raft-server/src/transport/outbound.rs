@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::future::{pending, poll_fn};
+use std::io;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -265,6 +266,7 @@ impl Dialer {
 
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> Broken {
+        self.outbox.set_refused(false);
         let (mut talk, process, heard) = match self.greet(&self.address).await {
             Ok((talk, Signed { message, process })) => {
                 (talk, process.clone(), self.floor.reached(speaker(&message, &process)))
@@ -289,6 +291,7 @@ impl Dialer {
         let opening = open(&self.me.security, (address, Some(self.peer)), self.frame_bytes_max);
         let opened =
             timeout(CONNECT_TIMEOUT, opening).await.map_err(|_late| unreachable("timeout"))?;
+        self.outbox.set_refused(opened.as_ref().is_err_and(|it| self.is_not_listening(&**it)));
         let (mut talk, _) = opened.map_err(|error| match TlsError::find(&*error) {
             Some(refused) => Broken::Refused(refused.to_string()),
             None => Broken::Unreachable(innermost(&*error)),
@@ -326,6 +329,15 @@ impl Dialer {
             tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer does not answer at its name, but at the address from which it connected");
         }
         Some((talk, process, heard))
+    }
+
+    /// Whether an error shows that the peer's process does not listen. If the peer has several
+    /// addresses, it may listen at another one.
+    fn is_not_listening(&self, error: &(dyn Error + 'static)) -> bool {
+        let book = self.address_book.borrow();
+        error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::ConnectionRefused)
+            && book.peer_addresses(self.peer).len() == 1
+            && book.detour(self.peer, &self.address).is_none()
     }
 
     /// Sends messages until the stream ends.

@@ -2,12 +2,13 @@
 
 use std::collections::VecDeque;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
 use futures_util::Stream;
 use raft_core::{Body, Message};
+use raft_replica::Reachability;
 use tokio::sync::Notify;
 
 /// Queues the messages for a single peer. The driver and the log's writer add messages, and neither
@@ -23,6 +24,8 @@ pub(crate) struct Outbox {
     wake_dialer: Notify,
     /// Notified when a message is dropped because there is no connection to the peer.
     missed: Notify,
+    /// Whether the peer's port refused the last connection, and no attempt has begun since.
+    is_refused: AtomicBool,
 }
 
 #[derive(Debug, Default)]
@@ -126,6 +129,22 @@ impl Outbox {
     /// Whether the peer is connected and accepted.
     pub(crate) fn is_open(&self) -> bool {
         self.lock().open
+    }
+
+    /// Stores whether the peer's port refuses connections.
+    pub(crate) fn set_refused(&self, is_refused: bool) {
+        self.is_refused.store(is_refused, Ordering::Relaxed);
+    }
+
+    /// The result of the last attempt to connect.
+    pub(crate) fn reachability(&self) -> Reachability {
+        if self.is_open() {
+            Reachability::Connected
+        } else if self.is_refused.load(Ordering::Relaxed) {
+            Reachability::Refused
+        } else {
+            Reachability::Unknown
+        }
     }
 
     /// The number of messages since the start, including dropped messages.

@@ -17,7 +17,11 @@ mod disk_faults;
 #[cfg(test)]
 mod diverged;
 #[cfg(test)]
+mod empty_nodes;
+#[cfg(test)]
 mod environment;
+#[cfg(test)]
+mod exits;
 #[cfg(test)]
 mod followers;
 #[cfg(test)]

@@ -137,7 +137,8 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     let said = String::from_utf8(failed.stderr).unwrap();
     assert_eq!(failed.status.code(), Some(2), "{said}");
     assert!(said.contains("File too large"), "{said}");
-    assert!(!new.parent().unwrap().exists());
+    cluster.start_from(1, &config);
+    assert_eq!(cluster.ended(1).await.code(), Some(2));
 
     let killed = recover_with_small_files(&old, &config, true);
     assert_eq!(killed.status.code(), None, "{}", String::from_utf8_lossy(&killed.stderr));

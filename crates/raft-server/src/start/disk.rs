@@ -1,0 +1,128 @@
+//! The disk of a running node, which continues while the process has no free file descriptors.
+//!
+//! It keeps its directories open, so a sync needs no descriptor. A call that must open a file waits
+//! for a descriptor. Such a call has changed nothing yet, so it is safe to repeat it, and the node
+//! treats the delay like a slow disk.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+use raft_replica::disk::DirLock;
+use raft_replica::{Disk, DiskFile, LockError, RealDisk};
+
+use crate::fatal::lacks_descriptors;
+
+/// A call that finds no descriptor tries again at this interval, for 10 s in all.
+const TRY_EVERY: Duration = Duration::from_millis(20);
+const TRIES_MAX: u32 = 500;
+
+/// The file system of this machine, with open directories.
+#[derive(Debug, Default)]
+pub(super) struct NodeDisk {
+    /// The directories that were synced: those of the node, and their parents.
+    dirs: Mutex<BTreeMap<PathBuf, Arc<File>>>,
+}
+
+impl NodeDisk {
+    /// Returns the open directory that has this path now. An operator may have replaced it.
+    fn dir(&self, path: &Path) -> io::Result<Arc<File>> {
+        let dirs = || self.dirs.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = dirs().get(path).cloned();
+        if let Some(dir) = known {
+            let (open, named) = (dir.metadata()?, fs::metadata(path)?);
+            if (open.dev(), open.ino()) == (named.dev(), named.ino()) {
+                return Ok(dir);
+            }
+        }
+        let dir = Arc::new(patiently(|| File::open(path))?);
+        dirs().insert(path.to_owned(), Arc::clone(&dir));
+        Ok(dir)
+    }
+}
+
+impl Disk for NodeDisk {
+    fn create_dir(&self, dir: &Path) -> io::Result<()> {
+        RealDisk.create_dir(dir)
+    }
+
+    fn list(&self, dir: &Path) -> io::Result<Vec<String>> {
+        patiently(|| RealDisk.list(dir))
+    }
+
+    fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
+        patiently(|| RealDisk.create_new(path))
+    }
+
+    fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
+        patiently(|| RealDisk.open(path))
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        RealDisk.rename(from, to)
+    }
+
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        RealDisk.remove(path)
+    }
+
+    fn sync_dir(&self, dir: &Path) -> io::Result<()> {
+        self.dir(dir)?.sync_all()
+    }
+
+    /// A node calls this function once, at its start.
+    fn sync_dirs_beside(&self, dirs: &[PathBuf], work: &mut dyn FnMut()) -> io::Result<()> {
+        dirs.iter().try_for_each(|dir| self.dir(dir).map(drop))?;
+        RealDisk.sync_dirs_beside(dirs, work)
+    }
+
+    fn sync_files(&self, files: &mut [&mut dyn DiskFile]) -> Result<(), (usize, io::Error)> {
+        RealDisk.sync_files(files)
+    }
+
+    fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
+        RealDisk.lock(dir)
+    }
+}
+
+/// Repeats a call that opens a file, while there is no descriptor for it.
+#[expect(clippy::disallowed_methods, reason = "no event announces a free descriptor")]
+fn patiently<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    for tries in 1..TRIES_MAX {
+        match open() {
+            Err(error) if lacks_descriptors(&error) => {
+                if tries == 1 {
+                    tracing::warn!(%error, "waiting for a free file descriptor: check `ulimit -n`");
+                }
+                thread::sleep(TRY_EVERY);
+            }
+            opened => return opened,
+        }
+    }
+    open()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_directory_is_opened_once_unless_it_is_replaced() {
+        let (root, disk) = (tempfile::tempdir().unwrap(), NodeDisk::default());
+        let path = root.path().join("wal");
+        fs::create_dir(&path).unwrap();
+        let first = disk.dir(&path).unwrap();
+        assert!(Arc::ptr_eq(&first, &disk.dir(&path).unwrap()));
+
+        fs::rename(&path, root.path().join("old")).unwrap();
+        assert_eq!(disk.sync_dir(&path).unwrap_err().kind(), io::ErrorKind::NotFound);
+        fs::create_dir(&path).unwrap();
+        let second = disk.dir(&path).unwrap().metadata().unwrap();
+        assert_eq!(second.ino(), fs::metadata(&path).unwrap().ino());
+    }
+}

@@ -1,0 +1,108 @@
+//! No node with an empty data directory passes for the cluster.
+
+use std::process::Command;
+
+use nix::sys::signal::Signal;
+
+use crate::http::get;
+use crate::scrape::Scrape;
+use crate::support::{Cluster, until};
+
+const IGNORED: &str = "the node has lost data, and counts for no majority";
+
+async fn is_told(cluster: &Cluster, id: u64, text: &str) {
+    until(text, async || cluster.log(id).contains(text)).await;
+}
+
+/// Returns three nodes that have all applied a write.
+async fn with_data() -> Cluster {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    cluster.put("key", b"value").await;
+    for id in cluster.ids() {
+        let knows_all = async || cluster.status(id).await.keys == 1;
+        until("the write to be applied", knows_all).await;
+    }
+    cluster
+}
+
+fn lose_disk(cluster: &mut Cluster, id: u64) {
+    cluster.kill(id);
+    std::fs::remove_dir_all(cluster.data_dir(id)).unwrap();
+    cluster.forget_log(id);
+}
+
+/// The node with the data answers only after the others have wanted to elect a leader.
+#[tokio::test]
+async fn two_empty_nodes_wait_for_a_slow_third() {
+    let mut cluster = with_data().await;
+    let survivor = cluster.leader().await;
+    let lost: Vec<u64> = cluster.ids().filter(|&id| id != survivor).collect();
+    cluster.signal(survivor, Signal::SIGSTOP);
+    for &id in &lost {
+        lose_disk(&mut cluster, id);
+    }
+    for &id in &lost {
+        cluster.start(id);
+    }
+    for &id in &lost {
+        is_told(&cluster, id, "not forming a new cluster").await;
+    }
+    cluster.signal(survivor, Signal::SIGCONT);
+    for &id in &lost {
+        is_told(&cluster, id, "a peer knows another data directory").await;
+        assert_eq!(cluster.status(id).await.last_index, 0, "{}", cluster.log(id));
+    }
+}
+
+#[tokio::test]
+async fn a_node_that_lost_its_disk_is_not_ready() {
+    let mut cluster = with_data().await;
+    let leader = cluster.leader().await;
+    let lost = cluster.ids().find(|&id| id != leader).unwrap();
+    lose_disk(&mut cluster, lost);
+    for _restart in 0..2 {
+        cluster.start(lost);
+        until("the node to hear a leader", async || {
+            let ready = get(&cluster, lost, "/readyz");
+            assert!(ready.as_ref().is_none_or(|(code, _)| *code == 503), "{ready:?}");
+            ready == Some((503, IGNORED.to_owned())) && cluster.status(lost).await.leader_id != 0
+        })
+        .await;
+        let metrics = Scrape::of(&cluster, lost).await;
+        assert_eq!(["raft_has_leader", "raft_is_voter"].map(|it| metrics.count(it, &[])), [0, 0]);
+        cluster.kill(lost);
+    }
+}
+
+/// The first node is a cluster of its own, as after a restore.
+#[tokio::test]
+async fn a_node_that_never_was_a_member_is_told_how_to_join() {
+    let mut cluster = Cluster::with_newcomers(1, 2);
+    cluster.start(1);
+    cluster.put("key", b"value").await;
+    for id in [2, 3] {
+        cluster.run(id, crate::support::server(&cluster.dir.path().join("all.yaml"), id));
+    }
+    for id in [2, 3] {
+        is_told(&cluster, id, "the cluster exists already, and this node is not a member").await;
+        assert!(!cluster.log(id).contains("was removed"), "{}", cluster.log(id));
+    }
+}
+
+#[tokio::test]
+async fn no_node_starts_after_a_failed_restore() {
+    for (nodes, backup) in [(1, "missing"), (1, "cluster.yaml"), (3, "missing")] {
+        let mut cluster = Cluster::new(nodes);
+        for _attempt in 0..2 {
+            let mut restore = Command::new(env!("CARGO_BIN_EXE_raft-server"));
+            restore.current_dir(cluster.dir.path()).env_remove("RAFT_CONFIG");
+            let failed = restore.args(["restore", backup, "--id", "1"]).output().unwrap();
+            assert_eq!(failed.status.code(), Some(2));
+            assert!(!String::from_utf8(failed.stderr).unwrap().contains("IDENTITY"));
+            cluster.start(1);
+            assert_eq!(cluster.ended(1).await.code(), Some(2));
+            assert!(cluster.log(1).contains("did not finish there"), "{}", cluster.log(1));
+        }
+    }
+}
