@@ -3,6 +3,7 @@
 
 pub(crate) mod bench;
 pub(crate) mod cpu_time;
+pub(crate) mod exit_report;
 pub(crate) mod live_gaps;
 mod log_pipe;
 pub(crate) mod new_files;

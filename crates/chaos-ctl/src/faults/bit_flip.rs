@@ -14,6 +14,8 @@ use crate::exit::{Failure, Verdict};
 use crate::observe::status::View;
 use crate::observe::system::node_of;
 use crate::plan::MembershipChange;
+use crate::process::exit_report::ExitKind;
+use crate::process::node_process::Exit;
 use crate::supervisor::{ExitCause, ExpectedExit, Shutdown, Supervisor};
 
 /// How long a node may take to detect the damage, or to become healthy without detecting it.
@@ -51,7 +53,9 @@ impl FaultInjector {
                 return Err(Failure::usage(what));
             }
         }
-        self.supervisor.expect_exit(id, ExpectedExit::new(Duration::MAX, |_exit| true));
+        let report = self.supervisor.cluster().process(id).exit_report();
+        let found = move |exit: &Exit| report.confirms(exit, ExitKind::DAMAGED);
+        self.supervisor.expect_exit(id, ExpectedExit::new(Duration::MAX, found));
         self.supervisor.start_now(id).await?;
         let exited = |it: &Supervisor| !it.cluster().process(id).is_running();
         let either = |it: &Supervisor| exited(it) || it.is_healthy();

@@ -167,7 +167,8 @@ impl FaultInjector {
         let ledgers = self.ledgers(nodes);
         if effect == DiskEffect::IoError {
             for &id in nodes {
-                let exit = self.disks().expected_exit(id, downtime);
+                let report = self.supervisor.cluster().process(id).exit_report();
+                let exit = self.disks().expected_exit(id, report, downtime);
                 self.supervisor.expect_exit(id, exit);
             }
         }

@@ -12,6 +12,7 @@ use crate::NodeId;
 use crate::events::{Shown, micros};
 use crate::exit::Failure;
 use crate::observe::status::View;
+use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
 use crate::supervisor::ExpectedExit;
 
@@ -34,9 +35,9 @@ impl FaultInjector {
             if let Some(old) = procfs::limit_files(pid, open) {
                 before.insert(id, old);
                 // A node may exit if it cannot open a file that it needs.
-                let missed = |line: &String| line.contains("Too many open files");
+                let report = self.supervisor.cluster().process(id).exit_report();
                 let exit = ExpectedExit::new(Duration::from_secs(1), move |exit| {
-                    exit.tail.iter().any(missed)
+                    report.confirms(exit, ExitKind::OPEN_FILES)
                 });
                 self.supervisor.expect_exit(id, exit);
             }

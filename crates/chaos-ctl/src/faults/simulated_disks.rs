@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::process::exit_report::{ExitKind, ExitReport};
 use crate::process::node_process::Exit;
 use crate::supervisor::ExpectedExit;
 
@@ -137,9 +138,16 @@ impl SimulatedDisks {
     }
 
     /// Expects the exit of a node after a failed sync.
-    pub(crate) fn expected_exit(&self, node: NodeId, downtime: Duration) -> ExpectedExit {
+    pub(crate) fn expected_exit(
+        &self,
+        node: NodeId,
+        report: ExitReport,
+        downtime: Duration,
+    ) -> ExpectedExit {
         let place = self.place(node);
-        ExpectedExit::new(downtime, move |exit| ended_by_failed_sync(&place, exit))
+        ExpectedExit::new(downtime, move |exit| {
+            report.confirms(exit, ExitKind::DISK_ERROR) && ended_by_failed_sync(&place, exit)
+        })
     }
 
     /// Whether the disk of a running node follows the control file of this generation, and the node

@@ -15,6 +15,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use tokio::process::Child;
 
+use super::exit_report::ExitReport;
 use super::log_pipe::BlockablePipe;
 use super::procfs::ProcessIdentity;
 use super::spawner::{Launch, Spawner};
@@ -142,6 +143,11 @@ impl Process {
         &self.recipe.log
     }
 
+    /// The file in which the node says why it exits.
+    pub(crate) fn exit_report(&self) -> ExitReport {
+        ExitReport::beside(&self.recipe.log)
+    }
+
     /// The identity of the process, while the node runs.
     pub fn identity(&self) -> Option<&ProcessIdentity> {
         match &self.state {
@@ -158,6 +164,7 @@ impl Process {
     /// Starts the process. The node must be stopped.
     pub async fn start(&mut self, spawner: &Spawner) -> io::Result<()> {
         assert!(!self.is_running(), "{} is already running", self.id);
+        self.exit_report().remove();
         let log = open_log(&self.recipe.log)?;
         let log_start = log.metadata()?.len();
         let (program, args) = (self.recipe.program.clone(), self.recipe.args.clone());

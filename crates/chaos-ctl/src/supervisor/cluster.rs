@@ -18,6 +18,7 @@ use crate::NodeId;
 use crate::events::micros;
 use crate::exit::Failure;
 use crate::observe::system::System;
+use crate::process::exit_report::{self, ExitReport};
 use crate::process::node_process::{Exit, Process, Recipe, end_groups};
 use crate::process::procfs::{self, ProcessIdentity};
 use crate::process::programs;
@@ -311,6 +312,9 @@ fn recipe(
         env.extend(extra.env.iter().cloned());
     }
     let log = config.runner.logs_dir.join(format!("{}.log", node.id));
+    if let Some(path) = ExitReport::beside(&log).path().to_str() {
+        env.push((exit_report::VARIABLE.to_owned(), path.to_owned()));
+    }
     let piped = extra.is_some_and(|extra| extra.piped);
     let ends_by_signal = system.foreign().is_some();
     Recipe { program: program.to_owned(), args, env, log, piped, ends_by_signal }

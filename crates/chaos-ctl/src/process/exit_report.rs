@@ -1,0 +1,92 @@
+//! The file in which a node says why it exits. `docs/operations.md` describes it.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+
+use super::node_process::Exit;
+
+/// The environment variable that names the file. Programs that do not know it write no file.
+pub(crate) const VARIABLE: &str = "RAFT_EXIT_FILE";
+
+/// An exit that a fault may cause: its exit code, and its cause in the file.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ExitKind(i32, &'static str);
+
+impl ExitKind {
+    /// A running node could not open a file.
+    pub(crate) const OPEN_FILES: Self = Self(1, "open_files");
+    /// The disk of a running node reported an error.
+    pub(crate) const DISK_ERROR: Self = Self(1, "disk_error");
+    /// A node did not start, because a file is damaged.
+    pub(crate) const DAMAGED: Self = Self(2, "damaged");
+}
+
+/// The file of one node.
+#[derive(Clone, Debug)]
+pub(crate) struct ExitReport(PathBuf);
+
+#[derive(Deserialize)]
+struct ReportedCause {
+    cause: String,
+}
+
+impl ExitReport {
+    /// The file of the node with this log.
+    pub(crate) fn beside(log: &Path) -> Self {
+        Self(log.with_extension("exit"))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// Removes the report of an earlier process. The next process may be a program that writes none.
+    pub(super) fn remove(&self) {
+        drop(fs::remove_file(&self.0));
+    }
+
+    /// Whether the exit is of this kind. For a program that names no cause, the exit code decides.
+    pub(crate) fn confirms(&self, exit: &Exit, ExitKind(code, cause): ExitKind) -> bool {
+        let text = fs::read(&self.0).unwrap_or_default();
+        let reported = serde_json::from_slice::<ReportedCause>(&text).ok();
+        exit.status.code() == Some(code) && reported.is_none_or(|it| it.cause == cause)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::ExitStatusExt as _;
+    use std::process::ExitStatus;
+    use std::time::Duration;
+
+    use super::*;
+    use crate::NodeId;
+    use crate::process::procfs::ProcessIdentity;
+
+    #[test]
+    fn code_and_cause_decide_and_the_log_does_not() {
+        let dir = tempfile::tempdir().unwrap();
+        let report = ExitReport::beside(&dir.path().join("n1.log"));
+        let confirms = |status| {
+            let exit = Exit {
+                id: NodeId(1),
+                identity: ProcessIdentity::of(i32::try_from(std::process::id()).unwrap()).unwrap(),
+                status: ExitStatus::from_raw(status),
+                ending: None,
+                uptime: Duration::from_secs(1),
+                ends_by_signal: false,
+                tail: vec!["Too many open files".to_owned()],
+            };
+            report.confirms(&exit, ExitKind::OPEN_FILES)
+        };
+        let (code_1, code_2, abort) = (1 << 8, 2 << 8, 6);
+        for (cause, expected) in [("open_files", true), ("diverged", false), ("later", false)] {
+            fs::write(report.path(), format!("{{\"cause\": \"{cause}\"}}\n")).unwrap();
+            assert_eq!([code_1, code_2, abort].map(confirms), [expected, false, false], "{cause}");
+        }
+        report.remove();
+        assert_eq!([code_1, code_2, abort].map(confirms), [true, false, false], "an older program");
+    }
+}
