@@ -98,7 +98,7 @@ fn load<S: StateMachine>(
         let thread = std::thread::Builder::new().name("loading".to_owned());
         match thread.spawn_scoped(scope, || store.run(job)) {
             Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
-            Err(error) => fatal::end(format_args!("could not load a snapshot: {error}")),
+            Err(error) => fatal::end(&error, format_args!("could not load a snapshot: {error}")),
         }
     })
 }
