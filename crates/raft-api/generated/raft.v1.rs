@@ -2,7 +2,7 @@
 /// Identifies a write of a client, so that the cluster recognises a repetition.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Session {
-    /// The id from OpenSession.
+    /// The id from OpenSession. With TLS, the session is unknown to clients with another name in their certificate.
     #[prost(uint64, tag = "1")]
     pub id: u64,
     /// The number of the write. The client numbers its writes from 1. A repeated write keeps its number.
@@ -1549,7 +1549,8 @@ pub struct GetIdentityResponse {
     /// confirm this with `tls: off`.
     #[prost(bool, tag = "14")]
     pub is_open: bool,
-    /// A checksum of the rights that the node gives to clients. Only nodes with TLS have one.
+    /// A checksum of the rights that the node gives to clients. Only nodes with TLS have one. It is 0x147e9acc if
+    /// the cluster file has no section `access`.
     #[prost(fixed32, optional, tag = "15")]
     pub rights_checksum: ::core::option::Option<u32>,
     /// Why the node keeps its old certificates or rights, although their files have changed. Usually empty.
@@ -1611,6 +1612,19 @@ pub struct GetMemoryResponse {
     /// the disk.
     #[prost(bool, tag = "9")]
     pub snapshot_needs_space: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetDigestRequest {}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetDigestResponse {
+    /// The last entry that the node has applied, and the hash of all entries and their results, as in StatusResponse.
+    #[prost(uint64, tag = "1")]
+    pub applied_index: u64,
+    #[prost(fixed64, tag = "2")]
+    pub state_hash: u64,
+    /// The state machine's hash of its data after this entry. The key-value store has none.
+    #[prost(fixed64, optional, tag = "3")]
+    pub digest: ::core::option::Option<u64>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct BackupRequest {}
@@ -1803,6 +1817,31 @@ pub mod cluster_rpc_client {
                 .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetMemory"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns a hash of the data that the node's state machine has now, if the state machine computes one.
+        pub async fn get_digest(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetDigestRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetDigestResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/GetDigest",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetDigest"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Sends a file with a snapshot of the state, which contains every write that was acknowledged before the request.
         /// `raft-server restore` makes a new cluster from it. Every member serves this call, one backup at a time. It needs
         /// the leader only to learn which writes were acknowledged.
@@ -1874,6 +1913,16 @@ pub mod cluster_rpc_server {
             request: tonic::Request<super::GetMemoryRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetMemoryResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Returns a hash of the data that the node's state machine has now, if the state machine computes one.
+        async fn get_digest(
+            &self,
+            request: tonic::Request<super::GetDigestRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetDigestResponse>,
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
@@ -2088,6 +2137,51 @@ pub mod cluster_rpc_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetMemorySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/GetDigest" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetDigestSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::GetDigestRequest>
+                    for GetDigestSvc<T> {
+                        type Response = super::GetDigestResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetDigestRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::get_digest(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetDigestSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

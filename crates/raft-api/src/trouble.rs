@@ -21,6 +21,11 @@ pub const PEER_PORT: &str = "this port is for the nodes of the cluster";
 /// code of an invalid command.
 pub const DENIED: &str = "access denied";
 
+/// The checksum of the rights on a node with TLS and without a section `access`. This constant is
+/// internal to the programs of this workspace.
+#[doc(hidden)]
+pub const UNRESTRICTED_CHECKSUM: u32 = 0x147e_9acc;
+
 /// If the disk of a member is full, describes the effect and the remedy.
 pub fn full_disk(status: &StatusResponse) -> Option<String> {
     let effect = match status.disk_space() {

@@ -1,6 +1,7 @@
 //! The client, its session, and its reads and writes.
 
 mod backup;
+mod digest;
 mod follower_reads;
 mod leader;
 mod memory;

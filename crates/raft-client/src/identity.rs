@@ -50,6 +50,15 @@ pub struct NodeIdentity {
     pub reload_error: Option<String>,
     /// The days until the certificate of the node or of an authority expires, if they are few.
     pub certificate_days_left: Option<i64>,
+    /// The level of the formats that the cluster uses. 0 if the node does not report it, like the next
+    /// three numbers.
+    pub level: u32,
+    /// The highest level that the node's program supports.
+    pub level_max: u32,
+    /// The version of the state machine's rules that the cluster uses.
+    pub rules: u32,
+    /// The newest version of these rules that the node's program knows.
+    pub rules_max: u32,
 }
 
 impl NodeIdentity {
@@ -106,6 +115,10 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             rights_checksum: answer.rights_checksum,
             reload_error: Some(answer.reload_error).filter(|error| !error.is_empty()),
             certificate_days_left: answer.certificate_days_left,
+            level: answer.level,
+            level_max: answer.level_max,
+            rules: answer.rules,
+            rules_max: answer.rules_max,
         }
     }
 }

@@ -5,11 +5,15 @@
 //! kind u8 · the log's time u64 (ms) · rest, all little-endian
 //! 0 command            rest: the command
 //! 1 session command    rest: session u64 · sequence u64 · first outstanding u64 · the command
-//! 2 open session       rest: time to live u64 (ms) · from level 2 on: id u64
+//! 2 open session       rest: time to live u64 (ms) · from level 2 on: id u64 · from level 4 on: the
+//!                      name of the client, which may be empty
 //! 3 check              rest: index u64 · state hash u64 · node u64 · from level 3 on, if the state
 //!                      machine has a digest: digest u64; its time is 0 (none)
 //! 4 upgrade            rest: level u64 · cluster id u64 · for level 3 or above: version of the state
-//!                      machine's rules u64; its time is 0 (none)
+//!                      machine's rules u64 · for level 4 or above: the name of the state machine; its
+//!                      time is 0 (none)
+//! 5 client's command   from level 4 on; rest: session u64 · sequence u64 · first outstanding u64 ·
+//!                      length of the name u64 · the name of the client · the command
 //! ```
 //!
 //! Programs panic when they apply an entry of a level that they do not understand.
@@ -18,10 +22,11 @@ use std::mem;
 
 use bytes::{Buf as _, Bytes, TryGetError};
 use raft_core::pack::BytesArena;
-use raft_core::{Index, NodeId};
+use raft_core::{Entry, Index, NodeId, Payload};
 
 use crate::check::Check;
 use crate::request::SessionHeader;
+use crate::sessions::Owner;
 
 /// The content of an entry, and the log's time when the leader proposed it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +41,8 @@ pub(crate) struct Envelope {
 pub(crate) enum Content {
     Command {
         session: Option<SessionHeader>,
+        /// The client that sent the command. Only an entry with a session contains it.
+        client: Owner,
         command: Bytes,
     },
     /// The entry contains the time to live, because every replica must use the same value.
@@ -43,6 +50,8 @@ pub(crate) enum Content {
         ttl_ms: u64,
         /// A random session id. Without it, the index of the entry is the session id.
         id: Option<u64>,
+        /// Only an entry with an id contains the client.
+        client: Owner,
     },
     /// A hash of the leader's state.
     Check(Check),
@@ -52,15 +61,17 @@ pub(crate) enum Content {
 
 /// Raises the level of the formats that a cluster uses and the version of the state machine's rules,
 /// and gives the cluster an id if it has none.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Upgrade {
     pub(crate) level: u64,
     pub(crate) cluster_id: u64,
     /// `None` if the version stays.
     pub(crate) rules: Option<u64>,
+    /// The name of the state machine. Empty below level 4. Only an entry with `rules` contains it.
+    pub(crate) machine: Bytes,
 }
 
-/// Maximum number of bytes before a command: the kind and five numbers.
+/// Maximum number of bytes before the names and the command: the kind and five numbers.
 const HEAD_MAX: usize = 41;
 
 const COMMAND: u8 = 0;
@@ -68,29 +79,38 @@ const SESSION_COMMAND: u8 = 1;
 const OPEN_SESSION: u8 = 2;
 const CHECK: u8 = 3;
 const UPGRADE: u8 = 4;
+const CLIENT_COMMAND: u8 = 5;
 
 impl Envelope {
     /// Encodes the envelope into memory that it shares with other small entries.
     pub(crate) fn encode(&self, packer: &mut BytesArena) -> Bytes {
         let mut head = [0; HEAD_MAX];
-        let (kind, numbers, command): (_, &[u64], &[u8]) = match &self.content {
-            Content::Command { session: None, command } => (COMMAND, &[], command),
-            Content::Command { session: Some(it), command } => {
-                (SESSION_COMMAND, &[it.id, it.sequence, it.first_outstanding], command)
+        let (kind, numbers, name, command): (_, &[u64], &[u8], &[u8]) = match &self.content {
+            Content::Command { session: None, command, .. } => (COMMAND, &[], &[], command),
+            Content::Command { session: Some(it), client, command } if client.is_anonymous() => {
+                (SESSION_COMMAND, &[it.id, it.sequence, it.first_outstanding], &[], command)
             }
-            Content::OpenSession { ttl_ms, id: None } => (OPEN_SESSION, &[*ttl_ms], &[]),
-            Content::OpenSession { ttl_ms, id: Some(id) } => (OPEN_SESSION, &[*ttl_ms, *id], &[]),
-            Content::Upgrade(Upgrade { level, cluster_id, rules: None }) => {
-                (UPGRADE, &[*level, *cluster_id], &[])
+            Content::Command { session: Some(it), client: Owner(name), command } => (
+                CLIENT_COMMAND,
+                &[it.id, it.sequence, it.first_outstanding, name.len() as u64],
+                name,
+                command,
+            ),
+            Content::OpenSession { ttl_ms, id: None, .. } => (OPEN_SESSION, &[*ttl_ms], &[], &[]),
+            Content::OpenSession { ttl_ms, id: Some(id), client: Owner(name) } => {
+                (OPEN_SESSION, &[*ttl_ms, *id], name, &[])
             }
-            Content::Upgrade(Upgrade { level, cluster_id, rules: Some(rules) }) => {
-                (UPGRADE, &[*level, *cluster_id, *rules], &[])
+            Content::Upgrade(Upgrade { level, cluster_id, rules: None, .. }) => {
+                (UPGRADE, &[*level, *cluster_id], &[], &[])
+            }
+            Content::Upgrade(Upgrade { level, cluster_id, rules: Some(rules), machine }) => {
+                (UPGRADE, &[*level, *cluster_id, *rules], machine, &[])
             }
             Content::Check(Check { index, hash, by, digest: None }) => {
-                (CHECK, &[index.0, *hash, by.0], &[])
+                (CHECK, &[index.0, *hash, by.0], &[], &[])
             }
             Content::Check(Check { index, hash, by, digest: Some(digest) }) => {
-                (CHECK, &[index.0, *hash, by.0, *digest], &[])
+                (CHECK, &[index.0, *hash, by.0, *digest], &[], &[])
             }
         };
         head[0] = kind;
@@ -98,7 +118,7 @@ impl Envelope {
         let numbers = [self.clock_ms].into_iter().chain(numbers.iter().copied());
         let count =
             numbers.zip(places).map(|(number, place)| *place = number.to_le_bytes()).count();
-        packer.pack(&[&head[..=8 * count], command])
+        packer.pack(&[&head[..=8 * count], name, command])
     }
 
     /// Decodes an envelope. Returns `None` for bytes that [`Envelope::encode`] cannot have written:
@@ -108,23 +128,35 @@ impl Envelope {
         let kind = data.try_get_u8().ok()?;
         let clock_ms = data.try_get_u64_le().ok()?;
         let content = match kind {
-            COMMAND => Content::Command { session: None, command: mem::take(&mut data) },
-            SESSION_COMMAND => {
+            COMMAND => {
+                let command = mem::take(&mut data);
+                Content::Command { session: None, client: Owner::ANONYMOUS, command }
+            }
+            SESSION_COMMAND | CLIENT_COMMAND => {
                 let session = SessionHeader {
                     id: data.try_get_u64_le().ok()?,
                     sequence: data.try_get_u64_le().ok()?,
                     first_outstanding: data.try_get_u64_le().ok()?,
                 };
-                Content::Command { session: Some(session), command: mem::take(&mut data) }
+                let client =
+                    if kind == CLIENT_COMMAND { client(&mut data)? } else { Owner::ANONYMOUS };
+                Content::Command { session: Some(session), client, command: mem::take(&mut data) }
             }
             OPEN_SESSION => {
                 let ttl_ms = data.try_get_u64_le().ok()?;
-                Content::OpenSession { ttl_ms, id: last_number(&mut data).ok()? }
+                let id = last_number(&mut data).ok()?;
+                Content::OpenSession { ttl_ms, id, client: Owner(mem::take(&mut data)) }
             }
             UPGRADE => {
                 let level = data.try_get_u64_le().ok()?;
                 let cluster_id = data.try_get_u64_le().ok()?;
-                Content::Upgrade(Upgrade { level, cluster_id, rules: last_number(&mut data).ok()? })
+                let rules = last_number(&mut data).ok()?;
+                Content::Upgrade(Upgrade {
+                    level,
+                    cluster_id,
+                    rules,
+                    machine: mem::take(&mut data),
+                })
             }
             CHECK => Content::Check(Check {
                 index: Index(data.try_get_u64_le().ok()?),
@@ -136,6 +168,22 @@ impl Envelope {
         };
         data.is_empty().then_some(Self { clock_ms, content })
     }
+}
+
+impl Content {
+    /// Decodes the content of an entry. `None` if the entry has no data that this program can read.
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+        match &entry.payload {
+            Payload::Data(data) => Some(Envelope::decode(data.clone())?.content),
+            Payload::Noop | Payload::Config(_) => None,
+        }
+    }
+}
+
+/// Decodes the name of a client after its length.
+fn client(data: &mut Bytes) -> Option<Owner> {
+    let length = usize::try_from(data.try_get_u64_le().ok()?).ok()?;
+    (1..=data.len()).contains(&length).then(|| Owner(data.split_to(length)))
 }
 
 /// Decodes the last number of an entry, if there is one.
@@ -154,21 +202,26 @@ mod tests {
             clock_ms in any::<u64>(),
             session in any::<Option<(u64, u64, u64)>>(),
             command in proptest::collection::vec(any::<u8>(), 0..40),
+            name in "[a-z]{0,9}",
         ) {
+            let name_if = |has_one: bool| if has_one { Bytes::from(name.clone()) } else { Bytes::new() };
             let session = session.map(|(id, sequence, first_outstanding)| {
                 SessionHeader { id, sequence, first_outstanding }
             });
-            let content = Content::Command { session, command: command.into() };
+            let client = Owner(name_if(session.is_some()));
+            let content = Content::Command { session, client, command: command.into() };
             let envelope = Envelope { clock_ms, content };
             prop_assert_eq!(Envelope::decode(envelope.encode(&mut BytesArena::default())), Some(envelope));
             for id in [None, Some(!clock_ms)] {
-                let content = Content::OpenSession { ttl_ms: clock_ms, id };
+                let client = Owner(name_if(id.is_some()));
+                let content = Content::OpenSession { ttl_ms: clock_ms, id, client };
                 let envelope = Envelope { clock_ms, content };
                 let bytes = envelope.encode(&mut BytesArena::default());
                 prop_assert_eq!(Envelope::decode(bytes), Some(envelope));
             }
             for more in [None, Some(clock_ms ^ 7)] {
-                let upgrade = Upgrade { level: clock_ms, cluster_id: !clock_ms, rules: more };
+                let machine = name_if(more.is_some());
+                let upgrade = Upgrade { level: clock_ms, cluster_id: !clock_ms, rules: more, machine };
                 let (index, by) = (Index(clock_ms), NodeId(clock_ms ^ 5));
                 let check = Check { index, hash: !clock_ms, by, digest: more };
                 for content in [Content::Upgrade(upgrade), Content::Check(check)] {
@@ -181,7 +234,7 @@ mod tests {
 
         #[test]
         fn garbage_is_refused_or_read_never_a_panic(
-            bytes in proptest::collection::vec(any::<u8>(), 0..40),
+            bytes in proptest::collection::vec(prop_oneof![9 => Just(0), 3 => 0..7_u8, 1 => any::<u8>()], 0..60),
         ) {
             if let Some(envelope) = Envelope::decode(bytes.clone().into()) {
                 prop_assert_eq!(envelope.encode(&mut BytesArena::default()), Bytes::from(bytes));

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use raft_core::LogId;
 
 use crate::disk::UNFINISHED_RECOVERY;
+use crate::machine_name;
 
 /// The disk refused an operation. The error is final for the writer: after a failed write or sync,
 /// the content of the file is unknown, and a second sync may report success although the data is
@@ -108,6 +109,13 @@ impl DiskError {
         self.source.raw_os_error() == Some(EIO)
     }
 
+    /// Whether the disk works, and the data belongs to another state machine. This method is internal to
+    /// the programs of this workspace.
+    #[doc(hidden)]
+    pub fn is_of_other_machine(&self) -> bool {
+        machine_name::is_mismatch(&self.source)
+    }
+
     /// Copies the error, so that later callers get it, too.
     #[must_use]
     pub fn again(&self) -> Self {
@@ -130,6 +138,9 @@ impl StorageError {
                 "the disk failed, and the files may be intact: check the system log, and start the node again \
                  when the disk works",
             ),
+            Self::Disk(error) if error.is_of_other_machine() => {
+                Some("the data is unchanged: use the program of its state machine")
+            }
             Self::Disk(_) => None,
             Self::Damaged(_) => Some(
                 "restore the file as it was when the node stopped. Do not delete it, and do not start the node with \

@@ -19,6 +19,7 @@ use crate::disk::{self, Disk};
 use crate::error::{During as _, StorageError};
 use crate::identity::Identity;
 use crate::inspection::{Inspection, inspect};
+use crate::machine_name;
 use crate::random::mix;
 use crate::snapshot::SnapshotStore;
 use crate::state::{LEVEL_MAX, State};
@@ -102,6 +103,7 @@ pub fn force_new_cluster<S: StateMachine>(
     if identity.cluster == new.cluster {
         return Err(ForceNewClusterError::SameCluster { dir: from.into(), name: name.clone() });
     }
+    machine_name::check_log::<S>(&old.log.entries, from)?;
     let store = SnapshotStore::look(Arc::clone(looking), from, identity.cluster);
     let mut state = match &old.log.snapshot {
         Some(meta) => store.load(meta)?,

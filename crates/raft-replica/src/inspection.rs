@@ -12,9 +12,11 @@ use crate::disk::{Disk, is_temporary};
 use crate::envelope::{Content, Envelope, Upgrade};
 use crate::error::{During as _, StorageError};
 use crate::identity::Identity;
+use crate::machine_name;
 use crate::request::SessionHeader;
 use crate::snapshot::SnapshotStore;
 use crate::state;
+use crate::state_machine::StateMachine;
 use crate::wal::inspection::{self as log, LogInspection};
 
 /// The content of a data directory.
@@ -91,6 +93,21 @@ impl Inspection {
         in_snapshot.chain(in_log.map(|(_level, id)| id)).find(|&id| id != 0)
     }
 
+    /// Reads the state as a node with the state machine `S` does when it starts, and adds a problem if
+    /// that fails. `disk` and `root` must be those of the inspection. This method is internal to the
+    /// programs of this workspace.
+    #[doc(hidden)]
+    pub fn check_state<S: StateMachine>(&mut self, disk: &Arc<dyn Disk>, root: &Path) {
+        let Some(identity) = self.identity.as_ref().filter(|_| self.problems.is_empty()) else {
+            return;
+        };
+        let store = SnapshotStore::look(Arc::clone(disk), root, identity.cluster);
+        let load = |meta| store.load::<S>(meta).map(drop);
+        let checked = machine_name::check_log::<S>(&self.log.entries, root)
+            .and_then(|()| self.log.snapshot.as_ref().map_or(Ok(()), load));
+        self.problems.extend(checked.err());
+    }
+
     /// Whether the directory is new, so that a node can start in it.
     pub fn is_empty(&self) -> bool {
         self.identity.is_none() && self.problems.is_empty()
@@ -156,7 +173,7 @@ impl EntryInspection {
             Payload::Data(data) => match Envelope::decode(data.clone()) {
                 None => (None, EntryContent::Unknown),
                 Some(Envelope { clock_ms, content }) => match content {
-                    Content::Command { session, command } => {
+                    Content::Command { session, command, client: _ } => {
                         (Some(clock_ms), EntryContent::Command { session, command })
                     }
                     Content::OpenSession { ttl_ms, .. } => {
@@ -174,7 +191,7 @@ impl EntryInspection {
 
     /// The id of the session that an entry opens. `None` for other entries.
     pub fn session(entry: &Entry) -> Option<u64> {
-        match content(entry)? {
+        match Content::of(entry)? {
             Content::OpenSession { id, .. } => Some(id.unwrap_or(entry.id.index.0)),
             Content::Command { .. } | Content::Check(_) | Content::Upgrade(_) => None,
         }
@@ -183,17 +200,10 @@ impl EntryInspection {
     /// The new level of the cluster, and the cluster's id if it had none before. `None` for entries
     /// that do not raise the level.
     pub fn upgrade(entry: &Entry) -> Option<(u64, u64)> {
-        match content(entry)? {
-            Content::Upgrade(Upgrade { level, cluster_id, rules: _ }) => Some((level, cluster_id)),
+        match Content::of(entry)? {
+            Content::Upgrade(Upgrade { level, cluster_id, .. }) => Some((level, cluster_id)),
             Content::Command { .. } | Content::Check(_) | Content::OpenSession { .. } => None,
         }
-    }
-}
-
-fn content(entry: &Entry) -> Option<Content> {
-    match &entry.payload {
-        Payload::Data(data) => Some(Envelope::decode(data.clone())?.content),
-        Payload::Noop | Payload::Config(_) => None,
     }
 }
 

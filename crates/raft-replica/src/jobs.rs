@@ -8,6 +8,7 @@ use raft_core::{Input, LogId, Membership, SnapshotCommand, SnapshotMeta, Token};
 
 use crate::backup::BackupRequest;
 use crate::error::{DiskError, StorageError};
+use crate::machine_name;
 use crate::snapshot::{SnapshotReader, SnapshotStore};
 use crate::state::{State, StateImage};
 use crate::state_machine::StateMachine;
@@ -195,6 +196,7 @@ pub(crate) fn read_state<S: StateMachine>(
     let of_other_program = |what| StorageError::Version { path: path.into(), offset, what };
     let state = State::restore(payload).map_err(|error| match error.kind() {
         _ if error.raw_os_error().is_some() => DiskError::new("read", path, error).into(),
+        _ if machine_name::is_mismatch(&error) => DiskError::new("use", path, error).into(),
         io::ErrorKind::Unsupported => of_other_program(error.to_string()),
         _ => of_other_program(format!(
             "the file is intact, but this program cannot read its state: {error}"

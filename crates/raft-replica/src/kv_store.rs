@@ -23,6 +23,8 @@ pub struct KvImage(StoreImage);
 impl StateMachine for KvStore {
     type Image = KvImage;
 
+    const NAME: &'static str = "raft-kv";
+
     fn apply(&mut self, command: &Bytes) -> Bytes {
         if SMALL_MAX < command.len() {
             self.0.apply_and_keep(command)

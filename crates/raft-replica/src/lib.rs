@@ -20,6 +20,7 @@
 //! crate knows no keys and no values. It has no threads and no clock, and accesses files only through
 //! [`Disk`]. So the simulator runs the same code as the server.
 
+mod applying;
 mod backup;
 mod bytes_io;
 mod check;
@@ -33,6 +34,7 @@ mod jobs;
 #[cfg(feature = "kv")]
 mod kv_store;
 mod log_time;
+mod machine_name;
 mod open;
 mod random;
 mod recording;
@@ -47,6 +49,7 @@ mod state_machine;
 mod status;
 mod wal;
 
+pub use applying::take_unfinished_entry;
 pub use backup::{Backup, BackupFile};
 pub use check::Divergence;
 pub use disk::{Disk, DiskFile, ReadOnlyDisk, RealDisk};
@@ -59,13 +62,14 @@ pub use inspection::{EntryContent, EntryInspection, Inspection, SnapshotInspecti
 pub use jobs::{SnapshotDone, SnapshotJob};
 #[cfg(feature = "kv")]
 pub use kv_store::{KvImage, KvStore};
-pub use open::{OpenError, OpenReport, Opened, Options, open};
+pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level};
 pub use recording::RecordSink;
 #[doc(hidden)]
 pub use replica::Reachability;
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
 pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup};
+pub use sessions::Owner;
 pub use snapshot::{SnapshotReader, SnapshotStore, Staged, check_snapshot};
 pub use state::LEVEL_MAX;
 pub use state_machine::{Image, Invalid, StateMachine};

@@ -13,6 +13,7 @@ use crate::check::CheckPolicy;
 use crate::disk::{DirLock, Disk, create_dir_all};
 use crate::error::{During as _, LockError, StorageError};
 use crate::identity::Identity;
+use crate::machine_name;
 use crate::random::{Random, mix};
 use crate::recording::RecordSink;
 use crate::replica::{Policy, Replica};
@@ -153,9 +154,22 @@ pub fn open<S: StateMachine>(
     empty: impl FnOnce() -> S,
     now: Instant,
 ) -> Result<Opened<S>, OpenError> {
+    open_at_level(disk, dir, (options, LEVEL_MAX), empty, now)
+}
+
+/// Like [`open()`], but a new cluster begins at `level`, as with an older program. This function is
+/// internal to the tests and the simulator of this workspace.
+#[doc(hidden)]
+pub fn open_at_level<S: StateMachine>(
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+    (options, level): (Options, u32),
+    empty: impl FnOnce() -> S,
+    now: Instant,
+) -> Result<Opened<S>, OpenError> {
     create_dir_all(&**disk, dir).map_err(StorageError::Disk)?;
     let lock = disk.lock(dir)?;
-    let (identity, founded_at, created) = identify(&**disk, dir, &options)?;
+    let (identity, founded_at, created) = identify(&**disk, dir, &options, level)?;
     let Contents { log: (wal, recovered, log), snapshots, state } =
         read(disk, dir, &identity, options.segment_bytes, empty)?;
     let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
@@ -211,6 +225,7 @@ fn read<S: StateMachine>(
         let log = Wal::open_synced(Arc::clone(disk), dir, &options)?;
         let snapshots = SnapshotStore::open_synced(Arc::clone(disk), dir, identity.cluster)?;
         let (_, recovered, _) = &log;
+        machine_name::check_log::<S>(&recovered.entries, dir)?;
         let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
         let state = match &recovered.snapshot {
             Some(meta) => snapshots.load(meta).map_err(|error| error.vouching(last))?,
@@ -233,6 +248,7 @@ fn identify(
     disk: &dyn Disk,
     dir: &Path,
     options: &Options,
+    level: u32,
 ) -> Result<(Identity, u32, bool), OpenError> {
     let Some((found, founded_at)) = Identity::find(disk, dir)? else {
         let identity = Identity {
@@ -243,7 +259,7 @@ fn identify(
             bootstrap: options.bootstrap.clone(),
         };
         // A node that joins a cluster learns the cluster's level from the leader.
-        let level = if identity.bootstrap.is_empty() { 1 } else { LEVEL_MAX };
+        let level = if identity.bootstrap.is_empty() { 1 } else { level };
         identity.create_at_level(disk, dir, options.segment_bytes, level)?;
         return Ok((identity, level, true));
     };

@@ -11,6 +11,7 @@ mod catch_up;
 mod founding;
 mod leading;
 mod memory;
+mod repetitions;
 mod results;
 mod snapshots;
 mod space;
@@ -42,7 +43,8 @@ use crate::log_time::LogTime;
 use crate::random::Random;
 use crate::recording::RecordSink;
 use crate::request::{Answer, Consistency, Outcome, Refused, Request, RequestKind};
-use crate::state::{LEVEL_OF_RULES, State};
+use crate::sessions::Owner;
+use crate::state::{LEVEL_OF_NAMES, LEVEL_OF_RULES, State};
 use crate::state_machine::{Invalid, StateMachine};
 use crate::status::Status;
 
@@ -194,40 +196,67 @@ impl<S: StateMachine> Replica<S> {
     /// is used only while no entry of the log contains a time. After that, the log's time advances
     /// with `now`.
     pub fn propose(&mut self, now: Instant, clock_ms: u64, requests: Vec<Request>) {
+        let anonymous = requests.into_iter().map(|request| (Owner::ANONYMOUS, request));
+        self.propose_for(now, clock_ms, anonymous.collect());
+    }
+
+    /// Like [`Replica::propose`], with the client that the driver has authenticated for each request.
+    /// This method is internal to the programs of this workspace.
+    #[doc(hidden)]
+    pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
         // Without its state, a leader can check neither the commands nor the quota.
         let is_busy = (self.is_loading() && self.is_leader()).then_some(Refused::Overloaded);
         if let Some(refused) = self.refuses_for_space().then_some(Refused::DiskFull).or(is_busy) {
-            for Request { token, .. } in requests {
-                self.answer(token, Outcome::Refused(refused.clone()));
+            for (client, request) in requests {
+                self.refuse_write(&client, &request, refused.clone());
             }
             return;
         }
         self.begin_to_lead(now);
         let clock_ms = self.time_of_log(now, clock_ms);
-        let mut proposals = Vec::with_capacity(requests.len());
-        let mut growth = self.growth_before(&requests);
-        for Request { token, kind } in requests {
-            let content = match kind {
-                RequestKind::OpenSession => {
-                    let id = (2 <= self.level_of_log()).then(|| self.random.next());
-                    Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id }
-                }
-                RequestKind::Command { session, command } => {
-                    if let Err(Invalid(text)) = self.state.machine.validate(&command) {
-                        self.answer(token, Outcome::Refused(Refused::Invalid(text)));
-                        continue;
-                    }
-                    if growth.as_mut().is_some_and(|growth| self.exceeds_quota(&command, growth)) {
-                        self.answer(token, Outcome::Refused(Refused::DiskFull));
-                        continue;
-                    }
-                    Content::Command { session, command }
-                }
-            };
-            let data = Envelope { clock_ms, content }.encode(&mut self.packer);
-            proposals.push(Proposal { token, data });
+        let (mut proposals, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
+        let mut growth = self.growth_before(requests.iter().map(|(_, request)| request));
+        for (client, request) in requests {
+            match self.objection(&request.kind, growth.as_mut()) {
+                None => proposals.push(self.proposal(clock_ms, client, request)),
+                Some(why) => refused.push((client, request, why)),
+            }
         }
         self.node.step(now, Input::Propose(proposals));
+        self.refuse_new_writes(now, clock_ms, refused);
+    }
+
+    /// The reason why a request must not enter the log, unless it repeats a write.
+    fn objection(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
+        let RequestKind::Command { command, .. } = kind else { return None };
+        if let Err(Invalid(text)) = self.state.machine.validate(command) {
+            return Some(Refused::Invalid(text));
+        }
+        growth
+            .is_some_and(|growth| self.exceeds_quota(command, growth))
+            .then_some(Refused::DiskFull)
+    }
+
+    /// Encodes a request in the format of the log's level.
+    fn proposal(
+        &mut self,
+        clock_ms: u64,
+        client: Owner,
+        Request { token, kind }: Request,
+    ) -> Proposal {
+        let level = self.level_of_log();
+        let client = if LEVEL_OF_NAMES <= level { client } else { Owner::ANONYMOUS };
+        let content = match kind {
+            RequestKind::OpenSession => {
+                let id = (2 <= level).then(|| self.random.next());
+                Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id, client }
+            }
+            RequestKind::Command { session, command } => {
+                Content::Command { session, client, command }
+            }
+        };
+        let data = Envelope { clock_ms, content }.encode(&mut self.packer);
+        Proposal { token, data }
     }
 
     /// Starts a query of a client.
@@ -392,6 +421,13 @@ impl<S: StateMachine> Replica<S> {
             duplicates: self.duplicates,
             ..Status::of_node(&self.node, now)
         }
+    }
+
+    /// The digest of the state machine after the entry [`Replica::applied`]. `None` if it has none, or
+    /// while a snapshot replaces the state. This method is internal to the programs of this workspace.
+    #[doc(hidden)]
+    pub fn digest(&self) -> Option<u64> {
+        self.state.machine.digest().filter(|_| self.loading.is_none())
     }
 
     /// The consensus node, read-only.

@@ -7,10 +7,15 @@
 //!
 //! From level 2 on, the results that are kept have limits in bytes, see [`kept`]. At level 1 they
 //! have none, because a replica of an older program would otherwise give different answers.
+//!
+//! From level 4 on, a session has an [`Owner`]. Below it, entries name no clients, so all sessions are
+//! anonymous.
 
 mod answers;
 mod kept;
+mod owner;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -20,12 +25,14 @@ use raft_core::LogId;
 
 use self::answers::Answers;
 use self::kept::Kept;
+pub use self::owner::Owner;
 use crate::bytes_io::{get_bytes, get_log_id, get_u64, put_bytes, put_log_id, put_u64};
 use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
+use crate::state::LEVEL_OF_NAMES;
 
-/// Maximum number of sessions. If another session is opened, the session that was idle longest
-/// ends.
+/// Maximum number of sessions. If another session is opened, one of them ends, see
+/// [`Table::displaced_by`].
 const SESSIONS_MAX: usize = 16_384;
 
 /// Maximum number of unconfirmed answers in a session. A client that needs more has an error.
@@ -61,6 +68,7 @@ pub(crate) struct Table {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Session {
+    owner: Owner,
     ttl_ms: u64,
     used_ms: u64,
     /// Index of the last entry that used the session. 0 if this was at level 1, because snapshots
@@ -122,35 +130,44 @@ impl Sessions {
         self.drop_oldest_results();
     }
 
-    /// Opens a session for the entry at `index`. Uses this id, or another id if this one is taken.
-    pub(crate) fn open(&mut self, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
+    /// Opens a session of `owner` for the entry at `index`. Uses this id, or another id if this one is
+    /// taken.
+    pub(crate) fn open(&mut self, owner: &Owner, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
         let table = &mut self.table;
-        if SESSIONS_MAX <= table.open.len() {
-            // Several sessions may have the same time. The index distinguishes them.
-            let idle = table.open.iter().min_by_key(|(_, it)| (it.used_at, it.used_ms));
-            if let Some(ended) = idle.map(|(&id, _)| id).and_then(|id| table.open.remove(&id)) {
-                self.kept.end(&ended);
-            }
+        if SESSIONS_MAX <= table.open.len()
+            && let Some(ended) = table.displaced_by(owner).and_then(|id| table.open.remove(&id))
+        {
+            self.kept.end(&ended);
         }
         // In messages, 0 means no session.
         while id == 0 || table.open.contains_key(&id) {
             id = mix(id);
         }
         let (used_ms, used_at) = (table.clock_ms, if table.is_limited { index } else { 0 });
-        let session = Session { ttl_ms, used_ms, used_at, ..Session::default() };
+        let session =
+            Session { owner: owner.detached(), ttl_ms, used_ms, used_at, ..Session::default() };
         table.open.insert(id, Arc::new(session));
         id
     }
 
-    /// Checks the write in the entry at `index`, and drops the answers that the client has
+    /// Checks the write of `client` in the entry at `index`, and drops the answers that the client has
     /// confirmed.
-    pub(crate) fn look_up(&mut self, header: &SessionHeader, index: u64) -> Verdict {
+    pub(crate) fn look_up(
+        &mut self,
+        client: &Owner,
+        header: &SessionHeader,
+        index: u64,
+    ) -> Verdict {
         // A session that has ended is an error. Opening a new session instead would be wrong,
         // because the write may have been applied in the old session.
-        let Some(session) = self.table.open.get_mut(&header.id) else {
+        let session = self.table.open.get_mut(&header.id);
+        let Some(session) = session.filter(|session| session.owner.admits(client)) else {
             return Verdict::Refused(Refused::SessionUnknown);
         };
         let session = Arc::make_mut(session);
+        if session.owner.is_anonymous() && !client.is_anonymous() {
+            session.owner = client.detached();
+        }
         session.used_ms = self.table.clock_ms;
         if self.table.is_limited {
             session.used_at = index;
@@ -161,22 +178,20 @@ impl Sessions {
                 session.long_bytes -= self.kept.forget(&fate);
             }
         }
-        if header.sequence < session.first_outstanding {
-            return Verdict::Refused(Refused::SessionStale);
-        }
-        match session.answers.get(header.sequence) {
-            Some(Fate { at, result: Some(result) }) => {
-                return Verdict::Repeat(*at, result.clone());
-            }
-            // The write was applied or refused, but the result has been dropped.
-            Some(Fate { result: None, .. }) => return Verdict::Refused(Refused::SessionStale),
-            None => (),
+        if let Some(verdict) = session.recall(header) {
+            return verdict;
         }
         let is_crowded = self.table.is_limited && self.kept.is_crowded(session.answers.len());
         if ANSWERS_MAX <= session.answers.len() || is_crowded {
             return Verdict::Refused(Refused::Overloaded);
         }
         Verdict::New
+    }
+
+    /// The answer to a write of `client` that was decided before. No later entry can apply this write.
+    pub(crate) fn recall(&self, client: &Owner, header: &SessionHeader) -> Option<Verdict> {
+        let session = self.table.open.get(&header.id);
+        session.filter(|session| session.owner.admits(client))?.recall(header)
     }
 
     /// Keeps a result until the client confirms it, or until there is no room for it.
@@ -212,14 +227,48 @@ impl Sessions {
     }
 }
 
+impl Session {
+    /// The answer to a write that was decided before.
+    fn recall(&self, header: &SessionHeader) -> Option<Verdict> {
+        if header.sequence < self.first_outstanding {
+            return Some(Verdict::Refused(Refused::SessionStale));
+        }
+        Some(match self.answers.get(header.sequence)? {
+            Fate { at, result: Some(result) } => Verdict::Repeat(*at, result.clone()),
+            // The write was applied or refused, but the result has been dropped.
+            Fate { result: None, .. } => Verdict::Refused(Refused::SessionStale),
+        })
+    }
+}
+
 impl Table {
-    /// Writes the format of level 2 if the results have limits, and otherwise that of level 1.
-    pub(crate) fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
+    /// The session that ends if `client` opens a session in the full table: the one that was idle
+    /// longest among those of the owners with the most sessions. The new session counts, too. So a
+    /// client can only end its own sessions, or those of a client that has at least as many.
+    fn displaced_by(&self, client: &Owner) -> Option<u64> {
+        // For each owner, the number of its sessions and the one that was idle longest. Several sessions
+        // may have the same time. The index distinguishes them.
+        let mut owners = BTreeMap::new();
+        for (&id, session) in &self.open {
+            let used = (session.used_at, session.used_ms, id);
+            let new = usize::from(session.owner == *client);
+            let (count, idle) = owners.entry(&session.owner).or_insert((new, used));
+            (*count, *idle) = (*count + 1, used.min(*idle));
+        }
+        let largest = owners.into_values().min_by_key(|&(count, idle)| (Reverse(count), idle));
+        largest.map(|(_, (_, _, id))| id)
+    }
+
+    /// Writes the format of this level.
+    pub(crate) fn write_to(&self, sink: &mut dyn Write, level: u32) -> io::Result<()> {
         put_u64(sink, self.clock_ms)?;
         put_u64(sink, self.swept_ms)?;
         put_u64(sink, self.open.len() as u64)?;
         for (&id, session) in &self.open {
             put_u64(sink, id)?;
+            if LEVEL_OF_NAMES <= level {
+                put_bytes(sink, session.owner.name())?;
+            }
             put_u64(sink, session.ttl_ms)?;
             put_u64(sink, session.used_ms)?;
             if self.is_limited {
@@ -241,14 +290,16 @@ impl Table {
 }
 
 impl Sessions {
-    /// Reads the sessions that [`Table::write_to`] has written, in the format of level 2 or 1.
-    pub(crate) fn read_from(source: &mut dyn Read, is_limited: bool) -> io::Result<Self> {
+    /// Reads the sessions that [`Table::write_to`] has written, in the format of this level.
+    pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
+        let (is_limited, has_owners) = (1 < level, LEVEL_OF_NAMES <= level);
         let (clock_ms, swept_ms) = (get_u64(source)?, get_u64(source)?);
         let mut sessions = Self::default();
         let mut open = BTreeMap::new();
         for _ in 0..get_u64(source)? {
             let id = get_u64(source)?;
             let mut session = Session {
+                owner: if has_owners { Owner(get_bytes(source)?) } else { Owner::ANONYMOUS },
                 ttl_ms: get_u64(source)?,
                 used_ms: get_u64(source)?,
                 used_at: if is_limited { get_u64(source)? } else { 0 },

@@ -6,13 +6,14 @@ use std::io::{self, Read, Write};
 use bytes::Bytes;
 use raft_core::{Entry, LogId, Payload};
 
-use crate::bytes_io::{get_log_id, get_u64, put_log_id, put_u64};
+use crate::bytes_io::{get_bytes, get_log_id, get_u64, put_bytes, put_log_id, put_u64};
 use crate::check::{Check, Checks, StateFingerprint};
 use crate::envelope::{Content, Envelope, Upgrade};
 use crate::random::mix;
 use crate::request::{Outcome, Refused, SessionHeader};
-use crate::sessions::{Sessions, Table, Verdict};
+use crate::sessions::{Owner, Sessions, Table, Verdict};
 use crate::state_machine::{Image, StateMachine};
+use crate::{applying, machine_name};
 
 /// The highest level of formats that this program understands. A cluster at a level uses only
 /// formats that every program of this level understands:
@@ -21,10 +22,14 @@ use crate::state_machine::{Image, StateMachine};
 /// * 2: since version 0.1.1: the cluster has an id, sessions have random ids, and results for retries are kept within
 ///   limits.
 /// * 3: since version 0.1.1: the rules of the state machine have a version, and its digest is compared.
-pub const LEVEL_MAX: u32 = 3;
+/// * 4: a session belongs to a client, and the data contains the name of its state machine.
+pub const LEVEL_MAX: u32 = 4;
 
 /// The first level at which the rules of the state machine have a version. Below it, version 1 applies.
 pub(crate) const LEVEL_OF_RULES: u32 = 3;
+
+/// The first level at which entries and snapshots contain the names of clients and of the state machine.
+pub(crate) const LEVEL_OF_NAMES: u32 = 4;
 
 /// Length of the beginning of a snapshot's payload: format, log id of the last entry, and state
 /// hash.
@@ -60,6 +65,7 @@ pub(crate) struct StateImage<I> {
     level: u32,
     cluster_id: u64,
     rules: u32,
+    machine_name: &'static str,
     sessions: Table,
     machine: I,
 }
@@ -95,7 +101,8 @@ impl<S: StateMachine> State<S> {
                 let envelope = envelope.unwrap_or_else(|| {
                     panic!("entry {} is in a format this version does not know", entry.id)
                 });
-                let (outcome, check) = self.apply_envelope(entry.id, &envelope);
+                let (outcome, check) =
+                    applying::entry(entry.id.index, || self.apply_envelope(entry.id, &envelope));
                 (data, outcome, check)
             }
         };
@@ -114,21 +121,21 @@ impl<S: StateMachine> State<S> {
     fn apply_envelope(&mut self, id: LogId, envelope: &Envelope) -> (Outcome, Option<Check>) {
         self.sessions.advance(envelope.clock_ms);
         let outcome = match &envelope.content {
-            Content::OpenSession { ttl_ms, id: random } => {
+            Content::OpenSession { ttl_ms, id: random, client } => {
                 let wanted = random.unwrap_or(id.index.0);
-                let session = self.sessions.open(wanted, id.index.0, *ttl_ms);
+                let session = self.sessions.open(client, wanted, id.index.0, *ttl_ms);
                 Outcome::SessionOpened { id, session }
             }
-            Content::Command { session: None, command } => {
+            Content::Command { session: None, command, .. } => {
                 let result = self.machine.apply(command);
                 Outcome::Applied { id, result, duplicate: false }
             }
-            Content::Command { session: Some(header), command } => {
-                self.apply_once(id, header, command)
+            Content::Command { session: Some(header), client, command } => {
+                self.apply_once(id, client, header, command)
             }
             Content::Check(check) => return (nothing_done(id), Some(*check)),
             Content::Upgrade(upgrade) => {
-                self.upgrade(id, *upgrade);
+                self.upgrade(id, upgrade);
                 nothing_done(id)
             }
         };
@@ -137,7 +144,11 @@ impl<S: StateMachine> State<S> {
 
     /// Raises the level and the version of the state machine's rules. Never lowers them, and never
     /// changes the cluster's id.
-    fn upgrade(&mut self, id: LogId, Upgrade { level, cluster_id, rules }: Upgrade) {
+    fn upgrade(&mut self, id: LogId, upgrade: &Upgrade) {
+        let &Upgrade { level, cluster_id, rules, ref machine } = upgrade;
+        if let Err(error) = machine_name::check::<S>(machine) {
+            panic!("entry {id}: {error}");
+        }
         let known = u32::try_from(level).ok().filter(|&level| level <= LEVEL_MAX);
         let level = known.unwrap_or_else(|| {
             panic!("entry {id} raises the cluster to level {level}, and this program understands {LEVEL_MAX}")
@@ -166,8 +177,14 @@ impl<S: StateMachine> State<S> {
         }
     }
 
-    fn apply_once(&mut self, id: LogId, header: &SessionHeader, command: &Bytes) -> Outcome {
-        match self.sessions.look_up(header, id.index.0) {
+    fn apply_once(
+        &mut self,
+        id: LogId,
+        client: &Owner,
+        header: &SessionHeader,
+        command: &Bytes,
+    ) -> Outcome {
+        match self.sessions.look_up(client, header, id.index.0) {
             Verdict::New => {
                 let result = self.machine.apply(command);
                 self.sessions.remember(header, id, result.clone());
@@ -185,6 +202,7 @@ impl<S: StateMachine> State<S> {
             level: self.level,
             cluster_id: self.cluster_id,
             rules: self.rules,
+            machine_name: S::NAME,
             sessions: self.sessions.table().clone(),
             machine: self.machine.image(),
         }
@@ -203,13 +221,16 @@ impl<S: StateMachine> State<S> {
         let (applied, hash) = (get_log_id(source)?, get_u64(source)?);
         let cluster_id = if 1 < format { get_u64(source)? } else { 0 };
         let rules = if LEVEL_OF_RULES <= format { get_u64(source)? } else { 1 };
+        if LEVEL_OF_NAMES <= format {
+            machine_name::check::<S>(&get_bytes(source)?)?;
+        }
         let mut state = Self {
             applied,
             hash,
             level: format,
             cluster_id,
             rules: u32::try_from(rules).unwrap_or(u32::MAX),
-            sessions: Sessions::read_from(source, 1 < format)?,
+            sessions: Sessions::read_from(source, format)?,
             machine: S::restore(source)?,
             checks: Checks::default(),
         };
@@ -258,7 +279,10 @@ impl<I: Image> StateImage<I> {
         if LEVEL_OF_RULES <= self.level {
             put_u64(sink, self.rules.into())?;
         }
-        self.sessions.write_to(sink)?;
+        if LEVEL_OF_NAMES <= self.level {
+            put_bytes(sink, self.machine_name.as_bytes())?;
+        }
+        self.sessions.write_to(sink, self.level)?;
         self.machine.write_to(sink)
     }
 }

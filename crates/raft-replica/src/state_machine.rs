@@ -32,6 +32,14 @@ pub trait StateMachine: Sized + Send + 'static {
     /// snapshot while the state machine applies further commands.
     type Image: Image;
 
+    /// The name of the state machine, which must not be empty. Log and snapshots contain it, and a
+    /// program refuses the data, the backups and the nodes of a state machine with another name. So the
+    /// name cannot change while a cluster exists.
+    ///
+    /// All implementations without a name of their own share the default. They refuse the data of the
+    /// key-value store, but not that of each other.
+    const NAME: &'static str = "unnamed";
+
     /// Applies a committed command, and returns its result. For an invalid command, the result must
     /// describe the error and the state must not change: the log of every replica already contains
     /// the command.
@@ -79,7 +87,8 @@ pub trait StateMachine: Sized + Send + 'static {
     /// A hash of the data, for the divergence check. Without it, the nodes compare only commands and
     /// results, and do not notice a difference in data that no result has depended on yet.
     ///
-    /// The method is called after every 4096 entries, so it must be fast: keep a running hash. All
+    /// The method is called after every 4096 entries and for each request for the status, so it must be
+    /// fast: keep a running hash. All
     /// versions of the program that have this method must return the same number for the same data.
     fn digest(&self) -> Option<u64> {
         None

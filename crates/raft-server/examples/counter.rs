@@ -23,6 +23,8 @@ struct Counter {
 impl StateMachine for Counter {
     type Image = Self;
 
+    const NAME: &'static str = "counter";
+
     fn apply(&mut self, command: &Bytes) -> Bytes {
         // The command is already in the log of every node, so an invalid command must have the same
         // result on all nodes.

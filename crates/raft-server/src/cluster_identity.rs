@@ -17,6 +17,8 @@ use raft_replica::{Replica, StateMachine};
 pub(crate) struct ClusterIdentity {
     /// A random number that the process generated when it started.
     pub(crate) process: u64,
+    /// The name of this program's state machine.
+    pub(crate) machine: &'static str,
     /// A random number that the cluster got when it was created or upgraded. 0 if this node does
     /// not know it yet.
     cluster_id: AtomicU64,
@@ -83,6 +85,7 @@ impl ClusterIdentity {
         let (process, logged_id) = (rand::random(), AtomicU64::new(0));
         Self {
             process,
+            machine: "",
             cluster_id,
             logged_id,
             level,

@@ -22,7 +22,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use raft_core::{Body, Event, Index, Instant, Message, NodeId, Persist};
-use raft_replica::{Replica, Request, SnapshotDone, SnapshotJob, StateMachine, Turn};
+use raft_replica::{Owner, Replica, Request, SnapshotDone, SnapshotJob, StateMachine, Turn};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Sleep;
 use tokio_util::sync::CancellationToken;
@@ -65,7 +65,7 @@ pub(crate) struct Driver<S: StateMachine> {
     counters: Arc<Counters>,
     requests: Requests,
     /// The proposals of this turn. They are appended to the log together.
-    proposals: Vec<Request>,
+    proposals: Vec<(Owner, Request)>,
     /// Writes that wait until this leader can append them.
     delayed: DelayedWrites,
     /// Entries from the leader that wait until the log may grow.
@@ -307,7 +307,7 @@ impl<S: StateMachine> Driver<S> {
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
             self.requests.proposed(StdInstant::now(), &self.outlets.stages);
-            self.replica.propose(now, wall_ms(), proposals);
+            self.replica.propose_for(now, wall_ms(), proposals);
         }
         self.note_reachability();
         if self.replica.next_deadline() <= now {
@@ -345,7 +345,7 @@ impl<S: StateMachine> Driver<S> {
             self.outlets.identity.note_unmet(self.replica.node().unmet_founders());
         }
         for inquiry in self.inquirers.drain(..) {
-            tell(inquiry, self.replica.status(now));
+            tell(inquiry, (self.replica.status(now), self.replica.digest()));
         }
     }
 

@@ -59,7 +59,7 @@ impl From<&DiskError> for Cause {
     fn from(error: &DiskError) -> Self {
         match Self::from(&error.source) {
             Self::Other if error.is_full() => Self::DiskFull,
-            Self::Other => Self::DiskError,
+            Self::Other if !error.is_of_other_machine() => Self::DiskError,
             cause => cause,
         }
     }
@@ -120,6 +120,10 @@ pub(crate) fn report_exit(cause: Cause, message: impl Display) {
 /// an active reader.
 const REPORT_MAX: Duration = Duration::from_secs(3);
 
+/// The advice after a panic of the state machine.
+pub(crate) const PANIC_IN_APPLY: &str =
+    "every node applies this entry, also after a restart: start the nodes with a corrected program";
+
 /// Logs the reason and ends the process at once. After a disk error, the node must not acknowledge,
 /// retry or clean up anything: data that one fsync failed to write is lost, even if the next fsync
 /// succeeds. After a restart, the node reads the actual content of the disk.
@@ -147,6 +151,9 @@ pub fn abort_on_panic() {
         // If this thread cannot start, the report has no time limit. It is written nevertheless,
         // because it may be the only information about the error.
         drop(thread::Builder::new().name("last words".to_owned()).spawn(abort_later));
+        if let Some(index) = raft_replica::take_unfinished_entry() {
+            tracing::error!("panic while applying log entry {index}; {PANIC_IN_APPLY}");
+        }
         logging::flush();
         report(panic);
         report_exit(Cause::Panic, panic);

@@ -8,7 +8,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
-use raft_replica::{Backup, Consistency, Outcome, Refused, RequestKind, Status};
+use raft_replica::{Backup, Consistency, Outcome, Owner, Refused, RequestKind, Status};
 use raft_rpc::server::Responder;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
@@ -99,8 +99,8 @@ impl ReplyChannel {
 /// The operation that a client requests.
 #[derive(Debug)]
 pub(crate) enum Operation {
-    /// Appends an entry to the log.
-    Propose(RequestKind),
+    /// Appends an entry to the log, for this client.
+    Propose(RequestKind, Owner),
     /// Reads the state machine.
     Query { query: Bytes, consistency: Consistency },
     /// Changes the members. The driver sets the token.
@@ -122,8 +122,8 @@ pub(crate) enum OperationKind {
     Admin,
 }
 
-/// A request for the node's status.
-pub(crate) type StatusQuery = oneshot::Sender<Status>;
+/// A request for the node's status, and for the digest of its state machine at the same entry.
+pub(crate) type StatusQuery = oneshot::Sender<(Status, Option<u64>)>;
 
 /// The result of a request. The outcome is never [`Outcome::Refused`].
 pub(crate) type RequestResult = Result<Outcome, Rejection>;
@@ -193,7 +193,7 @@ impl Operation {
     /// Whether the operation needs a leader, on this node or on another node.
     pub(crate) fn needs_leader(&self) -> bool {
         match self {
-            Self::Propose(_)
+            Self::Propose(..)
             | Self::ChangeMembership(_)
             | Self::Transfer { .. }
             | Self::Upgrade
@@ -204,7 +204,7 @@ impl Operation {
 
     pub(crate) fn kind(&self) -> OperationKind {
         match self {
-            Self::Propose(_) => OperationKind::Write,
+            Self::Propose(..) => OperationKind::Write,
             Self::Query { .. } => OperationKind::Read,
             Self::ChangeMembership(_) | Self::Transfer { .. } | Self::Upgrade | Self::BackUp(_) => {
                 OperationKind::Admin
@@ -215,9 +215,9 @@ impl Operation {
     /// The size of the command or query in bytes.
     pub(crate) fn bytes(&self) -> usize {
         match self {
-            Self::Propose(RequestKind::Command { command, .. }) => command.len(),
+            Self::Propose(RequestKind::Command { command, .. }, _) => command.len(),
             Self::Query { query, .. } => query.len(),
-            Self::Propose(RequestKind::OpenSession)
+            Self::Propose(RequestKind::OpenSession, _)
             | Self::ChangeMembership(_)
             | Self::Transfer { .. }
             | Self::Upgrade
@@ -302,8 +302,8 @@ impl Handle {
     }
 
     /// Appends a command to the log and waits for its result.
-    pub(crate) async fn propose(&self, kind: RequestKind) -> RequestResult {
-        self.submit(kind, None)?.await
+    pub(crate) async fn propose(&self, kind: RequestKind, client: Owner) -> RequestResult {
+        self.submit(kind, client, None)?.await
     }
 
     /// Passes a command to the driver without waiting for its result. The commands of a stream keep
@@ -311,6 +311,7 @@ impl Handle {
     pub(crate) fn submit(
         &self,
         kind: RequestKind,
+        client: Owner,
         stream: Option<u64>,
     ) -> Result<Pending, Rejection> {
         let bytes = match &kind {
@@ -319,7 +320,7 @@ impl Handle {
         };
         // If the answer is lost, it is unknown whether the command takes effect.
         let lost = Rejection::Replica(Refused::OutcomeUnknown);
-        self.send_in(stream, Operation::Propose(kind), bytes, lost)
+        self.send_in(stream, Operation::Propose(kind, client), bytes, lost)
     }
 
     /// Whether there is currently enough memory for a command of this size.
@@ -375,6 +376,11 @@ impl Handle {
 
     /// Returns the node's status, or `None` if the node is stopping.
     pub(crate) async fn status(&self) -> Option<Status> {
+        self.status_and_digest().await.map(|(status, _digest)| status)
+    }
+
+    /// Like [`Handle::status`], with the digest of the state machine, if it has one.
+    pub(crate) async fn status_and_digest(&self) -> Option<(Status, Option<u64>)> {
         let (answer, status) = oneshot::channel();
         self.inquiries.send(answer).await.ok()?;
         status.await.ok()

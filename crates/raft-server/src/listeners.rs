@@ -86,6 +86,7 @@ pub(crate) async fn serve_clients(
     let renewals = generation.renewals(&front.node.security);
     let calls = move |socket: &Socket| Calls {
         access: front.access_of(socket.remote()),
+        client: front.owner_of(socket.remote()),
         front: front.clone(),
         stop: generation.token(),
         forwarder: Arc::clone(&forwarder),

@@ -10,6 +10,7 @@ pub(crate) mod kv;
 mod leader_channel;
 pub(crate) mod management;
 mod own_sessions;
+mod owners;
 pub(crate) mod peer;
 pub(crate) mod proposals;
 mod relay;
@@ -26,7 +27,7 @@ use raft_core::{
     Incarnation, Index, MEMBERS_MAX, MembershipRefusal, NodeId, RoleName, TransferRefusal,
 };
 use raft_replica::{
-    Consistency, KvStore, Outcome, Refused, RequestKind, SessionHeader, StateMachine,
+    Consistency, KvStore, Outcome, Owner, Refused, RequestKind, SessionHeader, StateMachine,
 };
 use tokio::time::Instant;
 use tonic::Status;
@@ -104,6 +105,14 @@ impl ServiceContext {
         self.node.security.access_of(remote.names.as_deref(), has_keys)
     }
 
+    /// The owner of the sessions of the process at the other end of a connection.
+    pub(crate) fn owner_of(&self, remote: &Remote) -> Owner {
+        let (Some(tls), Some(names)) = (self.node.security.tls(), &remote.names) else {
+            return Owner::ANONYMOUS;
+        };
+        owners::of_certificate(names, tls.cluster(), &self.access_of(remote))
+    }
+
     /// Returns the header of an answer about the state at `index`.
     pub(crate) fn header(&self, index: Index) -> pb::Header {
         let view = self.handle.view();
@@ -170,6 +179,16 @@ impl ServiceContext {
                 })
             }
         }
+    }
+
+    /// Converts the result of a request for a session.
+    pub(super) fn opened(&self, ended: RequestResult) -> Result<pb::OpenSessionResponse, Status> {
+        let (header, session_id) = match ended {
+            Ok(Outcome::SessionOpened { id, session }) => (self.header(id.index), session),
+            Ok(other) => return Err(mismatch(&other)),
+            Err(declined) => (self.refused(declined), 0),
+        };
+        Ok(pb::OpenSessionResponse { header: Some(header), session_id })
     }
 
     /// Converts the result of a read.
@@ -246,7 +265,8 @@ impl ServiceContext {
                 (pb::Refusal::OutcomeUnknown, message.to_owned(), elsewhere)
             }
             Rejection::Replica(Refused::SessionUnknown) => {
-                let message = "the session does not exist, or has expired";
+                let message =
+                    "the session does not exist, has expired, or belongs to another client";
                 (pb::Refusal::SessionUnknown, message.to_owned(), elsewhere)
             }
             Rejection::Replica(Refused::SessionStale) => {

@@ -4,6 +4,7 @@ mod addresses;
 mod disk;
 mod error;
 mod origin;
+mod panic;
 mod surroundings;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -92,7 +93,7 @@ const FLUSH_MAX: Duration = Duration::from_secs(3);
 
 /// Runs a node until `stop` is cancelled. Then the node accepts no new requests, answers the open
 /// requests, makes the queued data durable, and returns. The state machine has the type `S` and
-/// begins with its default value.
+/// begins with its default value. If it panics, the node stops and returns an error.
 pub async fn run<S: StateMachine + Default>(
     options: Options,
     stop: CancellationToken,
@@ -173,12 +174,12 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
         waiting(&node);
     }
     serving.cancel();
-    running.until_stopped(doors, leave).await;
+    let ended = running.until_stopped(doors, leave).await;
     if let Some(recording) = recording {
         recording.finish();
     }
     tracing::info!(node = %id, "stopped");
-    Ok(())
+    ended
 }
 
 fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, StartError> {
@@ -231,7 +232,8 @@ fn open<S: StateMachine + Default>(
 
 /// The identity of a process that has just read its data directory.
 fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity {
-    let identity = ClusterIdentity::of_new_process();
+    let mut identity = ClusterIdentity::of_new_process();
+    identity.machine = S::NAME;
     identity.note_newest_rules(replica.machine().version());
     identity.learn(replica.cluster_id(), used(replica));
     if replica.cluster_id() == 0 {
@@ -421,7 +423,11 @@ impl<S: StateMachine> Running<S> {
 
     /// Serves until the node stops. Then the driver, the log, the clients and the peers end in this
     /// order. The peers come last, because open writes still need their acknowledgements.
-    async fn until_stopped(self, doors: BoundPorts, leave: CancellationToken) {
+    async fn until_stopped(
+        self,
+        doors: BoundPorts,
+        leave: CancellationToken,
+    ) -> Result<(), StartError> {
         let node = self.front.node.id;
         let command_bytes_max = self.front.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;
@@ -437,9 +443,10 @@ impl<S: StateMachine> Running<S> {
         network.spawn(dialing.run());
         network.spawn(copies.run());
         let mut driver = JoinSet::new();
-        driver.spawn(self.driver.run());
+        driver.spawn(panic::caught(self.driver.run()));
 
-        driver.join_next().await;
+        // Only a runtime that shuts down cancels the task.
+        let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
         self.jobs.close();
         if timeout(FLUSH_MAX, self.written).await.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
@@ -455,6 +462,7 @@ impl<S: StateMachine> Running<S> {
             unreadable = counters.unreadable(),
             "messages that were not delivered"
         );
+        ended
     }
 }
 

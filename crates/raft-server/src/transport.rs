@@ -40,6 +40,7 @@ use self::inbound::Inbound;
 use self::outbound::Dialing;
 use self::outbox::Outbox;
 use self::security::Security;
+use self::signed::Signed;
 use crate::address_book::SharedAddressBook;
 use crate::cluster_identity::{ClusterIdentity, Supported};
 
@@ -150,16 +151,27 @@ impl Identity {
         self.numbers.is_copy() || self.has_twin.load(Ordering::Relaxed)
     }
 
-    /// The information about this process that it sends at the beginning of a stream.
-    fn process(&self) -> pb::PeerProcess {
+    /// Adds the information about this process that it sends at the beginning of a stream.
+    fn sign<M>(&self, message: M) -> Signed<M> {
         let supported = self.numbers.supported();
-        pb::PeerProcess {
+        let process = pb::PeerProcess {
             process: self.numbers.process,
             level: supported.level,
             rules: supported.rules,
             cluster_id: self.numbers.cluster_id(),
             in_use_at: String::new(),
+        };
+        Signed { message, process, machine: self.numbers.machine.to_owned() }
+    }
+
+    /// Checks that a peer runs the same state machine, unless its program is too old to say so.
+    fn check_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
+        let (me, own) = (self.id, self.numbers.machine);
+        if machine.is_empty() || machine == own {
+            return Ok(());
         }
+        let machine = machine.escape_debug();
+        Err(format!("{peer} runs the state machine `{machine}`, and {me} runs `{own}`"))
     }
 
     /// Checks that the process at the other end belongs to the same cluster, as far as both know

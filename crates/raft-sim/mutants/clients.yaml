@@ -76,8 +76,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/sessions.rs
-      find: return Verdict::Repeat(*at, result.clone());
-      replace: return Verdict::Repeat(*at, Bytes::from_static(&[0, 0]));
+      find: Verdict::Repeat(*at, result.clone()),
+      replace: Verdict::Repeat(*at, Bytes::from_static(&[0, 0])),
 
 - name: a sequence number whose answer was deleted counts as new
   found_by:
@@ -85,8 +85,8 @@
   places:
     - file: crates/raft-replica/src/sessions.rs
       find: |
-        if header.sequence < session.first_outstanding {
-            return Verdict::Refused(Refused::SessionStale);
+        if header.sequence < self.first_outstanding {
+            return Some(Verdict::Refused(Refused::SessionStale));
         }
       replace: ''
 
@@ -106,8 +106,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/state.rs
-      find: 'sessions: Sessions::read_from(source, 1 < format)?,'
-      replace: 'sessions: Sessions::read_from(source, 1 < format).map(|_| Sessions::default())?,'
+      find: 'sessions: Sessions::read_from(source, format)?,'
+      replace: 'sessions: Sessions::read_from(source, format).map(|_| Sessions::default())?,'
 
 - name: a snapshot does not contain the answers of sessions
   found_by:

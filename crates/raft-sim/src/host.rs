@@ -4,6 +4,7 @@
 
 mod heirs;
 mod log_length;
+mod names;
 mod note;
 mod process;
 mod work;
@@ -16,7 +17,7 @@ use raft_core::{
     ClusterId, Event as CoreEvent, Incarnation, Index, Instant, Membership, Node, NodeId, RoleName,
     Term,
 };
-use raft_replica::{Answer, Disk, Opened, Reachability, Replica, Turn};
+use raft_replica::{Answer, Disk, Opened, Reachability, Replica, Turn, open_at_level};
 
 use crate::agenda::{Arrival, Env, Event, Life, Party, Sender};
 use crate::client::Ask;
@@ -209,7 +210,8 @@ impl Host {
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         let now = self.clock.local(env.now_us);
         let dir = Path::new(ROOT).join(format!("{}", self.id));
-        let opened = match raft_replica::open(&disk, &dir, options, SimStore::default, now) {
+        let options = (options, env.scenario.level);
+        let opened = match open_at_level(&disk, &dir, options, SimStore::default, now) {
             Ok(mut opened) => {
                 if self.life.is_multiple_of(2) {
                     opened.replica.limit_results(0); // One result in a turn.
@@ -429,7 +431,7 @@ impl Host {
         process.replica.set_quota(quota);
         process.replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
         let before = process.before();
-        process.take_in(now, wall_ms);
+        process.take_in(now, wall_ms, &env.scenario);
         let checked = process.replica.checked();
         let Turn { send, persist, answers, snapshots, events } = process.replica.take();
         if let Some(divergence) = process.replica.divergence() {
@@ -466,7 +468,7 @@ impl Host {
     }
 
     fn send_answers(&mut self, env: &mut Env, answers: Vec<Answer>) -> Result<(), Violation> {
-        for answer in answers {
+        for answer in names::without_intruder(answers)? {
             env.witness.on_answer(self.id, &answer)?;
             self.note_answer(env, answer.token, &answer.outcome);
             let delay = self.timing.within(env.scenario.delay_us);

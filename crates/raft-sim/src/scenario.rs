@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_core::{ClusterId, Config, Incarnation, Membership, NodeId};
-use raft_replica::{KvStore, Options, StateMachine as _};
+use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
 
 use crate::rng::Rng;
 
@@ -180,6 +180,10 @@ pub struct Scenario {
     pub notice_us: (u64, u64),
     /// The deliberate error of a test.
     pub sabotage: Option<Sabotage>,
+    /// The level at which the cluster begins.
+    pub level: u32,
+    /// Whether clients have names, and an intruder tries to write in their sessions.
+    pub has_names: bool,
     template: Options,
 }
 
@@ -222,6 +226,7 @@ impl Scenario {
         scenario.draw_limits(rng);
         scenario.draw_quota();
         scenario.draw_slow_machine();
+        scenario.draw_level();
         // In this combination, the largest snapshots would travel in the smallest chunks over the
         // worst links or between the slowest disks. That would take half of the time that the
         // members have to agree, and a second leader could not begin again in time.
@@ -266,6 +271,16 @@ impl Scenario {
     /// The number of entries after which a node takes a snapshot.
     pub(crate) fn snapshot_entries(&self) -> u64 {
         self.template.snapshot_entries
+    }
+
+    /// Draws the level of the program that founds the cluster. Half of the clusters begin at the
+    /// highest level.
+    fn draw_level(&mut self) {
+        let mut rng = Rng::stream(self.seed, "level");
+        if rng.chance(500) {
+            self.level = rng.pick(&(1..LEVEL_MAX).collect::<Vec<_>>());
+        }
+        self.has_names = rng.chance(500);
     }
 
     /// Draws limits so small that the cluster often reaches them.
@@ -326,6 +341,8 @@ impl Scenario {
             write_us: (50, 400),
             notice_us: (1, 100),
             sabotage: None,
+            level: LEVEL_MAX,
+            has_names: false,
             template: options(),
         };
         plain.settle();

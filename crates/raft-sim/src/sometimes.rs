@@ -29,8 +29,8 @@ macro_rules! sometimes {
 sometimes! {
     /// A node became leader.
     Elected = "leaders elected",
-    /// A cluster began to use newer rules of its state machine.
-    Upgraded = "upgrades of the state machine",
+    /// A cluster began to use a higher level, or newer rules of its state machine.
+    Upgraded = "upgrades of the level or the state machine",
     /// Two nodes campaigned in the same term.
     SplitVote = "split votes",
     /// A node that followed a leader now follows a different leader.

@@ -37,6 +37,7 @@ macro_rules! plain {
 }
 
 plain! {
+    u32 = "number",
     u64 = "number",
     usize = "number",
     bool = "truth value (true or false)",

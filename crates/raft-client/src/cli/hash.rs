@@ -2,7 +2,7 @@
 //!
 //! A node reports the hash of its current state only. So the client asks all nodes repeatedly,
 //! until it has seen all of them at the same index. Without writes this happens soon, under load
-//! only by chance.
+//! only by chance. If the state machine has a digest, the hash includes it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::failure::NO_CLUSTER;
 use super::format::{Format, line};
-use super::survey::{DEGRADED, Survey, UNSAFE, name};
+use super::survey::{DEGRADED, Survey, UNSAFE, name, with_digests};
 use super::table::table;
 use super::{Context, Done, Failure};
 
@@ -65,6 +65,13 @@ impl SeenHashes {
         self.differ_at = self.differ_at.or(divergence.map(|it| it.index));
     }
 
+    /// Whether these hashes with digests decide instead of the `plain` hashes. Nodes with an older
+    /// program may have no digest, and then only a difference among the others counts.
+    fn outranks(&self, plain: &Self) -> bool {
+        let is_complete = !self.nodes.is_empty() && self.nodes == plain.nodes;
+        plain.differ_at.is_none() && (is_complete || self.differ_at.is_some())
+    }
+
     fn finding(&self) -> HashComparison {
         if let Some(index) = self.differ_at {
             return HashComparison::Differ { index };
@@ -84,21 +91,27 @@ impl HashCommand {
         let client = &context.client;
         let deadline = Instant::now() + client.options().operation_timeout;
         let (mut survey, addrs) = Survey::prepare(context).await;
-        let mut seen = SeenHashes::default();
+        let (mut plain, mut digests) = (SeenHashes::default(), SeenHashes::default());
         let strangers = survey.strangers();
-        loop {
+        let (seen, has_digests) = loop {
             survey.nodes = join_all(addrs.iter().map(|addr| client.status(addr))).await;
-            seen.note(&survey.nodes, &strangers);
+            plain.note(&survey.nodes, &strangers);
+            digests.note(&with_digests(client, &survey.nodes).await, &strangers);
+            let has_digests = digests.outranks(&plain);
+            let seen = if has_digests { &digests } else { &plain };
             let took = survey.nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
             let is_open = matches!(seen.finding(), HashComparison::Apart | HashComparison::Nothing);
             if !is_open || deadline < Instant::now() + BETWEEN_LOOKS + took {
-                break;
+                break (seen, has_digests);
             }
             sleep(BETWEEN_LOOKS).await;
-        }
+        };
         survey.sort();
         let finding = seen.finding();
-        let (mut words, code) = judge(&seen, finding, survey.nodes.len());
+        let (mut words, code) = judge(seen, finding, survey.nodes.len());
+        if has_digests && matches!(finding, HashComparison::Equal { .. }) {
+            words.push_str(", and their data has the same digest");
+        }
         if !strangers.is_empty() {
             let strangers = strangers.join(", ");
             words = format!(
@@ -106,7 +119,7 @@ impl HashCommand {
                  clusters"
             );
         }
-        let rows = rows(&survey, &seen, finding);
+        let rows = rows(&survey, seen, finding);
         let data = match context.format {
             Format::Json => line(&json(&rows, finding, &words)),
             Format::Table | Format::Raw => (shown(rows) + "\n").into_bytes(),

@@ -2,8 +2,10 @@
 
 mod clocks;
 mod clusters;
+mod digests;
 mod disks;
 mod leaderless;
+mod levels;
 mod replacement;
 mod rows;
 mod verdict;
@@ -19,6 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::memory::Memory;
 use super::{ClusterTarget, Context};
 
+pub(super) use digests::with_digests;
 use rows::Identities;
 pub(super) use verdict::{ClusterVerdict, DEGRADED, Health, UNSAFE};
 
@@ -37,6 +40,8 @@ pub(super) struct Survey {
     /// Sorted by node id. Nodes without a known id come last.
     pub(super) nodes: Vec<NodeStatus>,
     pub(super) earlier: Vec<NodeStatus>,
+    /// See [`with_digests`].
+    digests: Vec<NodeStatus>,
     /// The ids of the nodes at these addresses, according to the cluster file and the
     /// configuration.
     ids: BTreeMap<String, u64>,
@@ -77,6 +82,9 @@ impl Survey {
                 break;
             }
         }
+        survey.digests = with_digests(client, &survey.nodes).await;
+        let upgrade = [levels::pending_upgrade(&survey), levels::shared_sessions(&survey)];
+        survey.notes.extend(upgrade.into_iter().flatten());
         survey.sort();
         survey
     }
@@ -146,6 +154,7 @@ impl Survey {
         let survey = Self {
             nodes,
             earlier: Vec::new(),
+            digests: Vec::new(),
             ids,
             members: known,
             target: target.clone(),

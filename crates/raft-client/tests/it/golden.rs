@@ -79,6 +79,10 @@ impl goldenscript::Runner for Script {
                 self.fakes().world().obstacle =
                     "n3 runs an older program; n4 has not been heard from";
             }
+            "level" => self.fakes().world().level = first.parse()?,
+            "supports" => drop(self.fakes().world().level_max.insert(id()?, positions[1].parse()?)),
+            "digest" => drop(self.fakes().world().digests.insert(id()?, positions[1].parse()?)),
+            "rights" => drop(self.fakes().world().rights.insert(id()?, positions[1].parse()?)),
             "updated" => self.fakes().world().obstacle = "",
             "old" => self.fakes().world().is_old = true,
             "mute" => self.fakes().script(id()?, [Act::ApplyAndHang; 20]),

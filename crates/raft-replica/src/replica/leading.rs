@@ -1,6 +1,7 @@
 //! Entries that a leader appends without a client's request: the level of the formats, the log's
 //! time, and the hash of its state.
 
+use bytes::Bytes;
 use raft_core::{Index, Input, Instant, Node, Payload, Proposal, Term, Token};
 
 use super::{OWN_TOKEN, Replica};
@@ -8,7 +9,7 @@ use crate::envelope::{Content, Envelope, Upgrade};
 use crate::inspection::EntryInspection;
 use crate::random::Random;
 use crate::request::{Outcome, Refused};
-use crate::state::{LEVEL_MAX, LEVEL_OF_RULES};
+use crate::state::{LEVEL_MAX, LEVEL_OF_NAMES, LEVEL_OF_RULES};
 use crate::state_machine::StateMachine;
 
 /// What a leader knows about the entries after the last entry that it has applied.
@@ -151,8 +152,10 @@ impl<S: StateMachine> Replica<S> {
 
     fn propose_level(&mut self, now: Instant, token: Token, level: u32) {
         let level = level.max(self.level_of_log());
-        let rules = self.has_new_rules(level, 0).then(|| self.newest_rules().into());
-        let upgrade = Upgrade { level: level.into(), cluster_id: self.random.next(), rules };
+        let rules = (LEVEL_OF_RULES <= level).then(|| self.newest_rules().into());
+        let machine = Bytes::from(if LEVEL_OF_NAMES <= level { S::NAME } else { "" });
+        let upgrade =
+            Upgrade { level: level.into(), cluster_id: self.random.next(), rules, machine };
         let content = Content::Upgrade(upgrade);
         let data = Envelope { clock_ms: 0, content }.encode(&mut self.packer);
         let before = self.node.last();

@@ -205,7 +205,10 @@ impl<S: StateMachine> Replica<S> {
 
     /// The growth through the log, if these requests could exceed the quota of a leader. Other nodes
     /// refer the client to the leader instead.
-    pub(super) fn growth_before(&self, requests: &[Request]) -> Option<u64> {
+    pub(super) fn growth_before<'a>(
+        &self,
+        requests: impl Iterator<Item = &'a Request>,
+    ) -> Option<u64> {
         let overhead = self.state.machine.item_overhead();
         let length = |request: &Request| match &request.kind {
             RequestKind::Command { command, .. } => command.len() as u64 + overhead,
@@ -213,7 +216,7 @@ impl<S: StateMachine> Replica<S> {
         };
         // No entry enlarges the state by more than its length and the overhead of an item.
         let log = self.log_bytes_with(self.state.applied.index, overhead);
-        let most = self.state_bytes() + log + requests.iter().map(length).sum::<u64>();
+        let most = self.state_bytes() + log + requests.map(length).sum::<u64>();
         (self.memory.quota < most && self.is_leader()).then(|| self.growth_of_log())
     }
 

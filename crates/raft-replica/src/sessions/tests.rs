@@ -1,6 +1,13 @@
 use super::*;
 use raft_core::{Index, Term};
 
+static ANONYMOUS: Owner = Owner::ANONYMOUS;
+static ANYONE: &Owner = &ANONYMOUS;
+
+fn client(name: &'static str) -> Owner {
+    Owner::named(name.into())
+}
+
 fn at(index: u64) -> LogId {
     LogId::new(Term(1), Index(index))
 }
@@ -12,18 +19,18 @@ fn header(sequence: u64, first_outstanding: u64) -> SessionHeader {
 fn opened() -> Sessions {
     let mut sessions = Sessions::default();
     sessions.advance(1_000);
-    sessions.open(7, 1, 5_000);
+    sessions.open(ANYONE, 7, 1, 5_000);
     sessions
 }
 
 #[test]
 fn a_repeat_gets_the_first_answer() {
     let mut sessions = opened();
-    assert_eq!(sessions.look_up(&header(1, 1), 1), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), Verdict::New);
     sessions.remember(&header(1, 1), at(8), Bytes::from_static(b"one"));
     let repeat = Verdict::Repeat(at(8), Bytes::from_static(b"one"));
-    assert_eq!(sessions.look_up(&header(1, 1), 1), repeat);
-    assert_eq!(sessions.look_up(&header(2, 1), 1), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), repeat);
+    assert_eq!(sessions.look_up(ANYONE, &header(2, 1), 1), Verdict::New);
 }
 
 /// An answer is kept exactly as long as the client may ask for it again, even if requests arrive
@@ -32,21 +39,24 @@ fn a_repeat_gets_the_first_answer() {
 fn answers_are_kept_until_the_client_has_them() {
     let mut sessions = opened();
     for sequence in [3, 1, 2] {
-        assert_eq!(sessions.look_up(&header(sequence, 1), 1), Verdict::New);
+        assert_eq!(sessions.look_up(ANYONE, &header(sequence, 1), 1), Verdict::New);
         sessions.remember(&header(sequence, 1), at(10 + sequence), Bytes::new());
     }
-    assert_eq!(sessions.look_up(&header(4, 3), 1), Verdict::New);
-    assert_eq!(sessions.look_up(&header(2, 1), 1), Verdict::Refused(Refused::SessionStale));
-    assert_eq!(sessions.look_up(&header(3, 3), 1), Verdict::Repeat(at(13), Bytes::new()));
+    assert_eq!(sessions.look_up(ANYONE, &header(4, 3), 1), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &header(2, 1), 1), Verdict::Refused(Refused::SessionStale));
+    assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 1), Verdict::Repeat(at(13), Bytes::new()));
 }
 
 #[test]
 fn an_expired_session_is_an_error_not_a_new_one() {
     let mut sessions = opened();
     sessions.advance(6_000);
-    assert_eq!(sessions.look_up(&header(1, 1), 1), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), Verdict::New);
     sessions.advance(12_001);
-    assert_eq!(sessions.look_up(&header(2, 1), 1), Verdict::Refused(Refused::SessionUnknown));
+    assert_eq!(
+        sessions.look_up(ANYONE, &header(2, 1), 1),
+        Verdict::Refused(Refused::SessionUnknown)
+    );
 }
 
 #[test]
@@ -59,12 +69,14 @@ fn log_time_never_goes_back() {
 
 #[test]
 fn the_table_survives_a_snapshot() {
-    for is_limited in [false, true] {
+    for level in 1..=crate::LEVEL_MAX {
+        let is_limited = 1 < level;
         let mut sessions = opened();
         if is_limited {
             sessions.limit();
         }
-        sessions.look_up(&header(1, 1), 8);
+        let owner = client(if LEVEL_OF_NAMES <= level { "web" } else { "" });
+        sessions.look_up(&owner, &header(1, 1), 8);
         sessions.remember(&header(1, 1), at(8), Bytes::from_static(b"one"));
         sessions.remember(&header(2, 1), at(9), Bytes::new());
         sessions.remember(&header(3, 1), at(10), long(900));
@@ -72,10 +84,10 @@ fn the_table_survives_a_snapshot() {
         let dropped = sessions.table.open[&7].answers.get(4).unwrap().result.is_none();
         assert_eq!(dropped, is_limited);
         let mut out = Vec::new();
-        sessions.table().write_to(&mut out).unwrap();
-        assert_eq!(Sessions::read_from(&mut out.as_slice(), is_limited).unwrap(), sessions);
+        sessions.table().write_to(&mut out, level).unwrap();
+        assert_eq!(Sessions::read_from(&mut out.as_slice(), level).unwrap(), sessions);
         for end in 0..out.len() {
-            assert!(Sessions::read_from(&mut &out[..end], is_limited).is_err(), "cut at {end}");
+            assert!(Sessions::read_from(&mut &out[..end], level).is_err(), "cut at {end}");
         }
     }
 }
@@ -91,14 +103,14 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
     let mut sessions = Sessions::default();
     sessions.limit();
     for id in 1..=200 {
-        sessions.open(id, id, 5_000);
+        sessions.open(ANYONE, id, id, 5_000);
         let header = SessionHeader { id, sequence: 1, first_outstanding: 1 };
-        assert_eq!(sessions.look_up(&header, id), Verdict::New);
+        assert_eq!(sessions.look_up(ANYONE, &header, id), Verdict::New);
         sessions.remember(&header, at(id), long(1 << 10));
     }
     let kept = |sessions: &mut Sessions, id| {
         let header = SessionHeader { id, sequence: 1, first_outstanding: 1 };
-        match sessions.look_up(&header, 300) {
+        match sessions.look_up(ANYONE, &header, 300) {
             Verdict::Repeat(_, result) => result.len() == 1 << 10,
             Verdict::Refused(Refused::SessionStale) => false,
             other => panic!("{other:?}"),
@@ -107,7 +119,7 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
     let kept: Vec<u64> = (1..=200).filter(|&id| kept(&mut sessions, id)).collect();
     assert!(kept.iter().copied().eq(185..=200), "{kept:?}");
     let mut out = Vec::new();
-    sessions.table().write_to(&mut out).unwrap();
+    sessions.table().write_to(&mut out, 2).unwrap();
     assert!(out.len() < 40 << 10, "{} bytes", out.len());
 }
 
@@ -118,12 +130,15 @@ fn results_have_a_limit_in_bytes_for_a_session() {
     sessions.limit();
     sessions.remember(&header(1, 1), at(8), long(4 << 10));
     sessions.remember(&header(2, 1), at(9), long(100));
-    assert_eq!(sessions.look_up(&header(1, 1), 10), Verdict::Repeat(at(8), long(4 << 10)));
-    assert_eq!(sessions.look_up(&header(2, 1), 11), Verdict::Refused(Refused::SessionStale));
+    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 10), Verdict::Repeat(at(8), long(4 << 10)));
+    assert_eq!(
+        sessions.look_up(ANYONE, &header(2, 1), 11),
+        Verdict::Refused(Refused::SessionStale)
+    );
     // The client confirms the first two answers, which makes room.
-    assert_eq!(sessions.look_up(&header(3, 3), 12), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 12), Verdict::New);
     sessions.remember(&header(3, 3), at(12), long(100));
-    assert_eq!(sessions.look_up(&header(3, 3), 13), Verdict::Repeat(at(12), long(100)));
+    assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 13), Verdict::Repeat(at(12), long(100)));
 }
 
 /// At level 1, older programs keep all results, and a cluster with old and new programs must give
@@ -134,10 +149,13 @@ fn the_limits_begin_with_level_2() {
     for sequence in 1..=20 {
         sessions.remember(&header(sequence, 1), at(10 + sequence), long(1 << 10));
     }
-    assert!(matches!(sessions.look_up(&header(1, 1), 40), Verdict::Repeat(..)));
+    assert!(matches!(sessions.look_up(ANYONE, &header(1, 1), 40), Verdict::Repeat(..)));
     sessions.limit();
-    assert_eq!(sessions.look_up(&header(4, 1), 41), Verdict::Refused(Refused::SessionStale));
-    assert!(matches!(sessions.look_up(&header(5, 1), 42), Verdict::Repeat(..)));
+    assert_eq!(
+        sessions.look_up(ANYONE, &header(4, 1), 41),
+        Verdict::Refused(Refused::SessionStale)
+    );
+    assert!(matches!(sessions.look_up(ANYONE, &header(5, 1), 42), Verdict::Repeat(..)));
 }
 
 /// The log's time is the same for all sessions here. The index of the last use shows which session
@@ -148,22 +166,84 @@ fn the_session_that_was_idle_longest_makes_room() {
     sessions.limit();
     let max = u64::try_from(SESSIONS_MAX).unwrap();
     for id in 1..=max {
-        sessions.open(id, id, 5_000);
+        sessions.open(ANYONE, id, id, 5_000);
     }
     let used = SessionHeader { id: 1, sequence: 1, first_outstanding: 1 };
-    assert_eq!(sessions.look_up(&used, max + 1), Verdict::New);
-    sessions.open(max + 1, max + 2, 5_000);
-    assert_eq!(sessions.look_up(&used, max + 3), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &used, max + 1), Verdict::New);
+    sessions.open(ANYONE, max + 1, max + 2, 5_000);
+    assert_eq!(sessions.look_up(ANYONE, &used, max + 3), Verdict::New);
     let idle = SessionHeader { id: 2, ..used };
-    assert_eq!(sessions.look_up(&idle, max + 4), Verdict::Refused(Refused::SessionUnknown));
+    assert_eq!(sessions.look_up(ANYONE, &idle, max + 4), Verdict::Refused(Refused::SessionUnknown));
+}
+
+/// Another client gets no answer from a session, and changes nothing in it.
+#[test]
+fn a_session_is_unknown_to_other_clients() {
+    let (admin, web) = (client("admin"), client("web"));
+    let mut sessions = Sessions::default();
+    sessions.limit();
+    sessions.open(&admin, 7, 1, 5_000);
+    sessions.remember(&header(1, 1), at(2), long(3));
+    sessions.advance(4_000);
+    let before = sessions.clone();
+    for header in [header(1, 1), header(2, 1), header(9, 9)] {
+        assert_eq!(sessions.recall(&web, &header), None);
+        assert_eq!(sessions.look_up(&web, &header, 3), Verdict::Refused(Refused::SessionUnknown));
+    }
+    assert_eq!(sessions, before);
+    // While TLS is optional, the owner can also arrive without its certificate.
+    for who in [ANYONE, &admin] {
+        assert_eq!(sessions.look_up(who, &header(1, 1), 4), Verdict::Repeat(at(2), long(3)));
+        assert_eq!(sessions.recall(&web, &header(1, 1)), None);
+    }
+}
+
+#[test]
+fn an_anonymous_session_belongs_to_the_first_client_with_a_name() {
+    let mut sessions = opened();
+    assert_eq!(sessions.look_up(&client("admin"), &header(1, 1), 2), Verdict::New);
+    let unknown = Verdict::Refused(Refused::SessionUnknown);
+    assert_eq!(sessions.look_up(&client("web"), &header(1, 1), 3), unknown);
+}
+
+/// A client that fills the table ends only its own sessions, although those of others were idle
+/// longer. The others can still open sessions without losing any.
+#[test]
+fn the_client_with_the_most_sessions_makes_room() {
+    let (admin, web, new) = (client("admin"), client("web"), client("new"));
+    let mut sessions = Sessions::default();
+    sessions.limit();
+    let mut ids = 1..;
+    for (owner, count) in
+        [(ANYONE, 1), (&admin, 2), (&web, SESSIONS_MAX + 5), (&admin, 3), (&new, 1)]
+    {
+        for id in ids.by_ref().take(count) {
+            sessions.open(owner, id, id, 5_000);
+        }
+    }
+    let count =
+        |owner: &Owner| sessions.table.open.values().filter(|it| it.owner == *owner).count();
+    assert_eq!([ANYONE, &admin, &new, &web].map(count), [1, 5, 1, SESSIONS_MAX - 7]);
+    assert!(sessions.table.open.keys().take(4).eq(&[1, 2, 3, 16]), "the oldest of web have ended");
+}
+
+#[test]
+fn among_equals_a_client_displaces_its_own_session() {
+    let (admin, web) = (client("admin"), client("web"));
+    let mut sessions = Sessions::default();
+    sessions.limit();
+    for (id, owner) in (1..).zip([&admin, &admin, &web, &web]) {
+        sessions.open(owner, id, id, 5_000);
+    }
+    assert_eq!([&admin, &web].map(|it| sessions.table.displaced_by(it)), [Some(1), Some(3)]);
 }
 
 #[test]
 fn an_id_that_is_taken_is_not_given_twice() {
     let mut sessions = opened();
-    let other = sessions.open(7, 2, 5_000);
+    let other = sessions.open(ANYONE, 7, 2, 5_000);
     assert!(other != 7 && other != 0 && sessions.len() == 2);
-    assert_ne!(sessions.open(0, 3, 5_000), 0);
+    assert_ne!(sessions.open(ANYONE, 0, 3, 5_000), 0);
 }
 
 /// Short answers of clients that confirm nothing do not fill the memory either.
@@ -172,13 +252,13 @@ fn answers_have_a_limit_for_all_sessions_together() {
     let mut sessions = Sessions::default();
     sessions.limit();
     for id in 1..=100 {
-        sessions.open(id, id, 5_000);
+        sessions.open(ANYONE, id, id, 5_000);
     }
     let writes = (1..=100).flat_map(|sequence| (1..=100).map(move |id| (id, sequence)));
     let mut taken = 0;
     for (index, (id, sequence)) in (200..).zip(writes) {
         let header = SessionHeader { id, sequence, first_outstanding: 1 };
-        match sessions.look_up(&header, index) {
+        match sessions.look_up(ANYONE, &header, index) {
             Verdict::New => sessions.remember(&header, at(index), Bytes::new()),
             verdict => {
                 assert_eq!(verdict, Verdict::Refused(Refused::Overloaded));
@@ -189,7 +269,7 @@ fn answers_have_a_limit_for_all_sessions_together() {
     }
     assert_eq!(taken, 100 * 32);
     let confirmed = SessionHeader { id: 1, sequence: 200, first_outstanding: 200 };
-    assert_eq!(sessions.look_up(&confirmed, 20_000), Verdict::New);
+    assert_eq!(sessions.look_up(ANYONE, &confirmed, 20_000), Verdict::New);
 }
 
 mod random {
@@ -226,6 +306,8 @@ mod random {
         fn a_snapshot_changes_no_answer(steps in proptest::collection::vec(step(), 0..120)) {
             let (mut one, mut two) = (Sessions::default(), Sessions::default());
             for (index, step) in (1_u64..).zip(steps) {
+                let names = if one.table.is_limited { ["", "a", "a", "b"] } else { [""; 4] };
+                let who = &client(names[usize::try_from(index % 4).unwrap()]);
                 match step {
                     Step::Advance(ms) => {
                         let clock_ms = one.clock_ms() + ms;
@@ -233,12 +315,12 @@ mod random {
                         two.advance(clock_ms);
                     }
                     Step::Open(id) => {
-                        prop_assert_eq!(one.open(id, index, 4_000), two.open(id, index, 4_000));
+                        prop_assert_eq!(one.open(who, id, index, 4_000), two.open(who, id, index, 4_000));
                     }
                     Step::Write(id, sequence, first_outstanding, size) => {
                         let header = SessionHeader { id, sequence, first_outstanding };
-                        let verdict = one.look_up(&header, index);
-                        prop_assert_eq!(&verdict, &two.look_up(&header, index));
+                        let verdict = one.look_up(who, &header, index);
+                        prop_assert_eq!(&verdict, &two.look_up(who, &header, index));
                         if verdict == Verdict::New {
                             let result = long([0, 9, 64, 400, 900, 5 << 10][size]);
                             one.remember(&header, at(index), result.clone());
@@ -251,9 +333,9 @@ mod random {
                     }
                     Step::Restart => {
                         let mut out = Vec::new();
-                        two.table().write_to(&mut out).unwrap();
-                        let is_limited = two.table.is_limited;
-                        two = Sessions::read_from(&mut out.as_slice(), is_limited).unwrap();
+                        let level = if two.table.is_limited { LEVEL_OF_NAMES } else { 1 };
+                        two.table().write_to(&mut out, level).unwrap();
+                        two = Sessions::read_from(&mut out.as_slice(), level).unwrap();
                     }
                 }
                 prop_assert!(one == two);

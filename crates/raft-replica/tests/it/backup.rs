@@ -14,7 +14,7 @@ use crate::machine::{Lines, Only, once, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
-fn new_cluster() -> NewCluster {
+pub(crate) fn new_cluster() -> NewCluster {
     NewCluster {
         cluster: ClusterId(8),
         name: "next".to_owned(),

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{ClusterId, Index, NodeId, Payload};
 use raft_replica::{
-    Disk, LEVEL_MAX, NewCluster, Options, Outcome, ReadOnlyDisk, RealDisk, force_new_cluster,
-    inspect,
+    Disk, LEVEL_MAX, NewCluster, Options, Outcome, Owner, ReadOnlyDisk, RealDisk, Refused,
+    force_new_cluster, inspect, restore_backup,
 };
 
+use crate::backup::new_cluster;
 use crate::machine::{CLUSTER, Lines, Only, once, options};
 
 /// The expected content of a stored directory.
@@ -28,7 +29,7 @@ struct Golden {
     snapshot: (u64, u64),
 }
 
-const GOLDEN: [Golden; 3] = [
+const GOLDEN: [Golden; 4] = [
     Golden {
         name: "id2-wal3-snap2",
         level: 1,
@@ -49,6 +50,13 @@ const GOLDEN: [Golden; 3] = [
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
         snapshot: (29, 0x1723_6006_ab60_471e),
+    },
+    Golden {
+        name: "id3-wal3-snap2-state4",
+        level: 4,
+        session: 0xaffb_d4ba_b75e_1a40,
+        last: 39,
+        snapshot: (29, 0),
     },
 ];
 
@@ -82,6 +90,7 @@ fn write_golden(dir: &Path) {
     };
     force_new_cluster((&disk, &old), (&disk, dir), new, Lines::default).unwrap();
     let mut node = Only::open_with(&RealDisk, dir, golden_options()).unwrap().lead();
+    node.client = Owner::named("golden".into());
     let session = node.open_session();
     for number in 0..30 {
         node.write(&format!("line {number} {}", "x".repeat(100)));
@@ -154,6 +163,10 @@ fn what_was_written_once_is_opened_for_ever() {
         assert!(lines[2] == b"old line 2"[..] && lines[32].starts_with(b"line 29 xxx"));
         let again = node.request(once(known.session, 1, "once"));
         assert!(matches!(again, Outcome::Applied { duplicate: true, .. }), "{name}: {again:?}");
+        node.client = Owner::named("other".into());
+        let of_other = node.request(once(known.session, 1, "once"));
+        let unknown = Outcome::Refused(Refused::SessionUnknown);
+        assert_eq!(of_other, if known.level < 4 { again } else { unknown }, "{name}");
         node.write("more");
         assert_eq!(node.replica.level(), known.level, "{name} is not upgraded by itself");
         drop(node);
@@ -219,6 +232,56 @@ fn every_version_can_be_upgraded() {
             assert!(matches!(again, Outcome::Applied { duplicate: true, .. }), "{name}: {again:?}");
         }
         assert_eq!(node.replica.machine().0.len(), 34 + 31, "{name}");
+    }
+}
+
+/// Until the upgrade, the entries of a client with a name are those of any other client, so the older
+/// program reads them and the snapshots.
+#[test]
+fn below_level_4_no_name_is_written() {
+    for known in GOLDEN.iter().filter(|known| known.level < 4) {
+        let written = |client: Owner| {
+            let place = tempfile::tempdir().unwrap();
+            let dir = place.path().join("n1");
+            copy(&golden().join(known.name), &dir);
+            let mut node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
+            node.client = client;
+            let session = node.open_session();
+            for sequence in 1..30 {
+                node.request(once(session, sequence, "line"));
+            }
+            assert_eq!(versions(&dir), known.name);
+            node.replica.status(node.now()).state_hash
+        };
+        assert_eq!(
+            written(Owner::named("web".into())),
+            written(Owner::ANONYMOUS),
+            "{}",
+            known.name
+        );
+    }
+}
+
+/// A backup is a copy of a snapshot. That of any version makes a cluster at the current level.
+#[test]
+fn the_backup_of_every_version_can_be_restored() {
+    for known in &GOLDEN {
+        let place = tempfile::tempdir().unwrap();
+        let dir = place.path().join("n1");
+        let file = format!("snapshots/00000002-{:016}.snap", known.snapshot.0);
+        let backup = golden().join(known.name).join(file);
+        let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+        let new = (NodeId(1), new_cluster());
+        let restored =
+            restore_backup::<Lines>((&ReadOnlyDisk, &backup), (&disk, &dir), new).unwrap();
+        assert_eq!((restored.state_hash, restored.items), (known.snapshot.1, 25), "{}", known.name);
+        let NewCluster { cluster, name: cluster_name, .. } = new_cluster();
+        let options = Options { cluster, cluster_name, ..options() };
+        let mut node = Only::open_with(&RealDisk, &dir, options).unwrap().lead();
+        assert_eq!(node.replica.level(), LEVEL_MAX);
+        node.client = Owner::named("golden".into());
+        let written = node.request(once(known.session, 1, "once"));
+        assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");
     }
 }
 

@@ -13,9 +13,9 @@ use raft_core::{
     ClusterId, Config, Incarnation, Instant, Member, Membership, MembershipChange, NodeId, Token,
 };
 use raft_replica::{
-    Answer, Backup, Consistency, Disk, Image, Invalid, OpenError, OpenReport, Opened, Options,
-    Outcome, Replica, Request, RequestKind, SessionHeader, SnapshotStore, StateMachine, Turn, Wal,
-    open,
+    Answer, Backup, Consistency, Disk, Image, Invalid, LEVEL_MAX, OpenError, OpenReport, Opened,
+    Options, Outcome, Owner, Replica, Request, RequestKind, SessionHeader, SnapshotStore,
+    StateMachine, Turn, Wal, open_at_level,
 };
 
 /// A command and a query with a long result.
@@ -24,6 +24,9 @@ pub(crate) const LONG_BYTES: usize = 1 << 20;
 
 /// A command that removes all lines.
 pub(crate) const CLEAR: &[u8] = b"clear";
+
+/// A command that is invalid if the state has this line already.
+pub(crate) const UNIQUE: &str = "unique";
 
 thread_local! {
     /// The version of the rules that the program of the running test knows.
@@ -61,6 +64,11 @@ impl StateMachine for Lines {
 
     fn use_version(&mut self, version: u32) {
         self.1 = version;
+    }
+
+    fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
+        let is_second = command == UNIQUE.as_bytes() && self.0.iter().any(|line| line == UNIQUE);
+        if is_second { Err(Invalid::new("the line exists")) } else { Ok(()) }
     }
 
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
@@ -113,6 +121,8 @@ pub(crate) fn once(session: u64, sequence: u64, line: &str) -> RequestKind {
 pub(crate) struct Only {
     pub(crate) replica: Replica<Lines>,
     pub(crate) report: OpenReport,
+    /// The client that sends the next requests.
+    pub(crate) client: Owner,
     wal: Wal,
     snapshots: SnapshotStore,
     now: Instant,
@@ -156,12 +166,31 @@ impl Only {
         dir: &Path,
         options: Options,
     ) -> Result<Self, OpenError> {
+        Self::open_at(disk, dir, (options, LEVEL_MAX))
+    }
+
+    /// Opens a directory. If it is new, the cluster begins at this level.
+    pub(crate) fn open_at(
+        disk: &(impl Disk + Clone + 'static),
+        dir: &Path,
+        options: (Options, u32),
+    ) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(disk.clone());
         let now = Instant::default();
         let Opened { replica, wal, snapshots, lock: _, report } =
-            open(&disk, dir, options, Lines::default, now)?;
-        let (tokens, answers) = (0, Vec::new());
-        Ok(Self { replica, report, wal, snapshots, now, tokens, answers, result_bytes_max: 0 })
+            open_at_level(&disk, dir, options, Lines::default, now)?;
+        let (tokens, answers, client) = (0, Vec::new(), Owner::ANONYMOUS);
+        Ok(Self {
+            replica,
+            report,
+            client,
+            wal,
+            snapshots,
+            now,
+            tokens,
+            answers,
+            result_bytes_max: 0,
+        })
     }
 
     /// Makes the node leader, and applies all committed entries.
@@ -203,7 +232,8 @@ impl Only {
     pub(crate) fn request_at(&mut self, wall_ms: u64, kind: RequestKind) -> Outcome {
         self.tokens += 1;
         let token = Token(self.tokens);
-        self.replica.propose(self.now, wall_ms, vec![Request { token, kind }]);
+        let requests = vec![(self.client.clone(), Request { token, kind })];
+        self.replica.propose_for(self.now, wall_ms, requests);
         self.outcome(token)
     }
 

@@ -23,7 +23,11 @@ mod mem_disk;
 #[cfg(test)]
 mod memory;
 #[cfg(test)]
+mod names;
+#[cfg(test)]
 mod reads;
+#[cfg(test)]
+mod repetitions;
 #[cfg(test)]
 mod replicas;
 mod results;

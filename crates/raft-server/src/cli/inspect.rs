@@ -26,7 +26,7 @@ use crate::service::Services;
 ///
 /// Never start a node on a copy of a data directory. Use `raft-server recover` instead.
 ///
-/// Exit code: 0 the data is intact, 1 it is damaged, 2 there is no data or it cannot be read.
+/// Exit code: 0 the data is intact, 1 it is damaged or this program cannot start from it, 2 there is no data or it cannot be read.
 #[derive(Debug, clap::Args)]
 pub(super) struct Inspect {
     /// The data directory of a node, or a backup. `-` reads a backup from standard input, and needs its size in TMPDIR
@@ -62,7 +62,7 @@ impl Inspect {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
         let services = Services::of::<S>();
-        let report = look(&self.data_dir).map_err(|error| Failure {
+        let report = look::<S>(&self.data_dir).map_err(|error| Failure {
             error: error.to_string(),
             hint: error.hint().map(str::to_owned),
         })?;
@@ -91,12 +91,15 @@ impl Inspect {
     }
 }
 
-fn look(data_dir: &Path) -> Result<Report, StorageError> {
+fn look<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let mut looks = 0;
     loop {
         let user = ReadOnlyDisk::user(data_dir)?;
-        let inspection = inspect(&disk, data_dir);
+        let mut inspection = inspect(&disk, data_dir);
+        if let Ok(inspection) = &mut inspection {
+            inspection.check_state::<S>(&disk, data_dir);
+        }
         looks += 1;
         let whole = inspection.as_ref().is_ok_and(|inspection| inspection.problems.is_empty());
         if whole || user.is_none() || LOOKS <= looks {

@@ -45,7 +45,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// Whether the leader must delay the request.
     fn must_delay(&self, request: &ClientRequest) -> bool {
-        matches!(request.operation, Operation::Propose(_))
+        matches!(request.operation, Operation::Propose(..))
             && self.is_leader()
             && self.delayed.must_delay(request, self.requests.large_bytes())
     }
@@ -82,13 +82,15 @@ impl<S: StateMachine> Driver<S> {
         {
             return request.reply_channel.tell(Err(Rejection::Replica(Refused::Invalid(why))));
         }
-        if matches!(request.operation, Operation::Propose(_)) {
+        if matches!(request.operation, Operation::Propose(..)) {
             let bytes = request.operation.bytes();
             self.delayed.note_appended(bytes, self.memory_of_entry(bytes));
         }
         let (token, operation) = self.requests.admit(request);
         match operation {
-            Operation::Propose(kind) => self.proposals.push(Request { token, kind }),
+            Operation::Propose(kind, client) => {
+                self.proposals.push((client, Request { token, kind }));
+            }
             Operation::Query { query, consistency } => {
                 let consistency =
                     if self.has_no_state() { Consistency::Linearizable } else { consistency };

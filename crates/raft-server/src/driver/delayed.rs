@@ -68,7 +68,9 @@ impl Default for DelayedWrites {
 /// The size of a large write, or 0 for other requests.
 pub(super) fn large_bytes(operation: &Operation) -> usize {
     match operation {
-        Operation::Propose(RequestKind::Command { command, .. }) if SMALL_MAX < command.len() => {
+        Operation::Propose(RequestKind::Command { command, .. }, _)
+            if SMALL_MAX < command.len() =>
+        {
             command.len()
         }
         _ => 0,
@@ -186,6 +188,7 @@ impl DelayedWrites {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use raft_replica::Owner;
     use tokio::sync::oneshot;
 
     use super::*;
@@ -194,7 +197,8 @@ mod tests {
     fn write(len: usize, stream: Option<u64>) -> ClientRequest {
         let (answer, _) = oneshot::channel();
         let command = Bytes::from(vec![0; len]);
-        let operation = Operation::Propose(RequestKind::Command { session: None, command });
+        let operation =
+            Operation::Propose(RequestKind::Command { session: None, command }, Owner::ANONYMOUS);
         ClientRequest { stream, ..ClientRequest::new(operation, ReplyChannel::Waits(answer)) }
     }
 

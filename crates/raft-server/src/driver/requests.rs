@@ -57,7 +57,7 @@ impl Requests {
     pub(super) fn admit(&mut self, request: ClientRequest) -> (Token, Operation) {
         let ClientRequest { operation, reply_channel, since, stream: _ } = request;
         let cut_short = match &operation {
-            Operation::Propose(_)
+            Operation::Propose(..)
             | Operation::ChangeMembership(_)
             | Operation::Transfer { .. }
             | Operation::Upgrade => Rejection::Replica(Refused::OutcomeUnknown),
@@ -65,7 +65,7 @@ impl Requests {
         };
         self.last += 1;
         let token = Token(self.last);
-        let since = matches!(operation, Operation::Propose(_)).then_some(since);
+        let since = matches!(operation, Operation::Propose(..)).then_some(since);
         let large_bytes = large_bytes(&operation);
         self.large_bytes += large_bytes;
         self.open.insert(token, OpenRequest { reply_channel, cut_short, since, large_bytes });
@@ -180,7 +180,7 @@ pub(super) fn tell<T>(answer: oneshot::Sender<T>, value: T) {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use raft_replica::{Consistency, RequestKind};
+    use raft_replica::{Consistency, Owner, RequestKind};
 
     use super::*;
     use crate::handle::ReplyMessage;
@@ -229,9 +229,11 @@ mod tests {
     #[test]
     fn the_end_tells_the_truth() {
         let mut requests = Requests::default();
-        let (write, mut write_ended) = request(Operation::Propose(RequestKind::OpenSession));
+        let (write, mut write_ended) =
+            request(Operation::Propose(RequestKind::OpenSession, Owner::ANONYMOUS));
         let (read, mut read_ended) = request(query());
-        let (parked, mut parked_ended) = request(Operation::Propose(RequestKind::OpenSession));
+        let (parked, mut parked_ended) =
+            request(Operation::Propose(RequestKind::OpenSession, Owner::ANONYMOUS));
         requests.admit(write);
         requests.admit(read);
         requests.park(Instant(0), parked);

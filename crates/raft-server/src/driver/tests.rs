@@ -105,7 +105,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     let budget = Arc::clone(&driver.outlets.budget);
     let write = |key: &'static [u8]| {
         let command = Bytes::from_static(key);
-        Operation::Propose(RequestKind::Command { session: None, command })
+        Operation::Propose(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
     };
     let mut answers = Vec::new();
     let mut send = |driver: &mut Driver<KvStore>, operation| {
@@ -114,7 +114,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
         driver.on_request(ClientRequest::new(operation, ReplyChannel::Waits(answer)));
     };
     let proposed = |driver: &Driver<KvStore>| -> Vec<Bytes> {
-        let command = |request: &Request| match &request.kind {
+        let command = |(_, request): &(Owner, Request)| match &request.kind {
             RequestKind::Command { command, .. } => command.clone(),
             RequestKind::OpenSession => Bytes::new(),
         };

@@ -30,24 +30,25 @@ fn large_requests_leave_room_for_small_ones() {
     let (handle, _ends) = handle();
     let large = command(1 << 20);
     let mut under_way = Vec::new();
-    while let Ok(request) = handle.submit(large.clone(), None) {
+    while let Ok(request) = handle.submit(large.clone(), Owner::ANONYMOUS, None) {
         under_way.push(request);
     }
     assert_eq!(under_way.len(), BYTES_MAX >> 20);
     assert!(!handle.has_room_for((1 << 20) - OVERHEAD));
-    assert!(is_refused(&handle.submit(command(SMALL_MAX + 1), None)));
+    assert!(is_refused(&handle.submit(command(SMALL_MAX + 1), Owner::ANONYMOUS, None)));
 
     let small = command(SMALL_MAX);
     let small_ones = BYTES_OF_SMALL_MAX / SMALL_MAX;
-    let more: Vec<_> = (0..small_ones).map(|_| handle.submit(small.clone(), None)).collect();
+    let more: Vec<_> =
+        (0..small_ones).map(|_| handle.submit(small.clone(), Owner::ANONYMOUS, None)).collect();
     assert!(more.iter().all(Result::is_ok));
-    assert!(is_refused(&handle.submit(small.clone(), None)));
+    assert!(is_refused(&handle.submit(small.clone(), Owner::ANONYMOUS, None)));
     assert!(!handle.has_room_for(1));
 
     // An answered request frees space, but only for requests of its own kind.
     drop(more);
-    assert!(handle.has_room_for(1) && handle.submit(small, None).is_ok());
-    assert!(is_refused(&handle.submit(large.clone(), None)));
+    assert!(handle.has_room_for(1) && handle.submit(small, Owner::ANONYMOUS, None).is_ok());
+    assert!(is_refused(&handle.submit(large.clone(), Owner::ANONYMOUS, None)));
     under_way.pop();
-    assert!(handle.submit(large, None).is_ok());
+    assert!(handle.submit(large, Owner::ANONYMOUS, None).is_ok());
 }

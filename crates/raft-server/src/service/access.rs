@@ -35,7 +35,8 @@ pub(crate) struct KeyAccess {
 
 /// The methods for clients with access to some keys. A method that is not in the list needs all
 /// rights, so that a new method is never open by accident.
-const FOR_ALL_CLIENTS: [&str; 15] = [
+const FOR_ALL_CLIENTS: [&str; 16] = [
+    "/raft.v1.ClusterRpc/GetDigest",
     "/raft.v1.ClusterRpc/GetIdentity",
     "/raft.v1.ClusterRpc/GetMemory",
     "/raft.v1.Kv/Cas",
@@ -228,6 +229,7 @@ mod tests {
         };
         assert_eq!(of(&["a", "b"], &[]), of(&["b", "a"], &[]));
         assert_ne!(of(&["a", "b"], &[]), of(&["a"], &["b"]));
+        assert_eq!(checksum_of(None), raft_api::trouble::UNRESTRICTED_CHECKSUM);
         assert_ne!(checksum_of(None), checksum_of(Some(&AccessRules::new())));
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
-use raft_replica::Refused;
+use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
 use raft_rpc::server::{Handler, Responder};
 use tokio::sync::OwnedSemaphorePermit;
@@ -16,6 +16,7 @@ use tonic::codegen::http::{Extensions, HeaderMap};
 
 use super::access::Access;
 use super::forwarding::Forwarder;
+use super::owners::{Forwarded, NODES};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
@@ -26,6 +27,8 @@ pub(crate) struct Calls {
     pub(crate) front: ServiceContext,
     /// The rights of the client.
     pub(crate) access: Access,
+    /// The owner of the client's sessions.
+    pub(crate) client: Owner,
     /// Ends the streams when the node stops, because the listener waits for them.
     pub(crate) stop: CancellationToken,
     /// Serves the writes of clients that cannot reach the leader.
@@ -37,6 +40,8 @@ pub(crate) struct Calls {
 pub(crate) enum Method {
     Propose,
     Query,
+    /// `OpenSession` from another node. Tonic would drop the client that the request names.
+    ForwardedOpening,
 }
 
 impl Handler for Calls {
@@ -47,8 +52,8 @@ impl Handler for Calls {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
-            let Self { front, access, stop, .. } = self.clone();
-            StreamHandler::new(|talk| Proposals::new((front, access), talk, stop).serve())
+            let Self { front, access, client, stop, .. } = self.clone();
+            StreamHandler::new(|talk| Proposals::new((front, access, client), talk, stop).serve())
         })
     }
 
@@ -58,6 +63,7 @@ impl Handler for Calls {
 
     fn describe(&self, call: &mut Extensions) {
         call.insert(self.access.clone());
+        call.insert(self.client.clone());
         call.insert(Arc::clone(&self.forwarder));
     }
 
@@ -69,6 +75,9 @@ impl Handler for Calls {
         match path {
             "/raft.v1.ManagementRpc/Propose" => Some(Method::Propose),
             "/raft.v1.ManagementRpc/Query" => Some(Method::Query),
+            "/raft.v1.ManagementRpc/OpenSession" if self.client == NODES => {
+                Some(Method::ForwardedOpening)
+            }
             _ => None,
         }
     }
@@ -81,10 +90,14 @@ impl Handler for Calls {
     ) -> Result<Self::Held, Status> {
         let operation = match method {
             Method::Propose => {
-                let pb::ProposeRequest { data, session } =
-                    pb::ProposeRequest::decode(message).map_err(|error| unreadable(&error))?;
-                self.access.check_command(&data)?;
-                command(data, session).map(Operation::Propose)
+                let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
+                self.access.check_command(&request.data)?;
+                let client = request.owner(&self.client);
+                command(request.data, request.session).map(|kind| Operation::Propose(kind, client))
+            }
+            Method::ForwardedOpening => {
+                let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
+                Ok(Operation::Propose(RequestKind::OpenSession, request.owner(&self.client)))
             }
             Method::Query => {
                 let pb::QueryRequest { data, consistency: wire } =
@@ -119,6 +132,11 @@ impl Handler for Calls {
                 if let Some(applied) = applied.flatten() {
                     self.front.node.stages.reply.record(applied.elapsed());
                 }
+            }
+            Method::ForwardedOpening => {
+                let ended = ended.unwrap_or(Err(Rejection::Replica(Refused::OutcomeUnknown)));
+                self.count(OperationKind::Write, &ended);
+                raft_rpc::put(&self.front.opened(ended)?, out);
             }
             Method::Query => {
                 let ended = ended.unwrap_or(Err(Rejection::Stopping));

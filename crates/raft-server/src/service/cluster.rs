@@ -69,6 +69,16 @@ impl ClusterRpc for Management {
         Ok(Response::new(self.memory()))
     }
 
+    async fn get_digest(
+        &self,
+        _request: Request<pb::GetDigestRequest>,
+    ) -> Result<Response<pb::GetDigestResponse>, Status> {
+        let stopping = || Status::unavailable(format!("{} is shutting down", self.front.node.id));
+        let (status, digest) = self.front.handle.status_and_digest().await.ok_or_else(stopping)?;
+        let (applied_index, state_hash) = (status.applied.0, status.state_hash);
+        Ok(Response::new(pb::GetDigestResponse { applied_index, state_hash, digest }))
+    }
+
     async fn backup(
         &self,
         _request: Request<pb::BackupRequest>,

@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_api::pb;
 use raft_core::{Index, NodeId};
-use raft_replica::{Consistency, Outcome, Refused, RequestKind};
+use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use raft_rpc::{Place, Received, Room, timeout_of};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -25,6 +25,7 @@ use tonic::{Code, Request, Status};
 
 use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::{OwnSessions, Ticket};
+use super::owners::{Forwarded, NODES};
 use super::{ServiceContext, command, mismatch};
 use crate::handle::Rejection;
 
@@ -76,8 +77,8 @@ pub(crate) struct Forwarder {
 /// A request to serve.
 #[derive(Clone, Debug)]
 enum Task {
-    Write { command: Bytes, session: pb::Session },
-    OpenSession,
+    Write { command: Bytes, session: pb::Session, client: Owner },
+    OpenSession { client: Owner },
     Read { query: Bytes, consistency: Consistency },
 }
 
@@ -138,6 +139,7 @@ impl Forwarder {
         &self,
         command: Bytes,
         session: Option<pb::Session>,
+        client: Owner,
         until: Instant,
     ) -> Result<Served, Setback> {
         let (bytes, max) = (command.len(), self.front.handle.command_bytes_max());
@@ -146,12 +148,12 @@ impl Forwarder {
         }
         let _room = self.take_room(bytes)?;
         if let Some(session) = session {
-            return self.carry_out(&Task::Write { command, session }, until).await;
+            return self.carry_out(&Task::Write { command, session, client }, until).await;
         }
         loop {
             let ticket = self.ticket(until).await?;
             let session = ticket.session();
-            let task = Task::Write { command: command.clone(), session };
+            let task = Task::Write { command: command.clone(), session, client: NODES };
             match self.carry_out(&task, until).await {
                 // The session has expired, or the cluster closed it to make space for new sessions.
                 // The write had no effect.
@@ -195,8 +197,12 @@ impl Forwarder {
     }
 
     /// Opens a session. Returns the index of its log entry and its id.
-    pub(super) async fn open_session(&self, until: Instant) -> Result<(Index, u64), Setback> {
-        let opened = self.carry_out(&Task::OpenSession, until).await;
+    pub(super) async fn open_session(
+        &self,
+        client: Owner,
+        until: Instant,
+    ) -> Result<(Index, u64), Setback> {
+        let opened = self.carry_out(&Task::OpenSession { client }, until).await;
         // An unused session does no harm, so the outcome does not matter.
         let opened = opened.map_err(|setback| self.without_doubt(setback))?;
         Ok((opened.index, opened.session))
@@ -236,7 +242,7 @@ impl Forwarder {
             if !self.sessions.has_room() {
                 return Err(self.refused(Rejection::Replica(Refused::Overloaded)));
             }
-            let (_index, session) = self.open_session(until).await?;
+            let (_index, session) = self.open_session(NODES, until).await?;
             self.sessions.add(session);
         }
     }
@@ -295,7 +301,7 @@ impl Forwarder {
     /// `is_sent` becomes true when the leader gets a write, because the write may take effect from
     /// then on.
     async fn attempt(&self, task: &Task, is_sent: &AtomicBool) -> Result<Served, Setback> {
-        let kind = match task {
+        let (kind, client) = match task {
             Task::Read { query, consistency } => {
                 if *consistency == Consistency::Linearizable {
                     self.leader().await?;
@@ -303,18 +309,19 @@ impl Forwarder {
                 let read = self.front.handle.query(query.clone(), *consistency).await;
                 return self.served(read);
             }
-            Task::OpenSession => RequestKind::OpenSession,
-            Task::Write { command: data, session } => {
-                command(data.clone(), Some(*session)).map_err(|declined| self.refused(declined))?
+            Task::OpenSession { client } => (RequestKind::OpenSession, client),
+            Task::Write { command: data, session, client } => {
+                let kind = command(data.clone(), Some(*session));
+                (kind.map_err(|declined| self.refused(declined))?, client)
             }
         };
         match self.leader().await? {
             Some(leader) if leader != self.front.node.id => {
-                self.forward(leader, task, is_sent).await
+                self.forward(leader, (task, client), is_sent).await
             }
             Some(_) | None => {
                 is_sent.store(true, Ordering::Relaxed);
-                self.served(self.front.handle.propose(kind).await)
+                self.served(self.front.handle.propose(kind, client.clone()).await)
             }
         }
     }
@@ -352,7 +359,7 @@ impl Forwarder {
     async fn forward(
         &self,
         leader: NodeId,
-        task: &Task,
+        (task, client): (&Task, &Owner),
         is_sent: &AtomicBool,
     ) -> Result<Served, Setback> {
         let open = self.leader.get(&self.front, leader).await;
@@ -362,7 +369,7 @@ impl Forwarder {
         let succeeded = view.wait_for(|view| view.leader.is_some_and(|now| now != leader));
         let answer = tokio::select! {
             biased;
-            answer = self.ask(&open, task) => answer,
+            answer = self.ask(&open, task, client) => answer,
             // An error means that this node is exiting. The leader can still answer.
             Ok(_) = succeeded => {
                 let message = format!("{leader} was replaced as the leader before it answered");
@@ -394,10 +401,11 @@ impl Forwarder {
         &self,
         open: &LeaderConnection,
         task: &Task,
+        client: &Owner,
     ) -> Result<(pb::Header, Served), Status> {
         let max = self.message_bytes_max;
-        let Task::Write { command, session } = task else {
-            let request = pb::OpenSessionRequest {};
+        let Task::Write { command, session, .. } = task else {
+            let request = Forwarded::new(client, Bytes::new(), None);
             let opened: pb::OpenSessionResponse =
                 open.channel.unary(OPEN_SESSION, &request, max).await?;
             let header = opened.header.unwrap_or_default();
@@ -405,7 +413,7 @@ impl Forwarder {
             let served = Served { index, session: opened.session_id, ..Served::default() };
             return Ok((header, served));
         };
-        let request = pb::ProposeRequest { data: command.clone(), session: Some(*session) };
+        let request = Forwarded::new(client, command.clone(), Some(*session));
         let done: pb::ProposeResponse = open.channel.unary(PROPOSE, &request, max).await?;
         let header = pb::Header {
             success: done.success,

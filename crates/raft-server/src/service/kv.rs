@@ -8,13 +8,14 @@ use raft_api::pb;
 use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
 use raft_kv::{Answer, Command, Query, Reply};
+use raft_replica::Owner;
 use raft_rpc::{Place, Room};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::access::Access;
-use super::consistency;
 use super::forwarding::{Forwarder, until_of};
+use super::{consistency, owners};
 
 /// `raft.v1.Kv`. A request that was not served ends with an error, and never with a response that
 /// looks like an answer from the store.
@@ -28,7 +29,7 @@ impl Kv for KvService {
         request: Request<pb::OpenSessionRequest>,
     ) -> Result<Response<pb::OpenSessionResponse>, Status> {
         let until = until_of(&request);
-        let opened = self.0.open_session(until).await;
+        let opened = self.0.open_session(owners::of_call(&request), until).await;
         let (index, session_id) = opened.map_err(|setback| setback.into_status(until))?;
         Ok(Response::new(pb::OpenSessionResponse { header: Some(self.header(index)), session_id }))
     }
@@ -38,9 +39,10 @@ impl Kv for KvService {
         request: Request<pb::PutRequest>,
     ) -> Result<Response<pb::PutResponse>, Status> {
         let (until, access) = (until_of(&request), access_of(&request));
+        let client = owners::of_call(&request);
         let pb::PutRequest { key, value, session } = request.into_inner();
         let (header, reply) =
-            self.write(&Command::Put { key, value }, session, (until, access)).await?;
+            self.write(&Command::Put { key, value }, session, (until, access, client)).await?;
         let Reply::Put { replaced } = reply else { return Err(strange(&reply)) };
         Ok(Response::new(pb::PutResponse { header: Some(header), replaced }))
     }
@@ -64,9 +66,10 @@ impl Kv for KvService {
         request: Request<pb::DeleteRequest>,
     ) -> Result<Response<pb::DeleteResponse>, Status> {
         let (until, access) = (until_of(&request), access_of(&request));
+        let client = owners::of_call(&request);
         let pb::DeleteRequest { key, session } = request.into_inner();
         let (header, reply) =
-            self.write(&Command::Delete { key }, session, (until, access)).await?;
+            self.write(&Command::Delete { key }, session, (until, access, client)).await?;
         let Reply::Deleted { existed } = reply else { return Err(strange(&reply)) };
         Ok(Response::new(pb::DeleteResponse { header: Some(header), existed }))
     }
@@ -77,9 +80,10 @@ impl Kv for KvService {
     ) -> Result<Response<pb::CasResponse>, Status> {
         let (until, room) = (until_of(&request), room_of(&request));
         let access = access_of(&request);
+        let client = owners::of_call(&request);
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
-        let (header, reply) = self.write(&command, session, (until, access)).await?;
+        let (header, reply) = self.write(&command, session, (until, access, client)).await?;
         let Reply::Cas { swapped, actual } = reply else { return Err(strange(&reply)) };
         let place = match (&actual, room) {
             // The swap failed, so an error that means "not done" is correct.
@@ -113,11 +117,11 @@ impl KvService {
         &self,
         change: &Command,
         session: Option<pb::Session>,
-        (until, access): (Instant, Access),
+        (until, access, client): (Instant, Access, Owner),
     ) -> Result<(pb::Header, Reply), Status> {
         let command = change.encode();
         access.check_command(&command)?;
-        let written = self.0.write(command, session, until).await;
+        let written = self.0.write(command, session, client, until).await;
         let written = written.map_err(|setback| setback.into_status(until))?;
         match Reply::decode(&written.result).map_err(|error| unreadable(&error))? {
             Reply::Invalid(why) => Err(self.0.invalid(&why).into_status(until)),

@@ -9,7 +9,9 @@ use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{ServiceContext, command, consistency, mismatch, relay, transfer_refusal, wire_id};
+use super::{
+    ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
+};
 use crate::handle::Rejection;
 use crate::writer::Space;
 
@@ -105,21 +107,19 @@ impl ManagementRpc for Management {
         if let Some(forwarder) = relay::forwarder_of(&request) {
             return Ok(Response::new(relay::open_session(&forwarder, request).await));
         }
-        let (header, session_id) = match self.front.handle.propose(RequestKind::OpenSession).await {
-            Ok(Outcome::SessionOpened { id, session }) => (self.front.header(id.index), session),
-            Ok(other) => return Err(mismatch(&other)),
-            Err(declined) => (self.front.refused(declined), 0),
-        };
-        Ok(Response::new(pb::OpenSessionResponse { header: Some(header), session_id }))
+        let client = owners::of_call(&request);
+        let ended = self.front.handle.propose(RequestKind::OpenSession, client).await;
+        self.front.opened(ended).map(Response::new)
     }
 
     async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
         if let Some(forwarder) = relay::forwarder_of(&request) {
             return Ok(Response::new(relay::propose(&forwarder, request).await));
         }
+        let client = owners::of_call(&request);
         let pb::ProposeRequest { data, session } = request.into_inner();
         let ended = match command(data, session) {
-            Ok(kind) => self.front.handle.propose(kind).await,
+            Ok(kind) => self.front.handle.propose(kind, client).await,
             Err(declined) => Err(declined),
         };
         self.front.proposed(ended).map(Response::new)

@@ -11,7 +11,7 @@ use std::task::{Context, Poll, ready};
 
 use prost::Message as _;
 use raft_api::pb;
-use raft_replica::Refused;
+use raft_replica::{Owner, Refused};
 use raft_rpc::{BidiStream, Disconnected};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 use tonic::Status;
@@ -37,6 +37,8 @@ pub(crate) struct Proposals {
     front: ServiceContext,
     /// The rights of the client.
     access: Access,
+    /// The owner of the client's sessions.
+    client: Owner,
     /// The number of the stream.
     id: u64,
     talk: BidiStream,
@@ -60,7 +62,7 @@ enum Write {
 
 impl Proposals {
     pub(super) fn new(
-        (front, access): (ServiceContext, Access),
+        (front, access, client): (ServiceContext, Access, Owner),
         talk: BidiStream,
         stop: CancellationToken,
     ) -> Self {
@@ -69,6 +71,7 @@ impl Proposals {
         Self {
             front,
             access,
+            client,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             talk,
             read_all: false,
@@ -156,7 +159,7 @@ impl Proposals {
                 return;
             }
             let pb::ProposeRequest { data, session } = request;
-            let submit = |kind| self.front.handle.submit(kind, Some(self.id));
+            let submit = |kind| self.front.handle.submit(kind, self.client.clone(), Some(self.id));
             // An error status would end the stream, and the outcome of the earlier writes would be unknown.
             let permitted = self.access.check_command(&data).map_err(|status| {
                 Rejection::Replica(Refused::Invalid(status.message().to_owned()))

@@ -10,6 +10,7 @@ use raft_api::pb;
 use tonic::Request;
 
 use super::forwarding::{Forwarder, Served, until_of};
+use super::owners;
 
 /// Returns the forwarder if the client has asked for it.
 pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
@@ -20,7 +21,8 @@ pub(super) async fn open_session(
     forwarder: &Forwarder,
     request: Request<pb::OpenSessionRequest>,
 ) -> pb::OpenSessionResponse {
-    let (header, session_id) = match forwarder.open_session(until_of(&request)).await {
+    let client = owners::of_call(&request);
+    let (header, session_id) = match forwarder.open_session(client, until_of(&request)).await {
         Ok((index, session)) => (forwarder.front.header(index), session),
         Err(setback) => (setback.into_header(), 0),
     };
@@ -31,9 +33,9 @@ pub(super) async fn propose(
     forwarder: &Forwarder,
     request: Request<pb::ProposeRequest>,
 ) -> pb::ProposeResponse {
-    let until = until_of(&request);
+    let (client, until) = (owners::of_call(&request), until_of(&request));
     let pb::ProposeRequest { data, session } = request.into_inner();
-    let (header, result, duplicate) = match forwarder.write(data, session, until).await {
+    let (header, result, duplicate) = match forwarder.write(data, session, client, until).await {
         Ok(Served { index, result, duplicate, .. }) => {
             (forwarder.front.header(index), result, duplicate)
         }

@@ -8,6 +8,7 @@ use raft_core::NodeId;
 use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{OpenError, StorageError};
 
+use super::panic::Panicked;
 use super::{is_only_member, way_back};
 
 /// An error that prevents the start of a node. Each message is one line for the operator.
@@ -85,8 +86,9 @@ pub enum StartError {
         /// The reason why they cannot be used.
         what: String,
     },
-    /// The operating system gives no more threads.
-    #[error("cannot start a thread: {0}")]
+    /// The operating system gives no more threads, or a panic has stopped the running node. After a
+    /// panic in `apply`, the message names the log entry.
+    #[error("{}{}", if Panicked::within(.0).is_some() { "" } else { "cannot start a thread: " }, .0)]
     Thread(io::Error),
 }
 
@@ -202,7 +204,10 @@ impl StartError {
             Self::Laboratory { .. } => {
                 Some("docs/laboratory-server.md describes fault injection".to_owned())
             }
-            Self::Thread(_) => Some("check the limit of processes: `ulimit -u`".to_owned()),
+            Self::Thread(error) => match Panicked::within(error) {
+                Some(panic) => panic.hint(),
+                None => Some("check the limit of processes: `ulimit -u`".to_owned()),
+            },
         }
     }
 }

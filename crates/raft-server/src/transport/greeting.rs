@@ -63,7 +63,7 @@ pub(super) async fn open(
 pub(crate) async fn ask(security: &Security, address: &str) -> Option<Answer> {
     let answer = async {
         let (mut talk, address) = open(security, (address, None), GREETING_BYTES_MAX).await.ok()?;
-        let Signed { message, process } = next_notice(&mut talk).await?.ok()?;
+        let Signed { message, process, .. } = next_notice(&mut talk).await?.ok()?;
         let speaker = speaker(&message, &process);
         Some(Answer { cluster: ClusterId(message.cluster), speaker, address })
     };

@@ -128,14 +128,16 @@ impl Inbound {
             let decoded = message.and_then(|message| {
                 Signed::decode(message).map_err(|error| Status::internal(error.to_string()))
             });
-            let Signed { message: frame, process } = match decoded {
+            let Signed { message: frame, process, machine } = match decoded {
                 Ok(signed) => signed,
                 Err(status) => {
                     self.on_broken(&status);
                     return None;
                 }
             };
-            if let Err(refusal) = self.admit(&frame, process, (&mut caller, remote)).await {
+            if let Err(refusal) =
+                self.admit(&frame, (process, &machine), (&mut caller, remote)).await
+            {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
                 self.say_refused(&frame, remote.ip(), &refusal.why);
                 return Some(self.notice(refusal));
@@ -161,7 +163,7 @@ impl Inbound {
     async fn admit(
         &self,
         frame: &pb::PeerFrame,
-        told: pb::PeerProcess,
+        (told, machine): (pb::PeerProcess, &str),
         (caller, remote): (&mut Option<Caller>, &Remote),
     ) -> Result<(), Refusal> {
         self.check(frame)?;
@@ -169,6 +171,7 @@ impl Inbound {
         let Some(Caller { heard, process }) = caller else {
             self.me.security.check_peer(remote.names.as_deref(), from)?;
             self.me.check(self.me.id, from, &told)?;
+            self.me.check_machine(from, machine)?;
             let heard = self.begin(frame, &told).await?;
             if let Some(contact) = &frame.contact {
                 self.address_books.hear(from, &contact.clone().into());
@@ -294,7 +297,9 @@ impl Inbound {
             incarnation: self.me.incarnation.0,
             refusal: why,
         };
-        Signed { message, process: pb::PeerProcess { in_use_at, ..self.me.process() } }
+        let mut notice = self.me.sign(message);
+        notice.process.in_use_at = in_use_at;
+        notice
     }
 }
 

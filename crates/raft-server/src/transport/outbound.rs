@@ -268,7 +268,7 @@ impl Dialer {
     async fn stream(&mut self) -> Broken {
         self.outbox.set_refused(false);
         let (mut talk, process, heard) = match self.greet(&self.address).await {
-            Ok((talk, Signed { message, process })) => {
+            Ok((talk, Signed { message, process, .. })) => {
                 (talk, process.clone(), self.floor.reached(speaker(&message, &process)))
             }
             Err(broken) => match self.take_detour().await {
@@ -312,7 +312,8 @@ impl Dialer {
     /// replaces no other process, and is not accepted if it may run on a copy.
     async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, Heard)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
-        let (talk, Signed { message, process }) = self.greet(&address.to_string()).await.ok()?;
+        let (talk, Signed { message, process, .. }) =
+            self.greet(&address.to_string()).await.ok()?;
         if message.incarnation != incarnation.0 {
             return None;
         }
@@ -364,13 +365,13 @@ impl Dialer {
     fn first_word(&self) -> Signed<pb::PeerFrame> {
         let contact = Some(self.contact.clone().into());
         let message = pb::PeerFrame { contact, ..introduction(&self.me, self.peer) };
-        Signed { message, process: self.me.process() }
+        self.me.sign(message)
     }
 
     /// Checks that the answering process is the dialled peer.
     fn check(
         &self,
-        Signed { message: greeting, process }: &Signed<pb::PeerNotice>,
+        Signed { message: greeting, process, machine }: &Signed<pb::PeerNotice>,
     ) -> Result<(), String> {
         if !greeting.refusal.is_empty() {
             return Err(greeting.refusal.clone());
@@ -381,6 +382,7 @@ impl Dialer {
         if greeting.node_id != self.peer.0 {
             return Err(format!("{} answers there", NodeId(greeting.node_id)));
         }
+        self.me.check_machine(self.peer, machine)?;
         self.me.check(self.peer, self.peer, process)
     }
 }
@@ -437,10 +439,10 @@ impl Sending {
         loop {
             return Poll::Ready(match ready!(poll_notice(&mut self.talk, context)) {
                 Some(Ok(Signed { message, .. })) if message.refusal.is_empty() => continue,
-                Some(Ok(Signed { message, process })) if process.in_use_at.is_empty() => {
+                Some(Ok(Signed { message, process, .. })) if process.in_use_at.is_empty() => {
                     Broken::Refused(message.refusal)
                 }
-                Some(Ok(Signed { message, process })) => {
+                Some(Ok(Signed { message, process, .. })) => {
                     Broken::InUse { why: message.refusal, at: process.in_use_at }
                 }
                 None => Broken::Lost("closed by the peer".to_owned()),
@@ -460,7 +462,7 @@ impl Sending {
         if self.told != known {
             self.told = known;
             let message = introduction(&self.me, self.peer);
-            self.talk.put(&Signed { message, process: self.me.process() });
+            self.talk.put(&self.me.sign(message));
         }
         Ok(())
     }

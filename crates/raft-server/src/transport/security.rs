@@ -290,6 +290,11 @@ impl NodeTls {
         self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
+    /// The name of the cluster in certificates.
+    pub(crate) fn cluster(&self) -> &str {
+        &self.files.name
+    }
+
     /// Whether the node also accepts connections without TLS.
     pub(crate) fn is_optional(&self) -> bool {
         self.files.optional

@@ -1,7 +1,7 @@
 //! A message together with the process that sent it.
 
 use prost::bytes::{Buf, BufMut};
-use prost::encoding::{DecodeContext, WireType};
+use prost::encoding::{DecodeContext, WireType, string};
 use prost::{DecodeError, Message};
 use raft_api::pb;
 
@@ -13,15 +13,23 @@ pub(crate) struct Signed<M> {
     pub(crate) message: M,
     /// All fields are 0 if the sender is an older program or did not announce them.
     pub(crate) process: pb::PeerProcess,
+    /// The name of the sender's state machine. Empty if the sender has not announced it.
+    pub(crate) machine: String,
 }
 
 /// The first field number of `PeerProcess`.
 const PROCESS_TAG_MIN: u32 = 101;
 
+/// The field number of `machine`, which `PeerProcess` reserves.
+const MACHINE_TAG: u32 = 106;
+
 impl<M: Message> Message for Signed<M> {
     fn encode_raw(&self, buffer: &mut impl BufMut) {
         self.message.encode_raw(buffer);
         self.process.encode_raw(buffer);
+        if !self.machine.is_empty() {
+            string::encode(MACHINE_TAG, &self.machine, buffer);
+        }
     }
 
     fn merge_field(
@@ -33,18 +41,26 @@ impl<M: Message> Message for Signed<M> {
     ) -> Result<(), DecodeError> {
         if tag < PROCESS_TAG_MIN {
             self.message.merge_field(tag, wire_type, buffer, context)
+        } else if tag == MACHINE_TAG {
+            string::merge(wire_type, &mut self.machine, buffer, context)
         } else {
             self.process.merge_field(tag, wire_type, buffer, context)
         }
     }
 
     fn encoded_len(&self) -> usize {
-        self.message.encoded_len() + self.process.encoded_len()
+        let machine = if self.machine.is_empty() {
+            0
+        } else {
+            string::encoded_len(MACHINE_TAG, &self.machine)
+        };
+        self.message.encoded_len() + self.process.encoded_len() + machine
     }
 
     fn clear(&mut self) {
         self.message.clear();
         self.process.clear();
+        self.machine.clear();
     }
 }
 
@@ -57,11 +73,11 @@ mod tests {
     fn older_programs_skip_the_process() {
         let message = pb::PeerNotice { node_id: 3, incarnation: 7, ..pb::PeerNotice::default() };
         let process = pb::PeerProcess { process: 9, in_use_at: "a:1".into(), ..Default::default() };
-        let signed = Signed { message: message.clone(), process };
+        let signed = Signed { message: message.clone(), process, machine: "bank".into() };
         let bytes = signed.encode_to_vec();
         assert_eq!(Signed::decode(bytes.as_slice()).unwrap(), signed);
         assert_eq!(pb::PeerNotice::decode(bytes.as_slice()).unwrap(), message);
-        let unsigned = Signed { message: message.clone(), process: pb::PeerProcess::default() };
+        let unsigned = Signed { message: message.clone(), ..Signed::default() };
         assert_eq!(Signed::decode(message.encode_to_vec().as_slice()).unwrap(), unsigned);
     }
 }

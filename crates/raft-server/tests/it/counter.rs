@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use tonic::Code;
 
-use crate::support::{Cluster, until};
+use crate::support::{Cluster, server, until};
 
 /// Returns the path of the example. Cargo has built it, unless only this test binary was requested.
 fn program() -> PathBuf {
@@ -82,4 +82,37 @@ async fn a_counter_is_replicated() {
     cluster.run(3, node(&cluster, 3));
     until("the node to be back", async || cluster.status(3).await.leader_id != 0).await;
     assert_eq!(query(&cluster, 3, "largest").await.result, "32");
+}
+
+/// The counter has a log and no snapshot.
+#[tokio::test]
+async fn the_store_refuses_the_data_of_the_counter() {
+    let mut cluster = Cluster::new(1);
+    cluster.run(1, node(&cluster, 1));
+    propose(&cluster, "add 5").await;
+    cluster.kill(1);
+    let refusal = "belongs to the state machine `counter`, and this program runs `raft-kv`";
+    let started = server(&cluster.config(), 1).output().unwrap();
+    assert_eq!(started.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&started.stderr).contains(refusal), "{started:?}");
+    let mut inspect = Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    let inspected = inspect.arg("inspect").arg(cluster.data_dir(1)).output().unwrap();
+    assert_eq!(inspected.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&inspected.stdout).contains(refusal), "{inspected:?}");
+    cluster.run(1, node(&cluster, 1));
+    assert_eq!(propose(&cluster, "add 1").await.result, "6");
+}
+
+/// A node of the store gets no entry from the counter, although its data directory is empty.
+#[tokio::test]
+async fn the_store_cannot_join_the_counter() {
+    let mut cluster = Cluster::new(3);
+    for id in [1, 2] {
+        cluster.run(id, node(&cluster, id));
+    }
+    propose(&cluster, "add 5").await;
+    cluster.start_joining(3);
+    let refusal = "n3 runs the state machine `raft-kv`";
+    until(refusal, async || [1, 2].iter().all(|&id| cluster.log(id).contains(refusal))).await;
+    assert_eq!(cluster.status(3).await.last_index, 0);
 }

@@ -47,6 +47,10 @@ mod monitoring_files;
 #[cfg(test)]
 mod mutants;
 #[cfg(test)]
+mod owners;
+#[cfg(test)]
+mod panics;
+#[cfg(test)]
 mod power_loss;
 #[cfg(test)]
 mod probe;

@@ -12,10 +12,12 @@ use raft_replica::{
 };
 
 use super::log_length::LogLength;
+use super::names::with_names;
 use super::work::Space;
 use crate::agenda::Arrival;
 use crate::client::Ask;
 use crate::machine::SimStore;
+use crate::scenario::Scenario;
 
 pub(super) struct Process {
     pub(super) replica: Replica<SimStore>,
@@ -94,7 +96,7 @@ impl Process {
     }
 
     /// Passes all waiting inputs to the replica.
-    pub(super) fn take_in(&mut self, now: Instant, wall_ms: u64) {
+    pub(super) fn take_in(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) {
         let mut requests = Vec::new();
         for arrival in std::mem::take(&mut self.inbox) {
             match arrival {
@@ -121,10 +123,17 @@ impl Process {
                     self.replica.change_membership(now, change);
                 }
                 Arrival::Ask(token, Ask::Transfer(to)) => self.replica.transfer(now, token, to),
-                Arrival::Ask(token, Ask::Upgrade) => self.replica.upgrade(now, token, LEVEL_MAX),
+                Arrival::Ask(token, Ask::Upgrade) => {
+                    // Half of the operators have a program that is only one level ahead.
+                    let next = LEVEL_MAX.min(self.replica.level() + 1);
+                    let level = if token.0.is_multiple_of(2) { next } else { LEVEL_MAX };
+                    self.replica.upgrade(now, token, level);
+                }
             }
         }
-        if !requests.is_empty() {
+        if !requests.is_empty() && scenario.has_names {
+            self.replica.propose_for(now, wall_ms, with_names(requests, self.replica.level()));
+        } else if !requests.is_empty() {
             self.replica.propose(now, wall_ms, requests);
         }
         if self.replica.next_deadline() <= now {

@@ -169,10 +169,10 @@ fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
     }
 }
 
-/// Draws the upgrades of the state machine.
+/// Draws the upgrades of the level and of the state machine.
 fn upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "upgrades");
-    if rng.chance(500) {
+    if rng.chance(500) || scenario.level < raft_replica::LEVEL_MAX {
         each(&mut rng, scenario, 700_000, |rng, at_us| {
             let act = Act::Upgrade { salt: Salt(rng.draw()) };
             acts.push(Planned { at: Span(at_us), act });

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use raft_replica::LEVEL_MAX;
+
 use super::{Fault, MACHINES_MAX, Sabotage, Scenario};
 use crate::word::{Word, named};
 
@@ -70,6 +72,8 @@ impl Scenario {
             ("write_us", &mut self.write_us),
             ("notice_us", &mut self.notice_us),
             ("sabotage", &mut self.sabotage),
+            ("level", &mut self.level),
+            ("names", &mut self.has_names),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),
@@ -142,6 +146,9 @@ impl Scenario {
         }
         if self.clients.is_empty() || self.keys == 0 || self.think_us == 0 {
             return Err("clients, keys and think_us must not be 0".to_owned());
+        }
+        if !(1..=LEVEL_MAX).contains(&self.level) {
+            return Err(format!("level must be 1 to {LEVEL_MAX}"));
         }
         if self.habits.gap_us == 0 || self.template.core.heartbeat.is_zero() {
             return Err("operator_gap_us and heartbeat must not be 0".to_owned());

@@ -116,7 +116,7 @@ impl World {
         self.ask(Asker::Operator, leader, Ask::Transfer(to));
     }
 
-    /// Asks the leader to use the newest rules. In this simulation, every program knows them.
+    /// Asks the leader to use newer formats and rules. In this simulation, every program knows them.
     pub(super) fn wish_for_new_rules(&mut self) {
         let ids = self.env.scenario.ids();
         let leader = self.leader();

@@ -11,7 +11,7 @@ use super::super::failure::NO_CLUSTER;
 use super::super::leadership::Leadership;
 use super::Survey;
 use super::clusters::split;
-use super::{disks, leaderless, replacement};
+use super::{disks, leaderless, levels, replacement};
 
 pub(in super::super) const UNSAFE: u8 = 5;
 pub(in super::super) const DEGRADED: u8 = 8;
@@ -89,10 +89,10 @@ impl ClusterVerdict {
             let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
             ours.filter_map(|node| node.status.as_ref().ok()).collect::<Vec<_>>()
         };
-        let reports = reports_of(nodes);
+        let (reports, digests) = (reports_of(nodes), reports_of(&survey.digests));
         let voters = survey.voters();
         let leadership = Leadership::of(&reports, nodes.len() - reports.len(), &voters);
-        let (states, health, different) = judgement(&reports, &leadership, nodes.len());
+        let (states, health, different) = judgement(&reports, &digests, &leadership, nodes.len());
         let cluster = reports.iter().max_by_key(|report| (report.term, report.leader_id));
         let cluster = cluster.map(|report| report.cluster.clone());
         let nodes_up = format!("{}/{} up", reports.len(), nodes.len());
@@ -183,7 +183,8 @@ fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText>
     let reloads = nodes.iter().filter_map(|node| {
         Some(ProblemText { node: survey.id(node), text: survey.identities.failed_reload(node)? })
     });
-    different.map(|text| ProblemText { node: None, text }).into_iter().chain(reloads).collect()
+    let general = different.into_iter().chain(levels::guessable_sessions(survey));
+    general.map(|text| ProblemText { node: None, text }).chain(reloads).collect()
 }
 
 /// The problems that people see in the table and the summary. `different` contains the indexes at
@@ -264,6 +265,7 @@ fn with_advice(problem: Problem, survey: &Survey) -> ProblemText {
 /// A summary of the states, the health, and the indexes at which the states of the nodes differ.
 fn judgement(
     reports: &[&StatusResponse],
+    digests: &[&StatusResponse],
     leadership: &Leadership,
     nodes: usize,
 ) -> (String, Health, BTreeSet<u64>) {
@@ -274,10 +276,12 @@ fn judgement(
     let mut health =
         if agreed && reports.len() == nodes { Health::Ready } else { Health::Degraded };
     let mut words = Vec::new();
-    let mut hashes = StateHashes::default();
-    let different: BTreeSet<u64> =
-        reports.iter().filter_map(|report| Some(hashes.record(report)?.index)).collect();
-    for index in hashes.indexes() {
+    let (mut hashes, mut of_data) = (StateHashes::default(), StateHashes::default());
+    let different = reports.iter().filter_map(|report| hashes.record(report));
+    let different = different.chain(digests.iter().filter_map(|report| of_data.record(report)));
+    let different: BTreeSet<u64> = different.map(|divergence| divergence.index).collect();
+    let indexes: BTreeSet<u64> = hashes.indexes().chain(different.iter().copied()).collect();
+    for index in indexes {
         let count = hashes.at(index).count();
         if different.contains(&index) {
             words.push(format!("STATES DIFFER at index {index}"));

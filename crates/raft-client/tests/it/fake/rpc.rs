@@ -103,8 +103,19 @@ impl ClusterRpc for Node {
             rights_checksum: world.rights.get(&self.id).copied(),
             reload_error: String::new(),
             certificate_days_left: world.certificate_days_left.get(&self.id).copied(),
+            level: world.level,
+            level_max: world.level_max.get(&self.id).copied().unwrap_or(world.level),
             ..pb::GetIdentityResponse::default()
         }))
+    }
+
+    async fn get_digest(
+        &self,
+        _: Request<pb::GetDigestRequest>,
+    ) -> Result<Response<pb::GetDigestResponse>, Status> {
+        let world = self.world();
+        let (applied_index, digest) = (world.applied, world.digests.get(&self.id).copied());
+        Ok(Response::new(pb::GetDigestResponse { applied_index, state_hash: 0, digest }))
     }
 
     async fn get_memory(

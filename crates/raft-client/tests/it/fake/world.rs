@@ -50,6 +50,11 @@ pub(crate) struct World {
     /// How often the level of the cluster was raised, and why the leader refuses to raise it, if it does.
     pub(crate) upgrades: u32,
     pub(crate) obstacle: &'static str,
+    /// The level that the nodes report, and the highest level that each of them supports.
+    pub(crate) level: u32,
+    pub(crate) level_max: BTreeMap<u64, u32>,
+    /// The digests of the nodes whose state machine has one.
+    pub(crate) digests: BTreeMap<u64, u64>,
     /// What the nodes send for the next backups.
     pub(crate) backups: VecDeque<Vec<pb::BackupResponse>>,
     /// Number of requests for a node's identity.

@@ -1,0 +1,74 @@
+//! Says what a cluster lacks until `raft-client upgrade`.
+
+use raft_api::trouble::UNRESTRICTED_CHECKSUM;
+use raft_client::NodeIdentity;
+
+use super::Survey;
+
+/// The first levels with random session ids, and with owners of sessions.
+const LEVEL_OF_RANDOM_IDS: u32 = 2;
+const LEVEL_OF_OWNERS: u32 = 4;
+
+/// The remark if all nodes run a program that supports more than the cluster uses.
+pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
+    let leader = leader(survey)?;
+    let nodes = survey.nodes.iter().map(|node| survey.identities.at(&node.addr));
+    let nodes: Vec<&NodeIdentity> = nodes.collect::<Option<_>>()?;
+    let level = nodes.iter().map(|node| node.level_max).min()?;
+    let rules = nodes.iter().map(|node| node.rules_max).min()?;
+    // The leader refuses the upgrade unless all members support what its own program does.
+    if level < leader.level_max || rules < leader.rules_max {
+        return None;
+    }
+    let (what, used, supported) = if leader.level < level {
+        ("level", leader.level, level)
+    } else {
+        ("the state machine's version", leader.rules, rules)
+    };
+    (used < supported).then(|| {
+        format!(
+            "the cluster uses {what} {used}, and all nodes support {supported}: run `raft-client upgrade` when you \
+             no longer need to return to the old program\n"
+        )
+    })
+}
+
+/// The problem if clients have different rights, and can guess the ids of each other's sessions.
+pub(super) fn guessable_sessions(survey: &Survey) -> Option<String> {
+    let level = level_with_access(survey).filter(|&level| level < LEVEL_OF_RANDOM_IDS)?;
+    Some(unprotected(level, "guesses"))
+}
+
+/// The remark if clients have different rights, and only the secrecy of its id protects a session.
+pub(super) fn shared_sessions(survey: &Survey) -> Option<String> {
+    let levels = LEVEL_OF_RANDOM_IDS..LEVEL_OF_OWNERS;
+    let level = level_with_access(survey).filter(|level| levels.contains(level))?;
+    Some(unprotected(level, "learns") + "\n")
+}
+
+fn unprotected(level: u32, finds: &str) -> String {
+    format!(
+        "`access` does not protect sessions at level {level}: a client can end the sessions of others, and use one \
+         if it {finds} its id. Update all nodes, and run `raft-client upgrade`"
+    )
+}
+
+/// The level of the cluster, if one of its nodes restricts the rights of clients.
+fn level_with_access(survey: &Survey) -> Option<u32> {
+    let leader = leader(survey)?;
+    let nodes = survey.nodes.iter().filter_map(|node| survey.identities.at(&node.addr));
+    let ours = nodes.filter(|node| node.shares_cluster_with(leader));
+    let has_access =
+        ours.filter_map(|node| node.rights_checksum).any(|it| it != UNRESTRICTED_CHECKSUM);
+    (has_access && leader.level != 0).then_some(leader.level)
+}
+
+/// The identity of the leader, if it has applied an entry of its log. A node that has not yet does not
+/// know the level.
+fn leader(survey: &Survey) -> Option<&NodeIdentity> {
+    let reports = survey.reports();
+    let leader = raft_client::health::leader(&reports).filter(|it| 0 < it.applied_index)?;
+    let node =
+        survey.nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it == leader))?;
+    survey.identities.at(&node.addr)
+}

@@ -1,0 +1,79 @@
+//! Repeated writes that the leader would refuse if they were new.
+//!
+//! The leader checks a command against the present state, which may contain the effect of the first
+//! attempt. A refusal would tell the client that nothing was written. So a repetition gets the answer
+//! to the first attempt instead.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use raft_core::{Index, Input, Instant};
+
+use super::Replica;
+use crate::envelope::Content;
+use crate::request::{Outcome, Refused, Request, RequestKind};
+use crate::sessions::{Owner, Verdict};
+use crate::state_machine::StateMachine;
+
+impl<S: StateMachine> Replica<S> {
+    /// Refuses these requests, except for repetitions. If the first attempt is in the log but not applied,
+    /// its answer is unknown yet, so the repetition follows it into the log.
+    pub(super) fn refuse_new_writes(
+        &mut self,
+        now: Instant,
+        clock_ms: u64,
+        refused: Vec<(Owner, Request, Refused)>,
+    ) {
+        let (mut unapplied, mut repetitions) = (None, Vec::new());
+        for (client, request, why) in refused {
+            if let RequestKind::Command { session: Some(header), command } = &request.kind
+                && let unapplied = unapplied.get_or_insert_with(|| self.unapplied_writes())
+                && let Some((first_client, first)) = unapplied.get(&(header.id, header.sequence))
+                && first == command
+                && first_client.admits(&client)
+            {
+                repetitions.push(self.proposal(clock_ms, client, request));
+            } else {
+                self.refuse_write(&client, &request, why);
+            }
+        }
+        if !repetitions.is_empty() {
+            self.node.step(now, Input::Propose(repetitions));
+        }
+    }
+
+    /// Refuses a request, unless its session has the answer to an earlier attempt.
+    pub(super) fn refuse_write(&mut self, client: &Owner, request: &Request, why: Refused) {
+        let earlier = match &request.kind {
+            RequestKind::Command { session: Some(header), .. } => {
+                self.state.sessions.recall(client, header)
+            }
+            RequestKind::Command { session: None, .. } | RequestKind::OpenSession => None,
+        };
+        let outcome = match earlier {
+            Some(Verdict::Repeat(id, result)) => {
+                self.duplicates += 1;
+                Outcome::Applied { id, result, duplicate: true }
+            }
+            Some(Verdict::Refused(stale)) => Outcome::Refused(stale),
+            Some(Verdict::New) | None => Outcome::Refused(why),
+        };
+        self.answer(request.token, outcome);
+    }
+
+    /// The client and the command of each write that is in the log but not applied, by session and
+    /// sequence number.
+    fn unapplied_writes(&self) -> BTreeMap<(u64, u64), (Owner, Bytes)> {
+        let indexes = self.state.applied.index.next().0..=self.node.last().index.0;
+        let contents =
+            indexes.rev().filter_map(|index| Content::of(self.node.entry(Index(index))?));
+        // Of several entries with the same numbers, the earliest stays in the map.
+        let writes = contents.filter_map(|content| match content {
+            Content::Command { session: Some(header), client, command } => {
+                Some(((header.id, header.sequence), (client, command)))
+            }
+            _ => None,
+        });
+        writes.collect()
+    }
+}

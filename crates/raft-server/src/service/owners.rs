@@ -1,0 +1,100 @@
+//! Determines the client to which a session belongs.
+//!
+//! The name comes from the certificate of the connection. A node that forwards a request passes the name
+//! on, and the leader accepts a name in a request only from a node.
+
+use bytes::Bytes;
+use raft_api::certificate_names::{client_and_cluster, of_any_node};
+use raft_api::pb;
+use raft_replica::Owner;
+
+use super::access::Access;
+
+/// The owner of the sessions that nodes open for themselves. The name of a client contains no dot.
+pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
+
+/// A `ProposeRequest`, or without data and session an `OpenSessionRequest`, with the client for which a
+/// node forwards it. Older programs skip the client.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(super) struct Forwarded {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub(super) data: Bytes,
+    #[prost(message, optional, tag = "2")]
+    pub(super) session: Option<pb::Session>,
+    #[prost(bytes = "bytes", optional, tag = "101")]
+    client: Option<Bytes>,
+}
+
+impl Forwarded {
+    pub(super) fn new(client: &Owner, data: Bytes, session: Option<pb::Session>) -> Self {
+        Self { data, session, client: Some(client.name().clone()) }
+    }
+
+    /// The client of the request, if it has arrived on a connection of `sender`.
+    pub(super) fn owner(&self, sender: &Owner) -> Owner {
+        match &self.client {
+            Some(name) if *sender == NODES => Owner::named(name.clone()),
+            Some(_) | None => sender.clone(),
+        }
+    }
+}
+
+/// The owner for a connection with these names in its certificate and with these rights.
+pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -> Owner {
+    if matches!(access, Access::Full) && names.contains(&of_any_node(cluster)) {
+        return NODES;
+    }
+    let mut clients = names.iter().filter_map(|name| client_and_cluster(name));
+    let client = clients.find(|(name, its)| !name.is_empty() && its.eq_ignore_ascii_case(cluster));
+    client.map_or(UNKNOWN, |(name, _)| Owner::named(name.to_owned().into()))
+}
+
+/// The owner of a call that tonic serves.
+pub(super) fn of_call<T>(request: &tonic::Request<T>) -> Owner {
+    request.extensions().get().cloned().unwrap_or(UNKNOWN)
+}
+
+/// A client whose name is in doubt. Unlike an anonymous client, it cannot use the sessions of others.
+const UNKNOWN: Owner = Owner::named(Bytes::from_static(b".unknown"));
+
+#[cfg(test)]
+mod tests {
+    use prost::Message as _;
+
+    use super::*;
+
+    #[test]
+    fn only_a_node_can_name_another_client() {
+        let [admin, web] = ["admin", "web"].map(|name| Owner::named(name.into()));
+        let received = |client: &Owner| {
+            let bytes = Forwarded::new(client, Bytes::new(), None).encode_to_vec();
+            Forwarded::decode(&*bytes).unwrap()
+        };
+        assert_eq!(received(&admin).owner(&NODES), admin);
+        assert_eq!(received(&Owner::ANONYMOUS).owner(&NODES), Owner::ANONYMOUS);
+        for claimed in [&admin, &NODES, &Owner::ANONYMOUS] {
+            assert_eq!(received(claimed).owner(&web), web);
+        }
+        assert_eq!(Forwarded::default().owner(&NODES), NODES);
+    }
+
+    #[test]
+    fn older_programs_read_a_forwarded_request() {
+        let session = Some(pb::Session { id: 1, sequence: 2, first_outstanding: 2 });
+        let bytes = Forwarded::new(&NODES, "data".into(), session).encode_to_vec();
+        let expected = pb::ProposeRequest { data: "data".into(), session };
+        assert_eq!(pb::ProposeRequest::decode(&*bytes), Ok(expected));
+        pb::OpenSessionRequest::decode(&*bytes).unwrap();
+    }
+
+    #[test]
+    fn a_certificate_never_makes_a_client_anonymous() {
+        let of = |name: &str, access| of_certificate(&[name.to_owned()], "prod", &access);
+        assert_eq!(of("web.prod.raft-client.internal", Access::Full).name(), "web");
+        assert_eq!(of("any.prod.raft-node.internal", Access::Full), NODES);
+        assert_eq!(of("any.prod.raft-node.internal", Access::None("removed".into())), UNKNOWN);
+        for name in ["web.test.raft-client.internal", ".prod.raft-client.internal", "localhost"] {
+            assert_eq!(of(name, Access::Full), UNKNOWN, "{name}");
+        }
+    }
+}

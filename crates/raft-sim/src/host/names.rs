@@ -1,0 +1,52 @@
+//! The names under which requests reach a replica, and an intruder that tries to write in the sessions
+//! of the clients.
+
+use bytes::Bytes;
+use raft_core::Token;
+use raft_replica::{Answer, Outcome, Owner, Request, RequestKind, SessionHeader};
+
+use crate::invariants::Violation;
+
+/// The first level at which sessions have owners.
+const LEVEL_OF_OWNERS: u32 = 4;
+
+const CLIENTS: Owner = Owner::named(Bytes::from_static(b"clients"));
+const INTRUDER: Owner = Owner::named(Bytes::from_static(b"intruder"));
+
+/// This bit marks the tokens of the intruder.
+const FORGED: u64 = 1 << 62;
+
+/// Gives two thirds of the requests a name, as in a cluster in which TLS is optional. Directly after
+/// some of these writes, the intruder uses the next sequence number of the session.
+pub(super) fn with_names(requests: Vec<Request>, level: u32) -> Vec<(Owner, Request)> {
+    let mut named = Vec::new();
+    for request in requests {
+        let number = request.token.0;
+        let is_attacked = LEVEL_OF_OWNERS <= level && number % 12 == 1;
+        let forged = is_attacked.then(|| forge(&request)).flatten();
+        named.push((if number.is_multiple_of(3) { Owner::ANONYMOUS } else { CLIENTS }, request));
+        named.extend(forged.map(|request| (INTRUDER, request)));
+    }
+    named
+}
+
+fn forge(Request { token, kind }: &Request) -> Option<Request> {
+    let RequestKind::Command { session: Some(header), command } = kind else { return None };
+    let sequence = header.sequence + 1;
+    let session = Some(SessionHeader { id: header.id, sequence, first_outstanding: sequence });
+    let kind = RequestKind::Command { session, command: command.clone() };
+    Some(Request { token: Token(token.0 | FORGED), kind })
+}
+
+/// Removes the answers to the intruder, and checks that none of its writes was applied.
+pub(super) fn without_intruder(answers: Vec<Answer>) -> Result<Vec<Answer>, Violation> {
+    let (forged, others): (Vec<_>, _) =
+        answers.into_iter().partition(|answer| answer.token.0 & FORGED != 0);
+    for Answer { outcome, .. } in forged {
+        if let Outcome::Applied { id, duplicate: false, .. } = outcome {
+            let what = format!("entry {id} applied the write of another client in a session");
+            return Err(Violation::named("a session belongs to its client")(what));
+        }
+    }
+    Ok(others)
+}
