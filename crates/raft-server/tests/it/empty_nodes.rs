@@ -6,7 +6,7 @@ use nix::sys::signal::Signal;
 
 use crate::http::get;
 use crate::scrape::Scrape;
-use crate::support::{Cluster, until};
+use crate::support::{Cluster, server, until};
 
 const IGNORED: &str = "the node has lost data, and counts for no majority";
 
@@ -75,14 +75,24 @@ async fn a_node_that_lost_its_disk_is_not_ready() {
     }
 }
 
-/// The first node is a cluster of its own, as after a restore.
+/// The first node has become a new cluster, and the others start without `--join`.
 #[tokio::test]
 async fn a_node_that_never_was_a_member_is_told_how_to_join() {
     let mut cluster = Cluster::with_newcomers(1, 2);
     cluster.start(1);
     cluster.put("key", b"value").await;
+    cluster.kill(1);
+    let (first, all) = (cluster.config(), cluster.dir.path().join("next.yaml"));
+    let renamed = std::fs::read_to_string(&first).unwrap().replace("name: test", "name: next");
+    std::fs::write(&first, renamed).unwrap();
+    std::fs::write(&all, cluster.yaml("next", "")).unwrap();
+    let mut recover = Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    recover.arg("recover").arg(cluster.data_dir(1)).arg("--config").arg(&first);
+    assert!(recover.arg("--accept-data-loss").output().unwrap().status.success());
+    cluster.start(1);
+    cluster.put("key", b"value").await;
     for id in [2, 3] {
-        cluster.run(id, crate::support::server(&cluster.dir.path().join("all.yaml"), id));
+        cluster.run(id, server(&all, id));
     }
     for id in [2, 3] {
         is_told(&cluster, id, "the cluster exists already, and this node is not a member").await;
