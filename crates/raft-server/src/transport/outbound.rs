@@ -312,6 +312,8 @@ impl Dialer {
     /// replaces no other process, and is not accepted if it may run on a copy.
     async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, Heard)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
+        // A refusal at an outdated address says nothing about the peer.
+        self.outbox.set_refused(false);
         let (talk, Signed { message, process, .. }) =
             self.greet(&address.to_string()).await.ok()?;
         if message.incarnation != incarnation.0 {
