@@ -18,6 +18,8 @@ use raft_core::{ClusterId, Member, Membership, NodeId};
 use crate::contact::NodeAddresses;
 use crate::units::DurationRange;
 
+#[doc(hidden)]
+pub use self::security::Protection;
 pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
 pub use crate::yaml::ConfigError;
 
@@ -189,12 +191,20 @@ impl ClusterConfig {
 
     /// Reads from the file whether the cluster uses TLS.
     pub fn tls(&self) -> Result<TlsMode, ConfigError> {
-        security::tls(&self.path, &self.name)
+        Ok(security::read(self)?.tls)
     }
 
     /// Reads the rights of the clients from the file. `None` means that every client has all rights.
     pub fn access(&self) -> Result<Option<AccessRules>, ConfigError> {
-        security::access(&self.path)
+        Ok(security::read(self)?.access)
+    }
+
+    /// Reads who can use the nodes. A file that has disappeared since [`ClusterConfig::load`] is an
+    /// error. A configuration that a program has built without a file has the defaults. This function
+    /// is internal to the project.
+    #[doc(hidden)]
+    pub fn protection(&self) -> Result<Protection, ConfigError> {
+        if security::has_no_file(self) { Ok(Protection::default()) } else { security::read(self) }
     }
 
     /// Checks whether a program may create the data directories. The result is an error if

@@ -7,6 +7,7 @@
 
 mod error;
 mod links;
+mod nesting;
 mod pipe;
 mod slips;
 mod text;
@@ -20,6 +21,7 @@ use serde::de::{DeserializeOwned, DeserializeSeed as _};
 
 pub use error::ConfigError;
 use error::Place;
+use nesting::NESTING_MAX;
 use slips::Slip;
 use text::Unreadable;
 use visitors::{Complaint, PlaceFinder, Reviewer};
@@ -31,9 +33,6 @@ pub struct Source {
     text: String,
 }
 
-/// The maximum depth of lists and maps. No real file comes close.
-const NESTING_MAX: usize = 200;
-
 /// A step on the path to a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -41,6 +40,21 @@ pub enum Step {
     Key(&'static str),
     /// The element at this position, from 0.
     Item(usize),
+}
+
+/// Like [`Step`], but the key may come from the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part<'a> {
+    Key(&'a str),
+    Item(usize),
+}
+
+fn parts(steps: &[Step]) -> Vec<Part<'static>> {
+    let part = |step: &Step| match *step {
+        Step::Key(key) => Part::Key(key),
+        Step::Item(position) => Part::Item(position),
+    };
+    steps.iter().map(part).collect()
 }
 
 impl Source {
@@ -70,9 +84,10 @@ impl Source {
         if self.lines().all(|line| line.trim().is_empty() || line.trim().starts_with('#')) {
             return Err(ConfigError::new(&self.path, None, "the file is empty"));
         }
-        if self.is_nested_deeply() {
+        if let Some((line, column)) = nesting::find_excess(&self.text) {
             let what = format!("lists and maps are nested more than {NESTING_MAX} levels deep");
-            return Err(ConfigError::new(&self.path, None, &what));
+            let text = self.lines().nth(line - 1).unwrap_or_default().to_owned();
+            return Err(ConfigError::new(&self.path, Some(Place { line, column, text }), &what));
         }
         // This check comes first, because the actual parser reports a duplicate key at the wrong
         // position.
@@ -89,24 +104,14 @@ impl Source {
         serde_yaml::from_str(&self.text).map_err(|error| self.explain_value(&error))
     }
 
-    /// Whether the parser would take very long, because its time grows with the square of the depth.
-    fn is_nested_deeply(&self) -> bool {
-        let mut depth = 0_usize;
-        let in_brackets = self.text.bytes().any(|byte| {
-            match byte {
-                b'[' | b'{' => depth += 1,
-                b']' | b'}' => depth = depth.saturating_sub(1),
-                _ => (),
-            }
-            NESTING_MAX < depth
-        });
-        let dashes = |line: &str| line.split(' ').take_while(|word| *word == "-").count();
-        in_brackets || self.lines().any(|line| NESTING_MAX < dashes(line))
-    }
-
     /// Returns an error at a value. If there is no such value, the error has the position of its
     /// closest existing parent.
     pub fn error(&self, at: &[Step], what: impl Into<String>) -> ConfigError {
+        self.error_at(&parts(at), what)
+    }
+
+    /// Like [`Source::error`], for a path with keys from the file.
+    pub(crate) fn error_at(&self, at: &[Part<'_>], what: impl Into<String>) -> ConfigError {
         let place = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
         let mut what = what.into();
         let begins = place.as_ref().and_then(|place| place.text.chars().nth(place.column - 1));
@@ -118,10 +123,16 @@ impl Source {
 
     /// Returns the line of a value, from 1.
     pub fn line(&self, at: &[Step]) -> Option<usize> {
-        self.find(at).map(|place| place.line)
+        self.find(&parts(at)).map(|place| place.line)
     }
 
-    fn find(&self, at: &[Step]) -> Option<Place> {
+    /// Whether a value begins with a quotation mark.
+    pub(crate) fn is_quoted(&self, at: &[Part<'_>]) -> bool {
+        let first = self.find(at).and_then(|place| place.text.chars().nth(place.column - 1));
+        matches!(first, Some('"' | '\''))
+    }
+
+    fn find(&self, at: &[Part<'_>]) -> Option<Place> {
         let arrived = Cell::new(false);
         let finder = PlaceFinder { path: at, arrived: &arrived };
         let error = finder.deserialize(serde_yaml::Deserializer::from_str(&self.text)).err()?;

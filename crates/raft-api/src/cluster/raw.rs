@@ -1,6 +1,6 @@
 //! The structure of the file: its keys and the types of their values. Only the nodes are required.
-//! A section may also be present and empty. The comments of the keys are their descriptions in the
-//! published schema.
+//! A section other than `tls` and `access` may also be present and empty. The comments of the keys are
+//! their descriptions in the published schema.
 
 pub(super) mod security;
 
@@ -28,10 +28,13 @@ pub(super) struct File {
     pub(super) storage: Option<Storage>,
     pub(super) runner: Option<Runner>,
     /// Whether nodes and clients use TLS. `off` confirms that a cluster is meant to do without it.
+    #[serde(default)]
+    #[cfg_attr(test, schemars(with = "Tls"))]
     pub(super) tls: Option<Tls>,
     /// The rights of each client, by the name in its certificate. Without this section, every client with a
     /// certificate has all rights.
-    #[serde(default, deserialize_with = "security::even_if_empty")]
+    #[serde(default)]
+    #[cfg_attr(test, schemars(with = "BTreeMap<String, Rights>"))]
     pub(super) access: Option<BTreeMap<String, Rights>>,
 }
 

@@ -1,14 +1,16 @@
-//! The settings for TLS, and the rights of clients.
+//! The settings for TLS, and the rights of clients. A slip in these sections must not give anybody more
+//! rights, so everything that has two readings is an error.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
-use super::raw;
 use super::raw::security::{KeyRights, Rights, Tls};
 use super::validate::{base_directory, directory};
+use super::{ClusterConfig, listen, raw};
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
 use crate::yaml::Step::Key;
-use crate::yaml::{ConfigError, Source};
+use crate::yaml::{ConfigError, Part, Source};
 
 /// Whether the nodes and clients of a cluster use TLS.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -53,16 +55,67 @@ pub enum ClientRights {
 /// The rights of all clients, by their names. Clients that are not listed have no rights.
 pub type AccessRules = BTreeMap<String, ClientRights>;
 
-/// Reads the settings for TLS from a file that [`check`] has accepted.
-pub(super) fn tls(path: &Path, cluster: &str) -> Result<TlsMode, ConfigError> {
-    let source = Source::read(path)?;
-    tls_mode(&source, source.parse::<raw::File>()?.tls, &base_directory(path), cluster)
+/// The settings that decide who can use a node, all from one version of the file. It is internal to the
+/// project.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Protection {
+    /// Whether the cluster uses TLS.
+    pub tls: TlsMode,
+    /// The rights of the clients. `None` means that every client has all rights.
+    pub access: Option<AccessRules>,
+    /// The host at which the nodes listen, if it is not the host of their addresses.
+    pub listen_host: Option<String>,
 }
 
-/// Reads the rights of the clients from a file that [`check`] has accepted.
-pub(super) fn access(path: &Path) -> Result<Option<AccessRules>, ConfigError> {
-    let source = Source::read(path)?;
-    access_rules(&source, source.parse::<raw::File>()?.access)
+/// The cluster files that this process has loaded. A program may also build a [`ClusterConfig`] without
+/// a file, and only this list distinguishes it from one whose file has disappeared.
+static LOADED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+/// Notes that a configuration with this path comes from a file.
+pub(super) fn note_loaded(path: &Path) {
+    LOADED.lock().unwrap_or_else(PoisonError::into_inner).insert(path.to_owned());
+}
+
+/// Whether a program has built this configuration, and there is no file for it.
+pub(super) fn has_no_file(config: &ClusterConfig) -> bool {
+    !LOADED.lock().unwrap_or_else(PoisonError::into_inner).contains(&config.path)
+        && matches!(config.path.try_exists(), Ok(false))
+}
+
+/// Reads the file of a configuration again.
+pub(super) fn read(config: &ClusterConfig) -> Result<Protection, ConfigError> {
+    let source = Source::read(&config.path)?;
+    let raw::File { cluster, tls, access, .. } = source.parse()?;
+    let base = base_directory(&config.path);
+    let (tls, access) = check(&source, (tls, access), (&base, &config.name))?;
+    let listen_host = listen::host(&source, &cluster.unwrap_or_default())?;
+    Ok(Protection { tls, access, listen_host })
+}
+
+impl Protection {
+    /// Returns warnings about rights that are valid but probably a mistake, one line each.
+    pub fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let Some(rules) = &self.access else { return warnings };
+        if matches!(&self.tls, TlsMode::On(files) if files.optional) {
+            let what = "`access` does not restrict clients without a certificate while `tls` has \
+                        `optional: true`";
+            warnings.push(what.to_owned());
+        }
+        for (client, rights) in rules {
+            let ClientRights::Limited { read, write } = rights else { continue };
+            let starred = read.iter().chain(write).filter(|prefix| prefix.ends_with('*'));
+            warnings.extend(starred.collect::<BTreeSet<_>>().into_iter().map(|prefix| {
+                format!(
+                    "the prefix {prefix:?} of {client} covers only keys that contain the `*`, which \
+                     is no wildcard"
+                )
+            }));
+        }
+        warnings
+    }
 }
 
 /// Checks both sections. `base` is the directory at which relative paths begin.
@@ -70,14 +123,22 @@ pub(super) fn check(
     source: &Source,
     (tls, access): (Option<Tls>, Option<BTreeMap<String, Rights>>),
     (base, cluster): (&Path, &str),
-) -> Result<(), ConfigError> {
+) -> Result<(TlsMode, Option<AccessRules>), ConfigError> {
+    for (key, has_value, hint) in [
+        ("tls", tls.is_some(), "write `tls: {dir: certs}`, or `tls: off`"),
+        ("access", access.is_some(), "list the clients below it. `access: {}` admits no client"),
+    ] {
+        if !has_value && source.line(&[Key(key)]).is_some() {
+            return Err(source.error(&[Key(key)], format!("`{key}` has no value")).with_hint(hint));
+        }
+    }
     let mode = tls_mode(source, tls, base, cluster)?;
-    let rules = access_rules(source, access)?;
+    let rules = access.map(|access| access_rules(source, access)).transpose()?;
     if rules.is_some() && !matches!(mode, TlsMode::On(_)) {
         let error = source.error(&[Key("access")], "rights need TLS, which identifies the clients");
         return Err(error.with_hint("`raft-server certs` creates certificates and adds `tls`"));
     }
-    Ok(())
+    Ok((mode, rules))
 }
 
 fn tls_mode(
@@ -105,21 +166,53 @@ fn tls_mode(
 
 fn access_rules(
     source: &Source,
-    access: Option<BTreeMap<String, Rights>>,
-) -> Result<Option<AccessRules>, ConfigError> {
-    let Some(access) = access else { return Ok(None) };
+    access: BTreeMap<String, Rights>,
+) -> Result<AccessRules, ConfigError> {
     let mut rules = AccessRules::new();
     for (client, rights) in access {
+        let at = [Part::Key("access"), Part::Key(&client)];
         if !is_usable_client(&client) {
             let what = format!("`{client}` cannot be the name of a client in a certificate");
-            let error = source.error(&[Key("access")], what);
-            return Err(error.with_hint("use 1 to 63 letters, digits, `_` or `-`"));
+            let hint = "use 1 to 63 letters, digits, `_` or `-`";
+            return Err(source.error_at(&at, what).with_hint(hint));
         }
         let rights = match rights {
             Rights::All => ClientRights::All,
-            Rights::Limited(KeyRights { read, write }) => ClientRights::Limited { read, write },
+            Rights::Limited(KeyRights { read, write }) => ClientRights::Limited {
+                read: prefixes(source, (&client, "read"), read)?,
+                write: prefixes(source, (&client, "write"), write)?,
+            },
         };
-        rules.insert(client.to_ascii_lowercase(), rights);
+        if rules.insert(client.to_ascii_lowercase(), rights).is_some() {
+            let what =
+                format!("the client `{client}` is here twice, in different upper and lower case");
+            return Err(source.error_at(&at, what).with_hint("keep one of them"));
+        }
     }
-    Ok(Some(rules))
+    Ok(rules)
+}
+
+/// Checks the list `read` or `write` of a client.
+fn prefixes(
+    source: &Source,
+    (client, list): (&str, &str),
+    items: Vec<Option<String>>,
+) -> Result<Vec<String>, ConfigError> {
+    let (mut prefixes, mut seen) = (Vec::new(), BTreeSet::new());
+    for (position, item) in items.into_iter().enumerate() {
+        let at = [Part::Key("access"), Part::Key(client), Part::Key(list), Part::Item(position)];
+        // YAML has several notations for an empty text, and only the quoted one is written on purpose.
+        let Some(prefix) = item.filter(|prefix| !prefix.is_empty() || source.is_quoted(&at)) else {
+            let hint = "remove the whole item, or put the prefix in quotes. `\"\"` means all keys";
+            let what = format!("an item in `{list}` of {client} has no value");
+            return Err(source.error_at(&at, what).with_hint(hint));
+        };
+        // An operator who removes one of two equal items would not withdraw the right.
+        if !seen.insert(prefix.clone()) {
+            let what = format!("the prefix {prefix:?} is twice in `{list}` of {client}");
+            return Err(source.error_at(&at, what).with_hint("keep one of them"));
+        }
+        prefixes.push(prefix);
+    }
+    Ok(prefixes)
 }

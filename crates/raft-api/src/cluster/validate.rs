@@ -102,6 +102,7 @@ fn load_with(
     refuse_duplicates(&source, &nodes)?;
     set_data_dirs(&source, &mut nodes, dir, (&cluster.name, storage.dir.as_deref()))?;
     security::check(&source, (file.tls, file.access), (dir, &cluster.name))?;
+    security::note_loaded(&path);
     nodes.sort_by_key(|node| node.id);
     Ok(ClusterConfig {
         raft: raft(&source, file.raft.unwrap_or_default())?,
@@ -157,6 +158,7 @@ pub(super) fn warnings(config: &ClusterConfig) -> Vec<String> {
             config.raft.election_timeout
         ));
     }
+    warnings.extend(config.protection().unwrap_or_default().warnings());
     warnings
 }
 

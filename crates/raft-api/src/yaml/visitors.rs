@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
-use super::Step;
+use super::Part;
 use super::slips::{is_space, name_of_space};
 
 /// A problem that the parser would accept, although it is certainly a mistake.
@@ -29,7 +29,7 @@ struct NewKey<'a> {
 
 /// Follows a path and returns an error at its end.
 pub(super) struct PlaceFinder<'a> {
-    pub(super) path: &'a [Step],
+    pub(super) path: &'a [Part<'a>],
     pub(super) arrived: &'a Cell<bool>,
 }
 
@@ -184,7 +184,7 @@ impl<'de> Visitor<'de> for PlaceFinder<'_> {
         let mut position = 0;
         loop {
             let more = match self.path {
-                [Step::Item(wanted), path @ ..] if *wanted == position => {
+                [Part::Item(wanted), path @ ..] if *wanted == position => {
                     items.next_element_seed(PlaceFinder { path, ..self })?.is_some()
                 }
                 _ => items.next_element::<IgnoredAny>()?.is_some(),
@@ -200,7 +200,7 @@ impl<'de> Visitor<'de> for PlaceFinder<'_> {
         self.here()?;
         while let Some(key) = map.next_key::<String>()? {
             match self.path {
-                [Step::Key(wanted), path @ ..] if *wanted == key => {
+                [Part::Key(wanted), path @ ..] if *wanted == key => {
                     map.next_value_seed(PlaceFinder { path, ..self })?;
                 }
                 _ => {

@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use proptest::prelude::*;
-use raft_api::cluster::AccessRules;
 use raft_api::{ClusterConfig, ConfigError};
 use raft_core::NodeId;
 use tempfile::TempDir;
 
 /// Writes the text to a file in a new directory, and loads it.
-fn load(text: &str) -> (TempDir, Result<ClusterConfig, ConfigError>) {
+pub(crate) fn load(text: &str) -> (TempDir, Result<ClusterConfig, ConfigError>) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("cluster.yaml");
     std::fs::write(&path, text).unwrap();
@@ -24,7 +23,7 @@ fn load_ok(text: &str) -> ClusterConfig {
 }
 
 /// Returns the line, the column, the message and the hint.
-fn load_err(text: &str) -> (usize, usize, String, String) {
+pub(crate) fn load_err(text: &str) -> (usize, usize, String, String) {
     let (_dir, loaded) = load(text);
     let error = loaded.err().unwrap_or_else(|| panic!("accepted:\n{text}"));
     let (line, column) = error.position().unwrap_or_default();
@@ -158,10 +157,19 @@ fn explained(rows: &[Mistake]) {
 #[test]
 fn deep_nesting_is_refused_at_once() {
     let deep = "lists and maps are nested more than 200 levels deep";
-    for nested in ["[", "{a: ", "- "] {
-        let text = nested.repeat(100_000);
-        assert_eq!(load_err(&text).2, deep);
+    let notations =
+        ["[", "{a: ", "- ", "? ", "-   ", "? - ", "[\"]\",", "['}',", "[ #]\n  ", "[a: "];
+    for nested in notations {
+        for before in ["", "nodes:\n  ", "nodes: [id: 1]\n---\n"] {
+            let (line, _, what, _) = load_err(&format!("{before}{}a", nested.repeat(100_000)));
+            assert_eq!((what.as_str(), 0 < line), (deep, true), "{before}{nested}");
+        }
     }
+    let indented: Vec<String> = (0..300).map(|depth| format!("{}a:", " ".repeat(depth))).collect();
+    let (line, _, what, _) = load_err(&indented.join("\n"));
+    assert_eq!((line, what.as_str()), (201, deep));
+    let brackets = "[".repeat(300);
+    load_ok(&format!("# {brackets}\nnodes: [{{id: 1, args: ['{brackets}']}}]"));
 }
 
 /// Invalid YAML, unknown keys, and values of the wrong type.
@@ -564,21 +572,4 @@ proptest! {
             }
         }
     }
-}
-
-/// An empty section `access` gives nobody any rights, and a missing one gives all rights to every
-/// client.
-#[test]
-fn rights_are_never_given_by_accident() {
-    let file = "nodes: [{id: 1}]\ntls: {dir: certs}\n";
-    let (_dir, config) = load(file);
-    assert_eq!(config.unwrap().access().unwrap(), None);
-    for empty in ["access:\n#  admin: all\n", "access: {}\n"] {
-        let (_dir, config) = load(&format!("{file}{empty}"));
-        assert_eq!(config.unwrap().access().unwrap(), Some(AccessRules::new()), "{empty}");
-    }
-    let (_, _, what, _) = load_err("nodes: [{id: 1}]\naccess: {admin: all}\n");
-    assert_eq!(what, "rights need TLS, which identifies the clients");
-    let (_, _, what, _) = load_err(&format!("{file}access: {{admin: some}}\n"));
-    assert!(what.contains("`all`"), "{what}");
 }

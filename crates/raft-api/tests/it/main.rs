@@ -1,6 +1,8 @@
 //! Tests of the public interface.
 
 #[cfg(test)]
+mod access;
+#[cfg(test)]
 mod cluster;
 #[cfg(test)]
 mod convert;

@@ -39,21 +39,12 @@ pub(in crate::cluster) enum Rights {
 pub(in crate::cluster) struct KeyRights {
     /// The client may read keys with these prefixes. `""` is the prefix of every key.
     #[serde(default)]
-    pub(in crate::cluster) read: Vec<String>,
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub(in crate::cluster) read: Vec<Option<String>>,
     /// The client may write keys with these prefixes.
     #[serde(default)]
-    pub(in crate::cluster) write: Vec<String>,
-}
-
-/// Reads a section that may be present and empty. An empty section `access` names no client, so nobody
-/// has any rights. If it counted as missing, everybody would have all rights.
-pub(super) fn even_if_empty<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
-where
-    D: Deserializer<'de>,
-    T: Default + Deserialize<'de>,
-{
-    let section = Option::<T>::deserialize(deserializer)?;
-    Ok(Some(section.unwrap_or_default()))
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub(in crate::cluster) write: Vec<Option<String>>,
 }
 
 /// Accepts a word or a mapping.

@@ -1,0 +1,111 @@
+//! No slip in the sections `tls` and `access` gives anybody more rights.
+
+use raft_api::ClusterConfig;
+use raft_api::cluster::{AccessRules, ClientRights, Protection};
+
+use crate::cluster::{load, load_err};
+
+/// The first two lines of a file.
+const WITH_TLS: &str = "nodes: [{id: 1}]\ntls: {dir: certs}\n";
+
+/// A file whose line 7 is the second item of a list of `web`.
+fn with_item(list: &str, item: &str) -> String {
+    format!("{WITH_TLS}access:\n  web:\n    {list}:\n      - web/\n      - {item}\n")
+}
+
+fn access(text: &str) -> Option<AccessRules> {
+    let (_dir, config) = load(text);
+    config.unwrap().access().unwrap()
+}
+
+#[test]
+fn an_item_without_a_value_is_an_error() {
+    for list in ["read", "write"] {
+        for item in ["", "# shared/", "#channels/", "~", "null", "|", ">-", "!!str", "&name"] {
+            let (line, _, what, _) = load_err(&with_item(list, item));
+            let expected = format!("an item in `{list}` of web has no value");
+            assert_eq!((line, what), (7, expected), "{item}");
+        }
+    }
+    let (line, _, what, _) = load_err(&format!("{WITH_TLS}access: {{web: {{read: [a, ~]}}}}"));
+    assert_eq!((line, what.as_str()), (3, "an item in `read` of web has no value"));
+    assert_eq!(load_err(&format!("{WITH_TLS}access:\n  web:\n  admin: all\n")).0, 4);
+}
+
+#[test]
+fn only_a_quoted_empty_prefix_means_all_keys() {
+    let rights = |read: &[&str], write: &[&str]| {
+        let [read, write] = [read, write].map(|it| it.iter().map(|&it| it.to_owned()).collect());
+        Some(AccessRules::from([("web".to_owned(), ClientRights::Limited { read, write })]))
+    };
+    for (item, prefix) in [("\"\"", ""), ("''", ""), ("'#a'", "#a"), ("007", "007"), ("1.0", "1.0")]
+    {
+        assert_eq!(access(&with_item("read", item)), rights(&["web/", prefix], &[]), "{item}");
+    }
+    let shared = format!("{WITH_TLS}access: {{Web: {{read: &keys [é, ''], write: *keys}}}}");
+    assert_eq!(access(&shared), rights(&["é", ""], &["é", ""]));
+    assert_eq!(access(&format!("{WITH_TLS}access:\n  web:\n    read:\n")), rights(&[], &[]));
+}
+
+#[test]
+fn a_duplicate_is_an_error() {
+    let (line, _, what, _) = load_err(&with_item("write", "'web/'"));
+    assert_eq!((line, what.as_str()), (7, "the prefix \"web/\" is twice in `write` of web"));
+    for (first, second, line) in [("web", "web", 5), ("Web", "web", 5), ("web", "WEB", 4)] {
+        let found = load_err(&format!("{WITH_TLS}access:\n  {first}: all\n  {second}: {{}}\n"));
+        assert!(found.0 == line && found.2.contains("is here twice"), "{found:?}");
+    }
+}
+
+#[test]
+fn an_empty_section_is_an_error() {
+    for value in ["", " ~", " null", "\n#  commented: out"] {
+        let (line, _, what, _) = load_err(&format!("nodes: [{{id: 1}}]\ntls:{value}\n"));
+        assert_eq!((line, what.as_str()), (2, "`tls` has no value"), "{value}");
+        let (line, _, what, _) = load_err(&format!("{WITH_TLS}access:{value}\n"));
+        assert_eq!((line, what.as_str()), (3, "`access` has no value"), "{value}");
+    }
+    for value in ["''", "{}", "[]", "on", "{dir: }"] {
+        assert_eq!(load_err(&format!("nodes: [{{id: 1}}]\ntls: {value}\n")).0, 2, "{value}");
+    }
+    assert_eq!(access(WITH_TLS), None);
+    assert_eq!(access(&format!("{WITH_TLS}access: {{}}")), Some(AccessRules::new()));
+}
+
+#[test]
+fn rights_need_tls_and_a_known_word() {
+    for tls in ["", "tls: off\n"] {
+        let (_, _, what, _) =
+            load_err(&format!("nodes: [{{id: 1}}]\n{tls}access: {{admin: all}}\n"));
+        assert_eq!(what, "rights need TLS, which identifies the clients");
+    }
+    let (_, _, what, _) = load_err(&format!("{WITH_TLS}access: {{admin: some}}\n"));
+    assert!(what.contains("`all`"), "{what}");
+}
+
+#[test]
+fn rights_that_do_not_work_as_they_look_get_a_warning() {
+    let warnings = |text: &str| {
+        let (_dir, config) = load(text);
+        config.unwrap().warnings()
+    };
+    assert_eq!(warnings(&with_item("read", "a*b")), [""; 0]);
+    let starred = warnings(&with_item("read", "shared/*"));
+    assert!(matches!(&starred[..], [one] if one.contains("\"shared/*\" of web")), "{starred:?}");
+    let optional = warnings("nodes: [{id: 1}]\ntls: {dir: certs, optional: true}\naccess: {}");
+    assert!(matches!(&optional[..], [one] if one.contains("optional")), "{optional:?}");
+}
+
+/// A node reads its file again after the program has loaded it.
+#[test]
+fn a_file_that_disappears_or_changes_does_not_open_the_node() {
+    let (dir, config) = load(&with_item("read", "shared/"));
+    let config = config.unwrap();
+    std::fs::write(&config.path, "nodes: [{id: 1}]\naccess: {admin: all}\n").unwrap();
+    assert!(config.protection().unwrap_err().reason().starts_with("rights need TLS"));
+    std::fs::remove_file(&config.path).unwrap();
+    assert!(config.protection().unwrap_err().is_not_found());
+
+    let built = ClusterConfig { path: dir.path().join("never-loaded.yaml"), ..config };
+    assert_eq!(built.protection().unwrap(), Protection::default());
+}
