@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use h2::{Reason, RecvStream, SendStream};
 use http::HeaderMap;
 use http_body::{Body, Frame};
@@ -23,11 +23,20 @@ pub struct Incoming {
     stream: RecvStream,
     /// Whether all data has arrived, so that only trailers can follow.
     data_is_over: bool,
+    /// Data that was already read from the stream.
+    read: Option<Bytes>,
 }
 
 impl Incoming {
     pub(crate) fn new(stream: RecvStream) -> Self {
-        Self { stream, data_is_over: false }
+        Self { stream, data_is_over: false, read: None }
+    }
+
+    /// The body of a stream whose only message was already read.
+    pub(crate) fn of_message(stream: RecvStream, message: &[u8]) -> Self {
+        let mut read = BytesMut::new();
+        frame::put_with(message.len(), &mut read, |out| out.extend_from_slice(message));
+        Self { stream, data_is_over: true, read: Some(read.freeze()) }
     }
 }
 
@@ -39,6 +48,9 @@ impl Body for Incoming {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
+        if let Some(read) = self.read.take() {
+            return Poll::Ready(Some(Ok(Frame::data(read))));
+        }
         if !self.data_is_over {
             if let Some(data) = ready!(poll_data(&mut self.stream, context)) {
                 return Poll::Ready(Some(data.map(Frame::data)));
@@ -50,7 +62,7 @@ impl Body for Incoming {
     }
 
     fn is_end_stream(&self) -> bool {
-        self.stream.is_end_stream()
+        self.read.is_none() && self.stream.is_end_stream()
     }
 }
 

@@ -4,13 +4,16 @@ mod completion_queue;
 mod connection;
 mod general;
 mod heads;
+mod message_check;
 mod read_limit;
+mod unary;
 
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
+use futures_util::future::BoxFuture;
 use futures_util::stream::{Stream, StreamExt as _, pending};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::{Id, JoinSet};
@@ -25,7 +28,9 @@ pub use self::completion_queue::Responder;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Responder`")]
 pub use self::completion_queue::Responder as Teller;
-use self::connection::Connection;
+use self::connection::{Connection, until_revoked};
+#[doc(hidden)]
+pub use self::message_check::MessageCheck;
 use crate::KeepAlive;
 use crate::budget::Budget;
 use crate::room::Rooms;
@@ -55,6 +60,23 @@ pub trait Handler: Send + Unpin + 'static {
     /// Decides whether the client may call this method. The error is the answer to the call.
     fn permit(&self, _path: &str) -> Result<(), Status> {
         Ok(())
+    }
+
+    /// Returns the check for the messages of a permitted call. No other code gets a message that the
+    /// check refuses: a unary call ends with the error, and a stream returns the error in place of the
+    /// message, and continues. A checked call that `routes` serves must be unary. This method is internal
+    /// to the project.
+    #[doc(hidden)]
+    fn message_check(&self, _path: &str) -> Option<MessageCheck> {
+        None
+    }
+
+    /// Returns a future that is ready when the client no longer has the rights with which it connected.
+    /// The server then closes the connection within half a second, with all its calls. This method is
+    /// internal to the project.
+    #[doc(hidden)]
+    fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
+        None
     }
 
     /// Adds information about the connection to a call that `routes` will serve.
@@ -172,9 +194,12 @@ pub async fn serve_with_renewals<I, T, D>(
                 match next {
                     Some(Ok(socket)) => {
                         let line = Arc::new(CompletionQueue::default());
-                        let ends = (desks(&socket), routes.clone());
+                        let desk = desks(&socket);
+                        let revocation = desk.revocation();
+                        let ends = (desk, routes.clone());
                         let limits = (options, budget.clone(), rooms.connection());
                         let connection = Connection::serve(socket, ends, limits, Arc::clone(&line));
+                        let connection = until_revoked(connection, revocation, Arc::clone(&line));
                         lines.push((connections.spawn(connection).id(), line));
                     }
                     Some(Err(_)) => (), // The error concerns a single connection, which was not established.

@@ -15,6 +15,7 @@ use crate::body::{Disconnected, poll_data, poll_send};
 use crate::budget::Share;
 use crate::client::{self, Channel};
 use crate::frame::{self, StreamDecoder};
+use crate::server::MessageCheck;
 
 /// A bidirectional stream of messages, at either end. Messages that are added before a flush are
 /// sent together. If this value is dropped, the call ends for both ends.
@@ -33,15 +34,19 @@ pub struct BidiStream {
     channel: Option<Channel>,
     /// Whether the other end expects tonic's code for a message that is too large.
     has_own_codes: bool,
+    /// Only at the server: the check for each received message.
+    check: Option<MessageCheck>,
 }
 
 /// Facts about the client that affect a call.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct Caller {
     /// Whether the client may compress its messages with gzip.
     pub(crate) is_gzip: bool,
     /// Whether the client uses this crate.
     pub(crate) is_ours: bool,
+    /// The check that the messages of the client must pass.
+    pub(crate) check: Option<MessageCheck>,
 }
 
 /// The state of the received part of the call.
@@ -92,7 +97,7 @@ impl BidiStream {
     ) -> Self {
         let pieces = StreamDecoder::new(share, caller.is_gzip);
         let talk = Self::new(Inward::Body(body), outward, bytes_max, None);
-        Self { pieces, has_own_codes: caller.is_ours, ..talk }
+        Self { pieces, has_own_codes: caller.is_ours, check: caller.check, ..talk }
     }
 
     fn new(
@@ -103,7 +108,17 @@ impl BidiStream {
     ) -> Self {
         let (buffer, sending) = (BytesMut::new(), Bytes::new());
         let (pieces, has_own_codes) = (StreamDecoder::default(), true);
-        Self { inward, pieces, bytes_max, outward, buffer, sending, channel, has_own_codes }
+        Self {
+            inward,
+            pieces,
+            bytes_max,
+            outward,
+            buffer,
+            sending,
+            channel,
+            has_own_codes,
+            check: None,
+        }
     }
 
     /// Returns the next message. `None` means that the other end has sent all its messages and a
@@ -115,7 +130,9 @@ impl BidiStream {
         loop {
             match self.pieces.next(self.bytes_max) {
                 Ok(None) => (),
-                Ok(Some(message)) => return Poll::Ready(Some(Ok(message))),
+                Ok(Some(message)) => {
+                    return Poll::Ready(Some(MessageCheck::apply(self.check.as_ref(), message)));
+                }
                 Err(status) => return self.fail(status),
             }
             match &mut self.inward {

@@ -1,17 +1,18 @@
 //! A single connection. One task does all of its work.
 
-use std::future::poll_fn;
+use std::future::{poll_fn, ready};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
-use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt as _, StreamExt as _};
 use h2::RecvStream;
 use h2::server::SendResponse;
-use http::header::{CONTENT_TYPE, HeaderMap, HeaderValue, USER_AGENT};
+use http::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use http::{Request, Response};
 use slab::Slab;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -19,14 +20,15 @@ use tonic::Status;
 use tonic::service::Routes;
 
 use super::completion_queue::CompletionQueue;
-use super::general::{self, Encoding, no_call, out_of_time, refuse};
+use super::general::{self, Encoding, no_call, out_of_time, refuse, unknown_encoding};
 use super::heads::{Cancelled, Heads};
 use super::read_limit::{Metered, ReadLimit, step_back};
-use super::{Handler, Options};
+use super::unary::{Unary, is_ours};
+use super::{Handler, MessageCheck, Options};
 use crate::batching::BatchingSocket;
-use crate::body::{poll_data, send};
+use crate::body::{Incoming, send};
 use crate::budget::Budget;
-use crate::frame::{self, Assembly};
+use crate::frame;
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
 use crate::room::{Place, Room};
@@ -266,11 +268,12 @@ where
         }
     }
 
-    /// Begins a call, even if its message is still incomplete.
+    /// Begins a call, even if its message is still incomplete. Each of the three ways to serve a call
+    /// gets its messages only through the handler's check.
     fn accept(
         &mut self,
         context: &mut Context<'_>,
-        mut request: Request<RecvStream>,
+        request: Request<RecvStream>,
         mut respond: SendResponse<Bytes>,
     ) {
         if self.leaving.is_some_and(|since| LEAVING_MAX <= since.elapsed()) {
@@ -284,46 +287,62 @@ where
         if let Err(status) = self.desk.permit(request.uri().path()) {
             return refuse(respond, status);
         }
+        let check = self.desk.message_check(request.uri().path());
         let headers = request.headers();
         let encoding = Encoding::of(headers);
+        if encoding == Encoding::Other && check.is_some() {
+            return refuse(respond, unknown_encoding());
+        }
         let until = timeout_of(headers).and_then(|timeout| Instant::now().checked_add(timeout));
         if encoding != Encoding::Other
             && let Some(talker) = self.desk.talker(request.uri().path())
         {
             let (is_gzip, is_ours) = (encoding == Encoding::Gzip, is_ours(headers));
-            return self.talk(talker, request, respond, (Caller { is_gzip, is_ours }, until));
+            return self.talk(
+                talker,
+                request,
+                respond,
+                (Caller { is_gzip, is_ours, check }, until),
+            );
         }
         let method = self.desk.method(request.uri().path());
         let method = method.filter(|_| !self.desk.leaves_to_routes(headers));
         let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
-            self.desk.describe(request.extensions_mut());
-            let limits = (self.room.clone(), until);
-            let serving = general::serve(self.routes.clone(), request, respond, limits);
-            return self.slow.push(Box::pin(async move {
-                serving.await;
-                None
-            }));
+            return self.route(request, respond, (check, until));
         };
-        let (head, mut body) = request.into_parts();
-        let mut assembly = Assembly::new(self.budget.share(), encoding == Encoding::Gzip);
-        let max = self.message_bytes_max;
-        let coded = move |message: Result<Bytes, Status>| {
-            let code =
-                |status| if is_ours(&head.headers) { status } else { frame::standard(status) };
-            message.map_err(code)
-        };
-        match poll_message(&mut body, &mut assembly, max, context) {
+        let (head, body) = request.into_parts();
+        let mut unary = self.unary(&head.headers, body, check);
+        match unary.poll_message(context) {
             Poll::Ready(message) => {
-                let message = coded(message);
                 self.arrived(Arrived { method, message, respond, until, place: None });
             }
             Poll::Pending => self.slow.push(Box::pin(async move {
-                let message =
-                    poll_fn(|context| poll_message(&mut body, &mut assembly, max, context));
-                let message = coded(message.await);
+                let message = poll_fn(|context| unary.poll_message(context)).await;
                 Some(Arrived { method, message, respond, until, place: None })
             })),
         }
+    }
+
+    fn unary(&self, headers: &HeaderMap, body: RecvStream, check: Option<MessageCheck>) -> Unary {
+        Unary::new(headers, body, (self.message_bytes_max, self.budget.share()), check)
+    }
+
+    /// Passes a call to tonic's services.
+    fn route(
+        &mut self,
+        mut request: Request<RecvStream>,
+        respond: SendResponse<Bytes>,
+        (check, until): (Option<MessageCheck>, Option<Instant>),
+    ) {
+        self.desk.describe(request.extensions_mut());
+        let (head, body) = request.into_parts();
+        let body = match check {
+            None => ready(Ok(Incoming::new(body))).left_future(),
+            Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
+        };
+        let limits = (self.room.clone(), until);
+        let serving = general::serve(self.routes.clone(), (head, body), respond, limits);
+        self.slow.push(Box::pin(serving.map(|()| None)));
     }
 
     /// Passes a bidirectional stream to its handler.
@@ -386,6 +405,26 @@ impl<T, D: Handler> Drop for Connection<T, D> {
     }
 }
 
+/// Serves a connection until it ends, or until shortly after the revocation of its client. The client
+/// can still get the answers of its quick calls, and cannot delay the end.
+pub(super) async fn until_revoked<E>(
+    connection: impl Future<Output = ()>,
+    revocation: Option<BoxFuture<'static, ()>>,
+    line: Arc<CompletionQueue<E>>,
+) {
+    let Some(revocation) = revocation else { return connection.await };
+    let over = async {
+        revocation.await;
+        line.leave();
+        tokio::time::sleep(LEAVING_MAX).await;
+    };
+    tokio::select! {
+        biased;
+        () = over => (),
+        () = connection => (),
+    }
+}
+
 /// Executes a read again when there is enough memory for a response of this size, if the client
 /// still waits then.
 async fn read_again<M>(mut read: Arrived<M>, room: Room, length: usize) -> Option<Arrived<M>> {
@@ -397,42 +436,6 @@ async fn read_again<M>(mut read: Arrived<M>, room: Room, length: usize) -> Optio
             refuse(read.respond, out_of_time());
             None
         }
-    }
-}
-
-/// Whether the client is a client of this crate. Its released versions expect tonic's code for a
-/// message that is too large, which differs from the code in gRPC's documentation.
-fn is_ours(headers: &HeaderMap) -> bool {
-    headers.get(USER_AGENT).is_some_and(|agent| agent == "raft-rpc")
-}
-
-/// Reads the body until the message is complete.
-fn poll_message(
-    body: &mut RecvStream,
-    assembly: &mut Assembly,
-    max: usize,
-    context: &mut Context<'_>,
-) -> Poll<Result<Bytes, Status>> {
-    loop {
-        match poll_data(body, context) {
-            Poll::Pending => return Poll::Pending,
-            Poll::Ready(Some(Ok(piece))) => {
-                if let Err(status) = assembly.add(piece, max) {
-                    return Poll::Ready(Err(status));
-                }
-                if !body.is_end_stream() {
-                    continue;
-                }
-            }
-            Poll::Ready(Some(Err(error))) => {
-                return Poll::Ready(Err(Status::from_error(Box::new(error))));
-            }
-            Poll::Ready(None) => (),
-        }
-        let message = std::mem::take(assembly).finish(max);
-        return Poll::Ready(message.and_then(|message| {
-            message.ok_or_else(|| Status::internal("Missing request message."))
-        }));
     }
 }
 

@@ -7,8 +7,10 @@ use bytes::Bytes;
 use h2::server::SendResponse;
 use h2::{Reason, RecvStream};
 use http::header::{ALLOW, CONTENT_TYPE, HeaderMap, HeaderValue};
+use http::request::Parts;
 use http::{Method, Request, Response, StatusCode};
 use tonic::Status;
+use tonic::metadata::MetadataValue;
 use tonic::service::Routes;
 use tower::Service as _;
 
@@ -56,24 +58,31 @@ pub(super) fn no_call(request: &Request<RecvStream>) -> Option<Response<()>> {
 /// Passes a call to tonic's services, until the caller's deadline.
 pub(super) async fn serve(
     mut routes: Routes,
-    mut request: Request<RecvStream>,
+    (mut head, body): (Parts, impl Future<Output = Result<Incoming, Status>>),
     mut respond: SendResponse<Bytes>,
     (room, until): (Room, Option<Instant>),
 ) {
-    if Encoding::of(request.headers()) == Encoding::Identity {
+    if Encoding::of(&head.headers) == Encoding::Identity {
         // Most clients accept compressed responses without needing them. A client that wants them
         // also compresses its requests.
-        request.headers_mut().remove("grpc-accept-encoding");
+        head.headers.remove("grpc-accept-encoding");
     }
-    request.extensions_mut().insert(room.clone());
-    request.extensions_mut().insert(Received(Instant::now()));
+    head.extensions.insert(room.clone());
+    head.extensions.insert(Received(Instant::now()));
+    let call = async move {
+        let request = Request::from_parts(head, body.await?);
+        Ok::<_, Status>(routes.call(request).await.unwrap_or_else(|never| match never {}))
+    };
     let answer = tokio::select! {
         biased;
-        answer = routes.call(request.map(Incoming::new)) => answer,
+        answer = call => answer,
         _reset = poll_fn(|context| respond.poll_reset(context)) => return,
         () = expired(until) => return refuse(respond, out_of_time()),
     };
-    let (mut head, body) = answer.unwrap_or_else(|never| match never {}).into_parts();
+    let (mut head, body) = match answer {
+        Ok(answer) => answer.into_parts(),
+        Err(status) => return refuse(respond, status),
+    };
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.
     let place = head.extensions.remove::<Place>();
@@ -111,6 +120,14 @@ const TOO_LARGE: &[u8] = b"Error,%20decoded%20message%20length%20too%20large:";
 /// Answers with only an error status.
 pub(super) fn refuse(mut respond: SendResponse<Bytes>, status: Status) {
     drop(respond.send_response(status.into_http(), true));
+}
+
+/// The error for a compression that this server cannot read, as defined by gRPC's protocol.
+pub(super) fn unknown_encoding() -> Status {
+    let mut status = Status::unimplemented("the only supported compression is gzip");
+    let accepted = MetadataValue::from_static("gzip,identity");
+    status.metadata_mut().insert("grpc-accept-encoding", accepted);
+    status
 }
 
 pub(super) fn out_of_time() -> Status {

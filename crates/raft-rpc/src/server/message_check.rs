@@ -1,0 +1,31 @@
+//! Lets a handler refuse the messages of a call, whichever code serves the call.
+
+use std::fmt;
+
+use bytes::Bytes;
+use tonic::Status;
+
+type Check = dyn Fn(&Bytes) -> Result<(), Status> + Send + Sync;
+
+/// The check that each message of a call must pass, after its decompression. It is internal to the
+/// project.
+#[doc(hidden)]
+pub struct MessageCheck(Box<Check>);
+
+impl MessageCheck {
+    /// Creates a check. Its error takes the place of the message.
+    pub fn new(check: impl Fn(&Bytes) -> Result<(), Status> + Send + Sync + 'static) -> Self {
+        Self(Box::new(check))
+    }
+
+    /// Returns the message if it passes the check, or if there is no check.
+    pub(crate) fn apply(check: Option<&Self>, message: Bytes) -> Result<Bytes, Status> {
+        check.map_or(Ok(()), |check| (check.0)(&message)).map(|()| message)
+    }
+}
+
+impl fmt::Debug for MessageCheck {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("MessageCheck")
+    }
+}

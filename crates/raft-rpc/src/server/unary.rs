@@ -1,0 +1,72 @@
+//! Receives the single message of a unary call.
+
+use std::future::poll_fn;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use h2::RecvStream;
+use http::header::{HeaderMap, USER_AGENT};
+use tonic::Status;
+
+use super::MessageCheck;
+use super::general::Encoding;
+use crate::body::{Incoming, poll_data};
+use crate::budget::Share;
+use crate::frame::{self, Assembly};
+
+/// The body of a unary call.
+pub(super) struct Unary {
+    body: RecvStream,
+    assembly: Assembly,
+    bytes_max: usize,
+    is_ours: bool,
+    check: Option<MessageCheck>,
+}
+
+impl Unary {
+    pub(super) fn new(
+        headers: &HeaderMap,
+        body: RecvStream,
+        (bytes_max, share): (usize, Share),
+        check: Option<MessageCheck>,
+    ) -> Self {
+        let assembly = Assembly::new(share, Encoding::of(headers) == Encoding::Gzip);
+        Self { body, assembly, bytes_max, is_ours: is_ours(headers), check }
+    }
+
+    /// Returns the message when it is complete and has passed the check.
+    pub(super) fn poll_message(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<Bytes, Status>> {
+        Poll::Ready(match ready!(self.poll_unchecked(context)) {
+            Ok(message) => MessageCheck::apply(self.check.as_ref(), message),
+            Err(status) if self.is_ours => Err(status),
+            Err(status) => Err(frame::standard(status)),
+        })
+    }
+
+    /// Returns a body for tonic that contains only the checked message.
+    pub(super) async fn into_body(mut self) -> Result<Incoming, Status> {
+        let message = poll_fn(|context| self.poll_message(context)).await?;
+        Ok(Incoming::of_message(self.body, &message))
+    }
+
+    fn poll_unchecked(&mut self, context: &mut Context<'_>) -> Poll<Result<Bytes, Status>> {
+        while let Some(piece) = ready!(poll_data(&mut self.body, context)) {
+            let piece = piece.map_err(|error| Status::from_error(Box::new(error)))?;
+            self.assembly.add(piece, self.bytes_max)?;
+            if self.body.is_end_stream() {
+                break;
+            }
+        }
+        let message = std::mem::take(&mut self.assembly).finish(self.bytes_max)?;
+        Poll::Ready(message.ok_or_else(|| Status::internal("Missing request message.")))
+    }
+}
+
+/// Whether the client is a client of this crate. Its released versions expect tonic's code for a
+/// message that is too large, which differs from the code in gRPC's documentation.
+pub(super) fn is_ours(headers: &HeaderMap) -> bool {
+    headers.get(USER_AGENT).is_some_and(|agent| agent == "raft-rpc")
+}
