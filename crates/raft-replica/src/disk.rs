@@ -6,9 +6,9 @@
 #[cfg(feature = "fault-injection")]
 mod volatile;
 
-use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Read as _};
-use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
+use std::io::{self, Read as _, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, FileExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -33,6 +33,10 @@ pub const LOCK_FILE: &str = "LOCK";
 /// Name of the directory in which `raft-server recover` writes a new data directory. If a data
 /// directory contains it but no `IDENTITY`, the recovery is incomplete, and no node starts there.
 pub const UNFINISHED_RECOVERY: &str = "recovery-unfinished";
+
+/// The modes of new directories and files. Only their owner can read the data, whatever the umask is.
+const DIR_MODE: u32 = 0o700;
+const FILE_MODE: u32 = 0o600;
 
 /// The maximum number of files that [`Disk::sync_files`] syncs at the same time.
 const SYNCS_AT_ONCE: usize = 16;
@@ -103,6 +107,12 @@ pub trait DiskFile: Send {
         Ok(self.len()? == 0)
     }
 
+    /// Whether the file has several hard links. Somebody then keeps its content under another name, so
+    /// a node must neither reuse nor shorten the file when it no longer needs it.
+    fn has_other_names(&self) -> io::Result<bool> {
+        Ok(false)
+    }
+
     /// Truncates the file, or extends it with zeros.
     fn set_len(&mut self, len: u64) -> io::Result<()>;
 
@@ -145,7 +155,7 @@ struct RealLock {
 
 impl Disk for RealDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
-        match fs::create_dir(dir) {
+        match DirBuilder::new().mode(DIR_MODE).create(dir) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists && dir.is_dir() => Ok(()),
             Err(error) => Err(dangling(dir).unwrap_or(error)),
             Ok(()) => Ok(()),
@@ -162,7 +172,7 @@ impl Disk for RealDisk {
     }
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        let file = OpenOptions::new().read(true).write(true).create_new(true).open(path)?;
+        let file = private_file().read(true).create_new(true).open(path)?;
         overwrite_in_place(&file);
         Ok(Box::new(RealFile(file)))
     }
@@ -199,7 +209,9 @@ impl Disk for RealDisk {
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let lock = ReadOnlyDisk::hold(dir)?;
         let path = dir.join(LOCK_FILE);
-        match fs::write(&path, format!("{}\n", std::process::id())) {
+        let (file, pid) =
+            (private_file().create(true).truncate(true).open(&path), std::process::id());
+        match file.and_then(|mut file| file.write_all(format!("{pid}\n").as_bytes())) {
             // The pid is only information for people, so a full disk does not keep the node from
             // starting.
             Err(error) if is_full(&error) => (),
@@ -278,6 +290,13 @@ fn overwrite_in_place(file: &File) {
         .unwrap_or(());
 }
 
+/// The options for writing a file that may be new.
+fn private_file() -> OpenOptions {
+    let mut options = OpenOptions::new();
+    options.write(true).mode(FILE_MODE);
+    options
+}
+
 /// Explains the error if the path is a symbolic link to a missing target. The system would only
 /// report that the path exists.
 fn dangling(path: &Path) -> Option<io::Error> {
@@ -329,6 +348,10 @@ impl DiskFile for RealFile {
 
     fn len(&self) -> io::Result<u64> {
         Ok(self.0.metadata()?.len())
+    }
+
+    fn has_other_names(&self) -> io::Result<bool> {
+        Ok(1 < link_count(&self.0)?)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {

@@ -286,7 +286,7 @@ impl SnapshotStore {
 
     /// Renames a large snapshot durably to `temporary`, and returns its file. The caller can then
     /// change the file, and a crash leaves no damaged snapshot under a valid name. Returns `None`, and
-    /// changes nothing, if the snapshot is small.
+    /// changes nothing, if the snapshot is small or has a hard link.
     fn retire(
         &mut self,
         last: LogId,
@@ -294,7 +294,8 @@ impl SnapshotStore {
     ) -> Result<Option<Box<dyn DiskFile>>, StorageError> {
         let path = self.path(last);
         let file = self.disk.open(&path).during("open", &path)?;
-        if file.len().during("read", &path)? <= REMOVED_AT_ONCE {
+        let is_small = file.len().during("read", &path)? <= REMOVED_AT_ONCE;
+        if is_small || file.has_other_names().during("read", &path)? {
             return Ok(None);
         }
         self.reading.retain(|(open, _)| open.last != last);

@@ -246,6 +246,10 @@ impl DiskFile for OpenFile {
         Ok(guard(&self.0.bytes).len())
     }
 
+    fn has_other_names(&self) -> io::Result<bool> {
+        guard(&self.0.bytes).has_other_names()
+    }
+
     fn set_len(&mut self, len: u64) -> io::Result<()> {
         let (inode, disk) = (&self.0, &self.0.disk);
         inode.with(|bytes| {

@@ -91,16 +91,16 @@ impl PrepareJob {
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
         // numbers, and recovery would report a lost segment.
         for old in retired {
-            match &wanted {
-                Some(path) if spare.is_none() && len <= old.len && old.len <= len_max => {
-                    spare = Some(recycle(&*disk, &old, path)?);
-                }
-                _ => {
-                    disk.remove(&old.path).during("remove", &old.path)?;
-                    sync_parent(&*disk, &old.path)?;
-                    pause();
+            let fits = spare.is_none() && len <= old.len && old.len <= len_max;
+            if let Some(path) = wanted.as_ref().filter(|_| fits) {
+                spare = recycle(&*disk, &old, path)?;
+                if spare.is_some() {
+                    continue;
                 }
             }
+            disk.remove(&old.path).during("remove", &old.path)?;
+            sync_parent(&*disk, &old.path)?;
+            pause();
         }
         if let (None, Some(path)) = (&spare, &wanted) {
             spare = if is_for_large { reserve(&*disk, path, len.max(len_max))? } else { None };
@@ -155,11 +155,15 @@ fn reserve(disk: &dyn Disk, path: &Path, len: u64) -> Result<Option<Spare>, Disk
 
 /// Makes an old segment a spare. The file keeps its old bytes. Their frames are invalid in the new
 /// segment, because the seed of their checksums contains the old number.
-fn recycle(disk: &dyn Disk, old: &Retired, path: &Path) -> Result<Spare, DiskError> {
+/// Returns `None`, and changes nothing, if the file has a hard link.
+fn recycle(disk: &dyn Disk, old: &Retired, path: &Path) -> Result<Option<Spare>, DiskError> {
+    let file = disk.open(&old.path).during("open", &old.path)?;
+    if file.has_other_names().during("read", &old.path)? {
+        return Ok(None);
+    }
     disk.rename(&old.path, path).during("rename", &old.path)?;
     sync_parent(disk, path)?;
-    let file = disk.open(path).during("open", path)?;
-    Ok(Spare { path: path.into(), file, len: old.len })
+    Ok(Some(Spare { path: path.into(), file, len: old.len }))
 }
 
 /// Writes zeros from `from` to `to`, without a sync.

@@ -402,3 +402,23 @@ fn a_crash_leaves_no_snapshot_half_overwritten() {
         }
     }
 }
+
+/// An operator keeps snapshots with `ln`. The store neither overwrites nor shortens their files.
+#[test]
+fn a_hard_link_keeps_its_content() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut store = SnapshotStore::open(Arc::new(RealDisk), dir.path(), ClusterId(7)).unwrap();
+    let large = vec![5; REUSED + 1];
+    let membership = Membership::of_voters([NodeId(1)]);
+    let old = store.write(id(5, 1), &membership, |out| out.write_all(&large)).unwrap();
+    let (snapshots, link) = (dir.path().join("snapshots"), dir.path().join("kept"));
+    std::fs::hard_link(snapshots.join(&RealDisk.list(&snapshots).unwrap()[0]), &link).unwrap();
+    let before = std::fs::read(&link).unwrap();
+
+    let new = write_over(&mut store, &old, b"new").unwrap();
+    let newest = write(&mut store, 9, 10);
+    assert_eq!(read(&store, &new).unwrap(), b"new");
+    store.keep_only(&newest, &[]).unwrap();
+    assert_eq!(RealDisk.list(&snapshots).unwrap().len(), 1);
+    assert!(std::fs::read(&link).unwrap() == before);
+}

@@ -324,6 +324,27 @@ fn covered_segments_are_recycled_and_their_old_frames_ignored() {
     assert_eq!(open(&disk).unwrap().2.cut, None);
 }
 
+/// An operator keeps a segment with `ln`.
+#[test]
+fn a_segment_with_a_hard_link_is_not_recycled() {
+    let dir = tempfile::tempdir().unwrap();
+    Wal::create(&RealDisk, dir.path(), &options()).unwrap();
+    let (mut wal, _, _) = Wal::open(Arc::new(RealDisk), dir.path(), &options()).unwrap();
+    fill(&mut wal, 1, 18);
+    let (first, link) = (dir.path().join("wal/0000000000000001.log"), dir.path().join("kept"));
+    std::fs::hard_link(&first, &link).unwrap();
+    let before = std::fs::read(&link).unwrap();
+    compact(&mut wal, 19, 15);
+    let job = wal.prepare().unwrap();
+    wal.prepared(job.run().unwrap());
+    for index in 19..=30 {
+        let entries = vec![entry(index, 1, 1000)].into();
+        wal.run(vec![Persist { seq: index + 1, entries, ..Persist::default() }]).unwrap();
+    }
+    assert!(!first.exists());
+    assert!(std::fs::read(&link).unwrap() == before);
+}
+
 /// A log that is regularly covered by snapshots reuses the same few files and never fills a new
 /// file with zeros.
 #[test]

@@ -38,6 +38,10 @@ impl Bytes {
         self.len
     }
 
+    pub(super) fn has_other_names(&self) -> io::Result<bool> {
+        self.below.has_other_names()
+    }
+
     /// Number of unsynced bytes.
     pub(super) fn unsynced(&self) -> u64 {
         let all = self.unsynced.len() as u64 * SECTOR;
