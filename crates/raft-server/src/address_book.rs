@@ -79,6 +79,11 @@ impl SharedAddressBook {
         self.now.subscribe()
     }
 
+    /// Returns the members of the latest configuration.
+    pub(crate) fn members(&self) -> BTreeSet<NodeId> {
+        self.now.borrow().members.clone()
+    }
+
     /// Returns the other members of the latest configuration and their addresses for clients.
     pub(crate) fn other_members(&self) -> Vec<(NodeId, String)> {
         let address_book = self.now.borrow();

@@ -52,6 +52,7 @@ pub mod logging;
 mod memory_budget;
 mod metrics;
 mod ports;
+mod private_files;
 mod probe;
 mod queue;
 mod recording;

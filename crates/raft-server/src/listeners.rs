@@ -87,6 +87,7 @@ pub(crate) async fn serve_clients(
     let calls = move |socket: &Socket| Calls {
         access: front.access_of(socket.remote()),
         client: front.owner_of(socket.remote()),
+        remote: socket.remote().clone(),
         front: front.clone(),
         stop: generation.token(),
         forwarder: Arc::clone(&forwarder),

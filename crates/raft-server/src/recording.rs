@@ -8,6 +8,7 @@
 
 use std::fs::File;
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
@@ -18,6 +19,7 @@ use raft_core::record::Sink;
 use raft_replica::RecordSink;
 
 use crate::clock::wall_ms;
+use crate::private_files::FILE_MODE;
 
 /// The buffer is written to the file at this interval,
 const FLUSH_EVERY: Duration = Duration::from_millis(250);
@@ -67,7 +69,7 @@ impl Recording {
     pub(crate) fn start(dir: &Path, id: NodeId) -> io::Result<Self> {
         std::fs::create_dir_all(dir)?;
         let path = dir.join(format!("{id}-{}.raftrec", wall_ms()));
-        let file = File::options().write(true).create_new(true).open(&path)?;
+        let file = File::options().write(true).create_new(true).mode(FILE_MODE).open(&path)?;
         tracing::info!(node = %id, file = %path.display(), "recording");
         let shared = Shared::write_into(path, file)?;
         drop(LAST_WORDS.set(Arc::clone(&shared)));

@@ -17,8 +17,10 @@ mod relay;
 
 use std::any::TypeId;
 use std::path::PathBuf;
+use std::pin::pin;
 use std::sync::Arc;
 
+use futures_util::StreamExt as _;
 use raft_api::cluster::ClusterConfig;
 use raft_api::pb;
 use raft_api::trouble::OVER_QUOTA;
@@ -102,7 +104,22 @@ impl ServiceContext {
     /// Looks up the rights of the process at the other end of a connection.
     pub(crate) fn access_of(&self, remote: &Remote) -> Access {
         let has_keys = self.node.services == Services::WithKv;
-        self.node.security.access_of(remote.names.as_deref(), has_keys)
+        let members = || self.node.address_books.members();
+        self.node.security.access_of(remote.names.as_deref(), members, has_keys)
+    }
+
+    /// Waits until the other end of a connection no longer has the rights `access`, or until its
+    /// certificate must be checked against other authorities.
+    pub(crate) async fn access_ends(&self, remote: &Remote, access: &Access) {
+        let mut files = pin!(self.node.security.changes());
+        let mut members = self.node.address_books.watch();
+        while self.access_of(remote) == *access && !self.node.security.is_outdated(remote) {
+            // `self` contains the senders of both, so neither ends.
+            tokio::select! {
+                _ = files.next() => (),
+                _ = members.changed() => (),
+            }
+        }
     }
 
     /// The owner of the sessions of the process at the other end of a connection.

@@ -49,7 +49,7 @@ use crate::service::{NodeFacts, ServiceContext, Services};
 use crate::transport::places::Places;
 use crate::transport::{Identity, Network, Peers, frame_bytes_max};
 use crate::writer::{self, Writer};
-use crate::{http, laboratory, listeners, snapshots};
+use crate::{http, laboratory, listeners, private_files, snapshots};
 
 /// The options of a node.
 #[derive(Debug)]
@@ -123,7 +123,8 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
             },
         };
     let bootstrap = if join.is_some() { Membership::default() } else { config.membership() };
-    let security = surroundings::security(&config, &node)?;
+    let protection = surroundings::protection(&config, &node)?;
+    let security = surroundings::security(&protection, &node)?;
     let clock = Clock::start();
     let budget = Arc::new(MemoryBudget::of(&config, &node));
     let limits = Limits::raise(budget.for_buffers());
@@ -132,7 +133,7 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     // The ports are bound now, so that a node without a port creates no data directory. They are
     // opened only after the log is read: a peer can handle a refused connection, but would treat a
     // silent connection as a fault.
-    let listen = ListenAddresses::of(&config, &node);
+    let listen = ListenAddresses::of(&protection, &node);
     let peers = Port::bind("peers", &listen.peers, id).await?;
     let clients = Port::bind("clients", &listen.clients, id).await?;
     let instruments = Arc::new(OnceLock::new());
@@ -294,6 +295,10 @@ fn note_origin(node: &NodeConfig, numbers: &ClusterIdentity) {
             "the data directory is a copy. If a node has used the original since then, or will use it again, \
              stop this node, and make a new cluster from the copy with `raft-server recover`"
         );
+    }
+    // A change of mode changes the time by which `ORIGIN` can recognise a copy, so it belongs here.
+    if let Err((path, error)) = private_files::narrow(&node.data_dir) {
+        tracing::warn!(node = %id, path = %path.display(), %error, "could not take the permissions from other users");
     }
     if let Err(error) = origin::note(&node.data_dir) {
         tracing::debug!(node = %id, %data_dir, %error, "could not write the file ORIGIN");

@@ -14,6 +14,7 @@ use raft_replica::disk::{LOCK_FILE, UNFINISHED_RECOVERY, create_dir_all};
 use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError};
 
 use super::{RescueError, during};
+use crate::private_files;
 
 /// The file that makes a directory the data directory of a node.
 const IDENTITY: &str = "IDENTITY";
@@ -25,7 +26,7 @@ const CONTENT: [&str; 2] = ["snapshots", "wal"];
 
 /// Creates the data directory `dir`, which must be missing or empty. `fill` writes it at another
 /// path. After an error, this path remains as an empty directory, because a node would take an empty
-/// `dir` for that of a new cluster. The new directory has the owner and the permissions
+/// `dir` for that of a new cluster. The new directory has the owner
 /// of `old`, unless `dir` exists and belongs to another user than root. Without `old`, it has the owner
 /// of the directory above it.
 ///
@@ -45,9 +46,8 @@ pub(super) fn create<T, E: From<RescueError>>(
             owner = metadata(old.unwrap_or(above))?;
             missing.iter().chain([&dir]).try_for_each(|dir| set_owner(dir, &owner))?;
         }
-        if !missing.is_empty() && old.is_some() {
-            set_permissions(dir, &owner)?;
-        }
+        // This can fail for a mount point. Its content is private nevertheless.
+        drop(private_files::narrow_one(dir));
         let done = fill(unfinished)?;
         set_owner_of_all(unfinished, &owner)?;
         Ok(done)
@@ -145,7 +145,7 @@ fn clear(dir: &Path) -> Result<(), RescueError> {
 }
 
 /// Replaces the data directory `dir` by a new directory, which `fill` writes beside it. Returns the
-/// new path of the old directory. The new directory has the owner and the permissions of the old
+/// new path of the old directory. The new directory has the owner of the old
 /// one. After an error, `dir` is as it was before.
 pub(super) fn replace<T>(
     dir: &Path,
@@ -157,8 +157,10 @@ pub(super) fn replace<T>(
     let done = fill(&unfinished).and_then(|done| {
         let old = metadata(dir)?;
         set_owner_of_all(&unfinished, &old)?;
-        set_permissions(&unfinished, &old)?;
-        Ok((done, swap(&unfinished, dir)?))
+        let backup = swap(&unfinished, dir)?;
+        // No node starts in the old directory again, so no start would correct its mode.
+        drop(private_files::narrow_one(&backup));
+        Ok((done, backup))
     });
     if done.is_err() {
         drop(remove(&unfinished));
@@ -215,11 +217,6 @@ fn set_owner(path: &Path, like: &Metadata) -> Result<(), RescueError> {
         }
         changed => changed.map_err(|error| during("change the owner of", path, error)),
     }
-}
-
-fn set_permissions(path: &Path, like: &Metadata) -> Result<(), RescueError> {
-    let set = fs::set_permissions(path, like.permissions());
-    set.map_err(|error| during("set the permissions of", path, error))
 }
 
 fn metadata(path: &Path) -> Result<Metadata, RescueError> {

@@ -1,20 +1,27 @@
-//! The rights of a client. A node looks them up once for each connection.
+//! The rights of a client. A node looks them up once for each connection, and closes the connection if
+//! they change.
+//!
+//! This module makes every decision, and raft-rpc asks it before a handler gets a call or a message. So
+//! the handlers contain no checks, and [`need_of`] is the complete list of what restricted clients may do.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use prost::Message;
 use raft_api::cluster::{AccessRules, ClientRights};
+use raft_api::pb;
 use raft_api::trouble::DENIED;
 use raft_kv::{Command, Query};
+use raft_rpc::server::MessageCheck;
 use serde_json::json;
 use tonic::Status;
 
 /// The rights of the process at the other end of a connection.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// It may do everything: another node, or a client without restrictions.
+    /// It may do everything: a member, or a client without restrictions.
     Full,
     /// It may read and write some keys.
     Keys(Arc<KeyAccess>),
@@ -23,7 +30,7 @@ pub(crate) enum Access {
 }
 
 /// The keys that a client may read and write.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(crate) struct KeyAccess {
     pub(crate) client: String,
     pub(crate) read: Vec<String>,
@@ -33,29 +40,62 @@ pub(crate) struct KeyAccess {
     pub(crate) has_keys: bool,
 }
 
-/// The methods for clients with access to some keys. A method that is not in the list needs all
-/// rights, so that a new method is never open by accident.
-const FOR_ALL_CLIENTS: [&str; 16] = [
-    "/raft.v1.ClusterRpc/GetDigest",
-    "/raft.v1.ClusterRpc/GetIdentity",
-    "/raft.v1.ClusterRpc/GetMemory",
-    "/raft.v1.Kv/Cas",
-    "/raft.v1.Kv/Delete",
-    "/raft.v1.Kv/Get",
-    "/raft.v1.Kv/OpenSession",
-    "/raft.v1.Kv/Put",
-    "/raft.v1.Kv/Range",
-    "/raft.v1.ManagementRpc/GetConfiguration",
-    "/raft.v1.ManagementRpc/GetLeader",
-    "/raft.v1.ManagementRpc/OpenSession",
-    "/raft.v1.ManagementRpc/Propose",
-    "/raft.v1.ManagementRpc/ProposeStream",
-    "/raft.v1.ManagementRpc/Query",
-    "/raft.v1.ManagementRpc/Status",
-];
+/// Whether a client may do something. The error says what it may not do.
+type Decision = Result<(), &'static str>;
+
+/// The rights that a method needs.
+enum Need {
+    /// Every listed client may call it.
+    Nothing,
+    /// The client must have the right to write some key.
+    SomeWrite,
+    /// The rights depend on the keys in each message.
+    Keys(fn(&KeyAccess, &Bytes) -> Decision),
+    /// The client must have all rights.
+    Everything,
+}
 
 /// The services that reveal nothing about the data.
 const HARMLESS: [&str; 2] = ["/grpc.health.v1.", "/grpc.reflection."];
+
+/// The decision about a message, a command or a query that cannot be decoded.
+const UNREADABLE: &str = "may not send a request that this node cannot decode";
+
+/// A method that is not named here needs all rights, so that a new method is never open by accident.
+fn need_of(path: &str) -> Need {
+    if HARMLESS.iter().any(|service| path.starts_with(service)) {
+        return Need::Nothing;
+    }
+    match path.strip_prefix("/raft.v1.").unwrap_or_default() {
+        "ClusterRpc/GetDigest"
+        | "ClusterRpc/GetIdentity"
+        | "ClusterRpc/GetMemory"
+        | "ManagementRpc/GetConfiguration"
+        | "ManagementRpc/GetLeader"
+        | "ManagementRpc/Status" => Need::Nothing,
+        // A session takes space in the state of every node.
+        "Kv/OpenSession" | "ManagementRpc/OpenSession" => Need::SomeWrite,
+        "Kv/Put" => Need::Keys(|keys, it| keys.write(&decode::<pb::PutRequest>(it)?.key)),
+        "Kv/Delete" => Need::Keys(|keys, it| keys.write(&decode::<pb::DeleteRequest>(it)?.key)),
+        "Kv/Cas" => Need::Keys(|keys, it| keys.swap(&decode::<pb::CasRequest>(it)?.key)),
+        "Kv/Get" => Need::Keys(|keys, it| keys.get(&decode::<pb::GetRequest>(it)?.key)),
+        "Kv/Range" => Need::Keys(|keys, it| {
+            let pb::RangeRequest { start, end, .. } = decode(it)?;
+            keys.range(&start, &end)
+        }),
+        "ManagementRpc/Propose" | "ManagementRpc/ProposeStream" => {
+            Need::Keys(|keys, it| keys.command(&decode::<pb::ProposeRequest>(it)?.data))
+        }
+        "ManagementRpc/Query" => {
+            Need::Keys(|keys, it| keys.query(&decode::<pb::QueryRequest>(it)?.data))
+        }
+        _ => Need::Everything,
+    }
+}
+
+fn decode<M: Message + Default>(message: &Bytes) -> Result<M, &'static str> {
+    M::decode(message.clone()).or(Err(UNREADABLE))
+}
 
 impl Access {
     /// The access of a client with these rights.
@@ -75,50 +115,26 @@ impl Access {
 
     /// Whether the client may call a method at all.
     pub(crate) fn check_method(&self, path: &str) -> Result<(), Status> {
-        match self {
-            Self::Full => Ok(()),
-            Self::Keys(_) if FOR_ALL_CLIENTS.contains(&path) => Ok(()),
-            Self::Keys(_) if HARMLESS.iter().any(|service| path.starts_with(service)) => Ok(()),
-            Self::Keys(keys) => Err(keys.denied("may only read and write keys")),
-            Self::None(why) => Err(denied(why.to_string())),
+        let keys = match self {
+            Self::Full => return Ok(()),
+            Self::Keys(keys) => keys,
+            Self::None(why) => return Err(denied(why.to_string())),
+        };
+        match need_of(path) {
+            Need::SomeWrite if keys.write.is_empty() => Err(keys.denied("may not write any key")),
+            Need::Everything => Err(keys.denied("may only read and write keys")),
+            Need::Nothing | Need::SomeWrite | Need::Keys(_) => Ok(()),
         }
     }
 
-    /// Whether the client may apply an encoded command.
-    pub(crate) fn check_command(&self, command: &Bytes) -> Result<(), Status> {
-        let Self::Keys(keys) = self else { return self.check_method("") };
-        if keys.write.iter().any(String::is_empty) && keys.read.iter().any(String::is_empty) {
-            return Ok(());
-        }
-        let may = match Command::decode(command) {
-            _ if !keys.has_keys => is_below(&keys.write, b""),
-            Ok(
-                Command::Put { key, .. } | Command::Delete { key } | Command::Append { key, .. },
-            ) => is_below(&keys.write, &key),
-            // The answer can contain the current value.
-            Ok(Command::Cas { key, .. }) => {
-                is_below(&keys.write, &key) && is_below(&keys.read, &key)
-            }
-            // The data belongs to no key.
-            Ok(Command::Propose { .. }) => is_below(&keys.write, b""),
-            // The store refuses the command with a better reason.
-            Err(_) => true,
-        };
-        if may { Ok(()) } else { Err(keys.denied("may not write this key")) }
-    }
-
-    /// Whether the client may read what an encoded query asks for.
-    pub(crate) fn check_query(&self, query: &Bytes) -> Result<(), Status> {
-        let Self::Keys(keys) = self else { return self.check_method("") };
-        let may = match Query::decode(query) {
-            _ if !keys.has_keys => is_below(&keys.read, b""),
-            Ok(Query::Get { key }) => is_below(&keys.read, &key),
-            Ok(Query::Range { start, end, .. }) => {
-                keys.read.iter().any(|prefix| is_range_below(prefix.as_bytes(), &start, &end))
-            }
-            Err(_) => true,
-        };
-        if may { Ok(()) } else { Err(keys.denied("may not read these keys")) }
+    /// The check for the messages of a call that [`Access::check_method`] has permitted.
+    pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
+        let Self::Keys(keys) = self else { return None };
+        let Need::Keys(decide) = need_of(path) else { return None };
+        let keys = Arc::clone(keys);
+        Some(MessageCheck::new(move |message| {
+            decide(&keys, message).map_err(|what| keys.denied(what))
+        }))
     }
 }
 
@@ -148,6 +164,50 @@ fn denied(why: String) -> Status {
 }
 
 impl KeyAccess {
+    /// Decides about an encoded command. The data of other state machines belongs to no key.
+    fn command(&self, command: &Bytes) -> Decision {
+        if !self.has_keys {
+            return self.write(b"");
+        }
+        match Command::decode(command).or(Err(UNREADABLE))? {
+            Command::Put { key, .. } | Command::Delete { key } | Command::Append { key, .. } => {
+                self.write(&key)
+            }
+            Command::Cas { key, .. } => self.swap(&key),
+            Command::Propose { .. } => self.write(b""),
+        }
+    }
+
+    /// Decides about an encoded query.
+    fn query(&self, query: &Bytes) -> Decision {
+        if !self.has_keys {
+            return self.get(b"");
+        }
+        match Query::decode(query).or(Err(UNREADABLE))? {
+            Query::Get { key } => self.get(&key),
+            Query::Range { start, end, .. } => self.range(&start, &end),
+        }
+    }
+
+    fn write(&self, key: &[u8]) -> Decision {
+        is_below(&self.write, key).then_some(()).ok_or("may not write this key")
+    }
+
+    /// The answer to a compare-and-swap can contain the current value.
+    fn swap(&self, key: &[u8]) -> Decision {
+        self.write(key)?;
+        self.get(key).or(Err("may not read this key, which `cas` needs"))
+    }
+
+    fn get(&self, key: &[u8]) -> Decision {
+        is_below(&self.read, key).then_some(()).ok_or("may not read these keys")
+    }
+
+    fn range(&self, start: &[u8], end: &[u8]) -> Decision {
+        let may = self.read.iter().any(|prefix| is_range_below(prefix.as_bytes(), start, end));
+        may.then_some(()).ok_or("may not read these keys")
+    }
+
     fn denied(&self, what: &str) -> Status {
         denied(format!("{DENIED}: {} {what}", self.client))
     }
@@ -176,10 +236,13 @@ fn is_range_below(prefix: &[u8], start: &[u8], end: &[u8]) -> bool {
 mod tests {
     use super::*;
 
-    fn web() -> Access {
-        let [read, write] = [vec!["web/", "shared/"], vec!["web/"]]
-            .map(|prefixes| prefixes.into_iter().map(str::to_owned).collect());
-        Access::of("web", &ClientRights::Limited { read, write }, true)
+    fn client(read: &[&str], write: &[&str]) -> KeyAccess {
+        let [read, write] = [read, write].map(|it| it.iter().map(|&it| it.to_owned()).collect());
+        KeyAccess { client: "web".to_owned(), read, write, has_keys: true }
+    }
+
+    fn web() -> KeyAccess {
+        client(&["web/", "shared/"], &["web/", "inbox/"])
     }
 
     #[test]
@@ -191,13 +254,25 @@ mod tests {
             (put("shared/a"), false),
             (put("we"), false),
             (cas("web/a"), true),
-            (cas("other/a"), false),
+            (cas("shared/a"), false),
+            (cas("inbox/a"), false),
             (Command::Delete { key: "web/".into() }, true),
             (Command::Propose { data: "web/a".into() }, false),
         ] {
-            assert_eq!(web().check_command(&command.encode()).is_ok(), may, "{command:?}");
+            assert_eq!(web().command(&command.encode()).is_ok(), may, "{command:?}");
         }
-        assert!(web().check_command(&Bytes::from_static(b"?")).is_ok(), "the store refuses it");
+    }
+
+    /// A later version of the store on the leader could understand such a command.
+    #[test]
+    fn what_cannot_be_decoded_is_refused() {
+        let put = Command::Put { key: "web/a".into(), value: "1".into() }.encode();
+        for keys in [web(), client(&[""], &[""])] {
+            for bytes in [Bytes::new(), "?".into(), put.slice(..put.len() - 1)] {
+                assert_eq!(keys.command(&bytes), Err(UNREADABLE));
+                assert_eq!(keys.query(&bytes), Err(UNREADABLE));
+            }
+        }
     }
 
     #[test]
@@ -216,7 +291,7 @@ mod tests {
             (range("web/", ""), false),
             (range("", "web/b"), false),
         ] {
-            assert_eq!(web().check_query(&query.encode()).is_ok(), may, "{query:?}");
+            assert_eq!(web().query(&query.encode()).is_ok(), may, "{query:?}");
         }
     }
 
@@ -235,14 +310,21 @@ mod tests {
 
     #[test]
     fn methods_need_rights() {
-        let admin = "/raft.v1.ManagementRpc/SetConfiguration";
-        assert!(Access::Full.check_method(admin).is_ok());
-        assert!(web().check_method(admin).is_err());
-        assert!(web().check_method("/raft.v1.ManagementRpc/NewMethod").is_err());
-        assert!(web().check_method("/raft.v1.ManagementRpc/Propose").is_ok());
-        let nobody = Access::None("unknown client".into());
-        assert!(nobody.check_method("/raft.v1.ManagementRpc/Status").is_err());
-        assert!(nobody.check_query(&Query::Get { key: "a".into() }.encode()).is_err());
+        let (admin, status) = ("ManagementRpc/SetConfiguration", "ManagementRpc/Status");
+        let (web, reader) = (Access::Keys(web().into()), Access::Keys(client(&[""], &[]).into()));
+        for (access, method, may) in [
+            (&Access::Full, admin, true),
+            (&web, admin, false),
+            (&web, "ManagementRpc/NewMethod", false),
+            (&web, "ManagementRpc/OpenSession", true),
+            (&reader, "ManagementRpc/OpenSession", false),
+            (&reader, "Kv/OpenSession", false),
+            (&reader, status, true),
+            (&Access::None("unknown client".into()), status, false),
+        ] {
+            let checked = access.check_method(&format!("/raft.v1.{method}"));
+            assert_eq!(checked.is_ok(), may, "{access:?} {method}");
+        }
     }
 
     /// Commands of other state machines contain no keys.
@@ -250,10 +332,9 @@ mod tests {
     fn other_state_machines_have_a_single_prefix() {
         let command = Bytes::from_static(b"any");
         for (prefix, may) in [("", true), ("web/", false)] {
-            let [read, write] = [vec![prefix.to_owned()], vec![prefix.to_owned()]];
-            let access = Access::of("bank", &ClientRights::Limited { read, write }, false);
-            assert_eq!(access.check_command(&command).is_ok(), may);
-            assert_eq!(access.check_query(&command).is_ok(), may);
+            let keys = KeyAccess { has_keys: false, ..client(&[prefix], &[prefix]) };
+            assert_eq!(keys.command(&command).is_ok(), may);
+            assert_eq!(keys.query(&command).is_ok(), may);
         }
     }
 }

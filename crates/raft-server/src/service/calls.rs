@@ -4,11 +4,12 @@
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
+use futures_util::future::BoxFuture;
 use prost::Message as _;
 use raft_api::pb;
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Handler, Responder};
+use raft_rpc::server::{Handler, MessageCheck, Responder};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -20,12 +21,14 @@ use super::owners::{Forwarded, NODES};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
+use crate::transport::security::Remote;
 
 /// Serves the calls that only involve the replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Calls {
     pub(crate) front: ServiceContext,
-    /// The rights of the client.
+    pub(crate) remote: Remote,
+    /// The rights of the client when it connected.
     pub(crate) access: Access,
     /// The owner of the client's sessions.
     pub(crate) client: Owner,
@@ -52,8 +55,8 @@ impl Handler for Calls {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
-            let Self { front, access, client, stop, .. } = self.clone();
-            StreamHandler::new(|talk| Proposals::new((front, access, client), talk, stop).serve())
+            let Self { front, client, stop, .. } = self.clone();
+            StreamHandler::new(|talk| Proposals::new((front, client), talk, stop).serve())
         })
     }
 
@@ -61,8 +64,18 @@ impl Handler for Calls {
         self.access.check_method(path)
     }
 
+    fn message_check(&self, path: &str) -> Option<MessageCheck> {
+        self.access.message_check(path)
+    }
+
+    fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
+        // Without a certificate, the rights never change.
+        self.remote.names.as_ref()?;
+        let Self { front, remote, access, .. } = self.clone();
+        Some(Box::pin(async move { front.access_ends(&remote, &access).await }))
+    }
+
     fn describe(&self, call: &mut Extensions) {
-        call.insert(self.access.clone());
         call.insert(self.client.clone());
         call.insert(Arc::clone(&self.forwarder));
     }
@@ -91,7 +104,6 @@ impl Handler for Calls {
         let operation = match method {
             Method::Propose => {
                 let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
-                self.access.check_command(&request.data)?;
                 let client = request.owner(&self.client);
                 command(request.data, request.session).map(|kind| Operation::Propose(kind, client))
             }
@@ -102,7 +114,6 @@ impl Handler for Calls {
             Method::Query => {
                 let pb::QueryRequest { data, consistency: wire } =
                     pb::QueryRequest::decode(message).map_err(|error| unreadable(&error))?;
-                self.access.check_query(&data)?;
                 Ok(Operation::Query { query: data, consistency: consistency(wire) })
             }
         };

@@ -13,7 +13,6 @@ use raft_rpc::{Place, Room};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use super::access::Access;
 use super::forwarding::{Forwarder, until_of};
 use super::{consistency, owners};
 
@@ -38,11 +37,11 @@ impl Kv for KvService {
         &self,
         request: Request<pb::PutRequest>,
     ) -> Result<Response<pb::PutResponse>, Status> {
-        let (until, access) = (until_of(&request), access_of(&request));
+        let until = until_of(&request);
         let client = owners::of_call(&request);
         let pb::PutRequest { key, value, session } = request.into_inner();
         let (header, reply) =
-            self.write(&Command::Put { key, value }, session, (until, access, client)).await?;
+            self.write(&Command::Put { key, value }, session, (until, client)).await?;
         let Reply::Put { replaced } = reply else { return Err(strange(&reply)) };
         Ok(Response::new(pb::PutResponse { header: Some(header), replaced }))
     }
@@ -52,10 +51,9 @@ impl Kv for KvService {
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
         let (until, room) = (until_of(&request), room_of(&request));
-        let access = access_of(&request);
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
-        let (header, answer, place) = self.read(&query, consistency, (until, access), room).await?;
+        let (header, answer, place) = self.read(&query, consistency, until, room).await?;
         let Answer::Value(value) = answer else { return Err(strange(&answer)) };
         let found = pb::GetResponse { header: Some(header), value };
         Ok(response(fitted(found, |found| &mut found.header), place))
@@ -65,11 +63,11 @@ impl Kv for KvService {
         &self,
         request: Request<pb::DeleteRequest>,
     ) -> Result<Response<pb::DeleteResponse>, Status> {
-        let (until, access) = (until_of(&request), access_of(&request));
+        let until = until_of(&request);
         let client = owners::of_call(&request);
         let pb::DeleteRequest { key, session } = request.into_inner();
         let (header, reply) =
-            self.write(&Command::Delete { key }, session, (until, access, client)).await?;
+            self.write(&Command::Delete { key }, session, (until, client)).await?;
         let Reply::Deleted { existed } = reply else { return Err(strange(&reply)) };
         Ok(Response::new(pb::DeleteResponse { header: Some(header), existed }))
     }
@@ -79,11 +77,10 @@ impl Kv for KvService {
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
         let (until, room) = (until_of(&request), room_of(&request));
-        let access = access_of(&request);
         let client = owners::of_call(&request);
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
-        let (header, reply) = self.write(&command, session, (until, access, client)).await?;
+        let (header, reply) = self.write(&command, session, (until, client)).await?;
         let Reply::Cas { swapped, actual } = reply else { return Err(strange(&reply)) };
         let place = match (&actual, room) {
             // The swap failed, so an error that means "not done" is correct.
@@ -102,10 +99,9 @@ impl Kv for KvService {
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
         let (until, room) = (until_of(&request), room_of(&request));
-        let access = access_of(&request);
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
-        let (header, answer, place) = self.read(&query, consistency, (until, access), room).await?;
+        let (header, answer, place) = self.read(&query, consistency, until, room).await?;
         let Answer::Pairs { pairs, more } = answer else { return Err(strange(&answer)) };
         let pairs = pairs.into_iter().map(|(key, value)| pb::KeyValue { key, value }).collect();
         Ok(response(pb::RangeResponse { header: Some(header), pairs, more }, place))
@@ -117,10 +113,9 @@ impl KvService {
         &self,
         change: &Command,
         session: Option<pb::Session>,
-        (until, access, client): (Instant, Access, Owner),
+        (until, client): (Instant, Owner),
     ) -> Result<(pb::Header, Reply), Status> {
         let command = change.encode();
-        access.check_command(&command)?;
         let written = self.0.write(command, session, client, until).await;
         let written = written.map_err(|setback| setback.into_status(until))?;
         match Reply::decode(&written.result).map_err(|error| unreadable(&error))? {
@@ -133,11 +128,10 @@ impl KvService {
         &self,
         query: &Query,
         wire: i32,
-        (until, access): (Instant, Access),
+        until: Instant,
         room: Option<Room>,
     ) -> Result<(pb::Header, Answer, Option<Place>), Status> {
         let query = query.encode();
-        access.check_query(&query)?;
         let read = self.0.read(query, consistency(wire), until, room).await;
         let (read, place) = read.map_err(|setback| setback.into_status(until))?;
         let answer = Answer::decode(&read.result).map_err(|error| unreadable(&error))?;
@@ -147,12 +141,6 @@ impl KvService {
     fn header(&self, index: Index) -> pb::Header {
         self.0.front.header(index)
     }
-}
-
-/// The rights of the client.
-fn access_of<T>(request: &Request<T>) -> Access {
-    let access = request.extensions().get().cloned();
-    access.unwrap_or_else(|| Access::None("the rights of the client are unknown".into()))
 }
 
 /// The memory for the responses of the call's connection.

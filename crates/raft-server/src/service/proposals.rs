@@ -14,9 +14,8 @@ use raft_api::pb;
 use raft_replica::{Owner, Refused};
 use raft_rpc::{BidiStream, Disconnected};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
-use tonic::Status;
+use tonic::{Code, Status};
 
-use super::access::Access;
 use super::{ServiceContext, command};
 use crate::handle::{Pending, Rejection, RequestResult};
 
@@ -35,8 +34,6 @@ const UNSENT_MAX: usize = 64 << 10;
 /// A stream of writes and its answers.
 pub(crate) struct Proposals {
     front: ServiceContext,
-    /// The rights of the client.
-    access: Access,
     /// The owner of the client's sessions.
     client: Owner,
     /// The number of the stream.
@@ -62,7 +59,7 @@ enum Write {
 
 impl Proposals {
     pub(super) fn new(
-        (front, access, client): (ServiceContext, Access, Owner),
+        (front, client): (ServiceContext, Owner),
         talk: BidiStream,
         stop: CancellationToken,
     ) -> Self {
@@ -70,7 +67,6 @@ impl Proposals {
         static STREAMS: AtomicU64 = AtomicU64::new(0);
         Self {
             front,
-            access,
             client,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             talk,
@@ -160,11 +156,7 @@ impl Proposals {
             }
             let pb::ProposeRequest { data, session } = request;
             let submit = |kind| self.front.handle.submit(kind, self.client.clone(), Some(self.id));
-            // An error status would end the stream, and the outcome of the earlier writes would be unknown.
-            let permitted = self.access.check_command(&data).map_err(|status| {
-                Rejection::Replica(Refused::Invalid(status.message().to_owned()))
-            });
-            let pending = permitted.and_then(|()| command(data, session)).and_then(submit);
+            let pending = command(data, session).and_then(submit);
             self.taken_up.push_back(pending.map_or_else(Write::Rejection, Write::UnderWay));
         }
     }
@@ -185,6 +177,12 @@ impl Proposals {
         };
         match message {
             Some(Ok(request)) => return Some(request),
+            // An error status would end the stream, and the outcome of the earlier writes would be unknown.
+            Some(Err(status)) if status.code() == Code::PermissionDenied => {
+                let denied = Refused::Invalid(status.message().to_owned());
+                self.taken_up.push_back(Write::Rejection(Rejection::Replica(denied)));
+                return None;
+            }
             Some(Err(status)) => self.broken = Some(status),
             None => (),
         }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{NodeConfig, Protection};
 
 /// The addresses at which a node listens, as host:port.
 pub(super) struct ListenAddresses {
@@ -12,11 +12,8 @@ pub(super) struct ListenAddresses {
 }
 
 impl ListenAddresses {
-    pub(super) fn of(config: &ClusterConfig, node: &NodeConfig) -> Self {
-        // The file was read before, so it can only be missing if the configuration comes from a
-        // program.
-        let host = config.listen_host().unwrap_or_default();
-        let at = |address: &String| match (&host, address.rsplit_once(':')) {
+    pub(super) fn of(protection: &Protection, node: &NodeConfig) -> Self {
+        let at = |address: &String| match (&protection.listen_host, address.rsplit_once(':')) {
             (Some(host), Some((_, port))) => format!("{host}:{port}"),
             _ => address.clone(),
         };

@@ -106,6 +106,7 @@ pub(super) struct Unfit {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum UnfitPart {
     Address,
+    File,
     Tls,
 }
 
@@ -115,10 +116,11 @@ fn unfit_in(error: &io::Error) -> Option<&Unfit> {
 
 /// The beginning of the message of a [`StartError::Listen`].
 fn failed_step(whom: &str, address: &str, error: &io::Error) -> String {
-    if unfit_in(error).is_some_and(|unfit| unfit.cause == UnfitPart::Tls) {
-        return "cannot use TLS".to_owned();
+    match unfit_in(error).map(|unfit| &unfit.cause) {
+        Some(UnfitPart::File) => "the cluster file has changed during the start".to_owned(),
+        Some(UnfitPart::Tls) => "cannot use TLS".to_owned(),
+        _ => format!("cannot listen for {whom} on {address}"),
     }
-    format!("cannot listen for {whom} on {address}")
 }
 
 impl Unfit {

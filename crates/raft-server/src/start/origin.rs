@@ -6,12 +6,14 @@
 //! detected, and neither can a copy of a directory that only older programs have used.
 
 use std::fs;
-use std::io;
-use std::os::unix::fs::MetadataExt as _;
+use std::io::{self, Write as _};
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::Path;
 use std::time::UNIX_EPOCH;
 
 use serde_json::{Value, json};
+
+use crate::private_files::FILE_MODE;
 
 const FILE: &str = "ORIGIN";
 
@@ -44,7 +46,9 @@ pub(super) fn note(data_dir: &Path) -> io::Result<()> {
     if fs::read(&path).is_ok_and(|written| written == now.as_bytes()) {
         return Ok(());
     }
-    fs::write(path, now)
+    let file =
+        fs::File::options().write(true).create(true).truncate(true).mode(FILE_MODE).open(path);
+    file?.write_all(now.as_bytes())
 }
 
 fn describe(data_dir: &Path) -> io::Result<Value> {

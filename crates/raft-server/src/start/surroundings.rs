@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use raft_api::NodeAddresses;
-use raft_api::cluster::{ClusterConfig, NodeConfig, TlsMode};
+use raft_api::cluster::{ClusterConfig, NodeConfig, Protection, TlsMode};
 use raft_api::trouble::{REQUIRE_TLS, USE_TLS};
 use raft_core::{Membership, NodeId};
 use raft_replica::{LockError, OpenError, ReadOnlyDisk};
@@ -148,19 +148,23 @@ async fn warn_if_unreachable(config: &ClusterConfig, node: &NodeConfig, bound: &
     }
 }
 
+/// Reads from the cluster file who can use this node.
+pub(super) fn protection(
+    config: &ClusterConfig,
+    node: &NodeConfig,
+) -> Result<Protection, StartError> {
+    config.protection().map_err(|error| {
+        let hint = error.hint().unwrap_or("correct the cluster file").to_owned();
+        Unfit { why: error.to_string(), hint, cause: UnfitPart::File }.for_peers(&node.peer)
+    })
+}
+
 /// Reads the certificates of this node if the cluster uses TLS.
-pub(super) fn security(config: &ClusterConfig, node: &NodeConfig) -> Result<Security, StartError> {
+pub(super) fn security(protection: &Protection, node: &NodeConfig) -> Result<Security, StartError> {
     let unfit = |why: String, hint: &str| {
         Unfit { why, hint: hint.to_owned(), cause: UnfitPart::Tls }.for_peers(&node.peer)
     };
-    // A configuration that comes from a program has no file.
-    let settings = if config.path.exists() {
-        let read = config.tls().and_then(|mode| Ok((mode, config.access()?)));
-        read.map_err(|error| unfit(error.to_string(), "correct the cluster file"))?
-    } else {
-        (TlsMode::Unset, None)
-    };
-    Security::new(settings, node.id).map_err(|error| {
+    Security::new((protection.tls.clone(), protection.access.clone()), node.id).map_err(|error| {
         let hint = format!(
             "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here",
             node.id.0

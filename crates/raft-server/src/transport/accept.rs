@@ -130,7 +130,7 @@ impl Door {
             return Ok(None);
         };
         let Some(handshakes) = &self.handshakes else {
-            let remote = Remote { address: Some(address), names: None };
+            let remote = Remote { address: Some(address), ..Remote::default() };
             return Ok(Some(Socket::new(stream)?.accepted(remote, place)));
         };
         let newcomer = Newcomer { stream: stream.into_std()?, address, place };
@@ -238,7 +238,7 @@ async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> 
         let mut first = [0];
         stream.peek(&mut first).await?;
         if first != [TLS_HANDSHAKE] {
-            let remote = Remote { address, names: None };
+            let remote = Remote { address, names: None, generation };
             return Ok(Admitted {
                 stream: stream.into_std()?,
                 tls: None,
@@ -249,7 +249,7 @@ async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> 
         }
     }
     let mut secured = tls.credentials().accept(Socket::prepared(stream)?).await?;
-    let remote = Remote { address, names: Some(secured.remote_names().into()) };
+    let remote = Remote { address, names: Some(secured.remote_names().into()), generation };
     place.keep();
     let stream = secured.get_mut().detach()?;
     Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, place, generation })

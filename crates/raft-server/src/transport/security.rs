@@ -1,9 +1,11 @@
 //! The certificate of this node, and the names that it expects in the certificates of others.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -39,6 +41,8 @@ pub(crate) struct NodeTls {
     rules: RwLock<Option<AccessRules>>,
     /// Changes with every new set of certificates or rights.
     generation: watch::Sender<u64>,
+    /// The generation in which the authorities changed last.
+    authorities_since: AtomicU64,
     /// Why the node could not use the files when it read them last. Empty if it could.
     reload_error: Mutex<String>,
 }
@@ -60,6 +64,8 @@ pub(crate) struct Remote {
     pub(crate) address: Option<SocketAddr>,
     /// The names in its certificate. `None` if the connection does not use TLS.
     pub(crate) names: Option<Arc<[String]>>,
+    /// The generation of the certificates with which the node checked these names.
+    pub(crate) generation: u64,
 }
 
 /// Why the certificates of a node cannot be used.
@@ -90,6 +96,7 @@ impl Security {
             content: Mutex::new(content),
             rules: RwLock::new(rules),
             generation: watch::Sender::new(0),
+            authorities_since: AtomicU64::new(0),
             reload_error: Mutex::default(),
         }))))
     }
@@ -176,11 +183,20 @@ impl Security {
 impl Security {
     /// Looks up the rights of a process with these names in its certificate. `has_keys` says whether
     /// the commands contain keys.
-    pub(crate) fn access_of(&self, names: Option<&[String]>, has_keys: bool) -> Access {
+    pub(crate) fn access_of(
+        &self,
+        names: Option<&[String]>,
+        members: impl FnOnce() -> BTreeSet<NodeId>,
+        has_keys: bool,
+    ) -> Access {
         let (Some(tls), Some(names)) = (&self.0, names) else { return Access::Full };
         let cluster = &tls.files.name;
         if names.contains(&of_any_node(cluster)) {
-            return Access::Full;
+            if members().iter().any(|id| names.contains(&of_node(cluster, id.0))) {
+                return Access::Full;
+            }
+            let why = format!("the certificate is for a node that is not a member of {cluster}");
+            return Access::None(why.into());
         }
         let ours = names.iter().filter_map(|name| client_and_cluster(name));
         let mut ours = ours.filter(|(_, other)| other.eq_ignore_ascii_case(cluster));
@@ -201,6 +217,12 @@ impl Security {
                 .into(),
             ),
         }
+    }
+
+    /// Whether the authorities have changed since the node checked the certificate of a connection.
+    pub(crate) fn is_outdated(&self, remote: &Remote) -> bool {
+        let since = |tls: &Arc<NodeTls>| tls.authorities_since.load(Ordering::Acquire);
+        self.0.as_ref().is_some_and(|tls| remote.generation < since(tls))
     }
 }
 
@@ -231,10 +253,18 @@ impl NodeTls {
     /// files, which are usually empty. A damaged certificate does not keep the node from revoking a
     /// client, and a damaged cluster file does not keep it from using a renewed certificate.
     fn reread(&self, cluster_file: &Path) -> (bool, String) {
+        let authorities = || self.content.lock().unwrap_or_else(PoisonError::into_inner)[2].clone();
+        let before = authorities();
         let results = [self.reread_certificates(), self.reread_rights(cluster_file)];
         let has_changed = results.contains(&Ok(true));
         if has_changed {
-            self.generation.send_modify(|generation| *generation += 1);
+            let has_other_authorities = before != authorities();
+            self.generation.send_modify(|generation| {
+                *generation += 1;
+                if has_other_authorities {
+                    self.authorities_since.store(*generation, Ordering::Release);
+                }
+            });
         }
         let errors: Vec<String> = results.into_iter().filter_map(Result::err).collect();
         (has_changed, errors.join("; "))
@@ -255,19 +285,28 @@ impl NodeTls {
 
     /// Uses the rights in the cluster file if they are new and valid.
     fn reread_rights(&self, cluster_file: &Path) -> Result<bool, String> {
-        let rules = ClusterConfig::load(cluster_file).and_then(|config| config.access());
-        let rules = rules.map_err(|error| error.to_string())?;
+        let read = ClusterConfig::load(cluster_file).and_then(|config| config.protection());
+        let read = read.map_err(|error| error.to_string())?;
         let mut known = self.rules.write().unwrap_or_else(PoisonError::into_inner);
-        // The file may be an incomplete or old copy.
-        if known.is_some() && rules.is_none() {
+        if *known == read.access {
+            return Ok(false);
+        }
+        let (file, cluster) = (cluster_file.display(), &self.files.name);
+        // The file may be an incomplete or old copy, or the file of another cluster.
+        if read.access.is_none() {
             return Err(format!(
-                "{} has no section `access` any more. To give every client all rights, restart the node",
-                cluster_file.display()
+                "{file} has no section `access` any more. To give every client all rights, restart the node"
             ));
         }
-        let is_new = *known != rules;
-        *known = rules;
-        Ok(is_new)
+        if !matches!(&read.tls, TlsMode::On(files) if files.name.eq_ignore_ascii_case(cluster)) {
+            return Err(format!("{file} has the rights for another cluster than {cluster}"));
+        }
+        known.clone_from(&read.access);
+        drop(known);
+        for warning in read.warnings() {
+            tracing::warn!(node = %self.id, "{warning}");
+        }
+        Ok(true)
     }
 
     /// A number that changes with every new set of certificates or rights.

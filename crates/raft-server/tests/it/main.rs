@@ -61,6 +61,8 @@ mod recover;
 #[cfg(test)]
 mod requests;
 #[cfg(test)]
+mod rights;
+#[cfg(test)]
 mod scrape;
 #[cfg(test)]
 mod single;

@@ -19,7 +19,7 @@ use crate::support::{Cluster, PATIENCE, connect, server, until};
 
 #[expect(clippy::unwrap_used, reason = "a test may")]
 impl Cluster {
-    fn member(&self, id: u64, role: pb::MemberRole) -> pb::Member {
+    pub(crate) fn member(&self, id: u64, role: pb::MemberRole) -> pb::Member {
         pb::Member {
             id,
             peer_addr: self.peer_address(id),

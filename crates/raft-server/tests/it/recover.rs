@@ -166,7 +166,7 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     cluster.put("another", b"value").await;
 }
 
-/// The command often runs as root, and the node as another user.
+/// The command often runs as root, and the node as another user. No third user can read the data.
 #[tokio::test]
 async fn the_new_directory_has_the_owner_of_the_old_one() {
     let mut cluster = Cluster::new(1);
@@ -177,8 +177,8 @@ async fn the_new_directory_has_the_owner_of_the_old_one() {
     if nix::unistd::geteuid().is_root() {
         std::os::unix::fs::chown(&old, Some(4321), Some(4322)).unwrap();
     }
-    std::fs::set_permissions(&old, Permissions::from_mode(0o710)).unwrap();
-    let expected = owner_and_mode(&old);
+    std::fs::set_permissions(&old, Permissions::from_mode(0o755)).unwrap();
+    let expected = (owner_and_mode(&old).0, 0o700);
 
     let config = cluster.dir.path().join("elsewhere.yaml");
     let elsewhere = cluster.dir.path().join("next/n1");
@@ -190,7 +190,8 @@ async fn the_new_directory_has_the_owner_of_the_old_one() {
         let files = all_files(dir);
         assert!(3 <= files.len(), "{files:?}");
         for path in files.iter().flat_map(|(file, _)| [file.as_path(), file.parent().unwrap()]) {
-            assert_eq!(owner_and_mode(path).0, expected.0, "{}", path.display());
+            let (owner, mode) = owner_and_mode(path);
+            assert_eq!((owner, mode & 0o077), (expected.0, 0), "{}", path.display());
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::hostile::{Frame, frame, stream};
 use crate::scrape::Scrape;
 use crate::support::{Cluster, until};
 
-fn certs(cluster: &Cluster, arguments: &[&str]) {
+pub(crate) fn certs(cluster: &Cluster, arguments: &[&str]) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
     command.args(["certs", "--config"]).arg(cluster.config()).args(arguments);
     let output = command.output().unwrap();
@@ -28,7 +28,7 @@ async fn started() -> Cluster {
     cluster
 }
 
-async fn logged(cluster: &Cluster, words: &str) {
+pub(crate) async fn logged(cluster: &Cluster, words: &str) {
     until(words, async || cluster.log(1).contains(words)).await;
 }
 
@@ -49,7 +49,7 @@ async fn dial(
     credentials.connect(socket, NODE_1).await
 }
 
-async fn channel(socket: TlsStream<TcpStream>) -> Channel {
+pub(crate) async fn channel(socket: TlsStream<TcpStream>) -> Channel {
     let mut socket = Some(TokioIo::new(socket));
     let connector = tower::service_fn(move |_| std::future::ready(socket.take().ok_or("closed")));
     Endpoint::from_static("http://n1").connect_with_connector(connector).await.unwrap()

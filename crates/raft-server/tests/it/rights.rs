@@ -1,0 +1,302 @@
+//! No route passes the check of the rights, lost rights end the calls that have begun, and other users
+//! cannot read the data.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command as Process;
+
+use bytes::Bytes;
+use futures_util::stream::{self, Stream};
+use prost::Message;
+use raft_api::pb;
+use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_kv::{Command, Query};
+use raft_rpc::tls::{Credentials, TlsStream};
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpStream;
+use tokio::sync::oneshot;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tonic::client::Grpc;
+use tonic::codec::CompressionEncoding;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Status};
+use tonic_prost::ProstCodec;
+
+use crate::support::{Cluster, PATIENCE, server, until};
+use crate::tls::{certs, channel, logged};
+
+const RIGHTS: &str =
+    "admin: all, backup: all, web: {read: [web/], write: [web/]}, reader: {read: ['']}";
+
+/// Starts node 1 as the only member. Node 2 has a certificate, too.
+async fn started() -> Cluster {
+    let mut cluster = Cluster::with_newcomers(1, 1);
+    certs(&cluster, &["backup", "web", "reader"]);
+    certs(&cluster, &["--node", "2"]);
+    edit(&cluster, |text| format!("{text}\naccess: {{{RIGHTS}}}\n"));
+    cluster.start(1);
+    logged(&cluster, "ready").await;
+    call(&connect(&cluster, "admin").await, "Kv/Put", put("secret")).await.unwrap();
+    cluster
+}
+
+fn edit(cluster: &Cluster, change: impl FnOnce(String) -> String) {
+    let new = cluster.dir.path().join("new.yaml");
+    fs::write(&new, change(fs::read_to_string(cluster.config()).unwrap())).unwrap();
+    fs::rename(new, cluster.config()).unwrap();
+}
+
+/// Connects to the port for clients with the certificate of a client or a node.
+async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
+    let read = |name: &str| fs::read(cluster.dir.path().join("certs").join(name));
+    let [chain, key] = ["crt", "key"].map(|ending| read(&format!("{who}.{ending}")));
+    let (chain, key) = match read(&format!("{who}.pem")) {
+        Ok(all) => (all.clone(), all),
+        Err(_) => (chain.unwrap(), key.unwrap()),
+    };
+    let credentials = Credentials::from_pem(&chain, &key, &read("ca.crt").unwrap()).unwrap();
+    let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+    credentials.connect(socket, "n1.test.raft-node.internal").await.unwrap()
+}
+
+async fn connect(cluster: &Cluster, who: &str) -> Grpc<Channel> {
+    Grpc::new(channel(dial(cluster, who).await).await)
+}
+
+/// Calls any method, and returns its responses.
+async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(
+    mut grpc: Grpc<Channel>,
+    method: &str,
+    request: Request<impl Stream<Item = Q> + Send + 'static>,
+) -> Result<Vec<A>, Status> {
+    grpc.ready().await.unwrap();
+    let path = format!("/raft.v1.{method}").try_into().unwrap();
+    let mut responses = grpc.streaming(request, path, ProstCodec::default()).await?.into_inner();
+    let mut all = Vec::new();
+    while let Some(response) = responses.message().await? {
+        all.push(response);
+    }
+    Ok(all)
+}
+
+async fn call(
+    grpc: &Grpc<Channel>,
+    method: &str,
+    message: impl Message + 'static,
+) -> Result<(), Code> {
+    let answer =
+        exchange::<_, ()>(grpc.clone(), method, Request::new(stream::iter([message]))).await;
+    answer.map(drop).map_err(|status| status.code())
+}
+
+fn put(key: &'static str) -> pb::PutRequest {
+    pb::PutRequest { key: key.into(), value: "1".into(), session: None }
+}
+
+fn propose(key: &'static str) -> pb::ProposeRequest {
+    let data = Command::Put { key: key.into(), value: "1".into() }.encode();
+    pb::ProposeRequest { data, session: None }
+}
+
+fn query(key: &'static str) -> pb::QueryRequest {
+    pb::QueryRequest { data: Query::Get { key: key.into() }.encode(), consistency: 0 }
+}
+
+/// A call whose headers have reached the node, and whose message has not been sent.
+struct Begun {
+    release: oneshot::Sender<()>,
+    answer: JoinSet<Result<Vec<()>, Status>>,
+}
+
+impl Begun {
+    async fn new(
+        grpc: &Grpc<Channel>,
+        method: &'static str,
+        message: impl Message + 'static,
+    ) -> Self {
+        let ((sent_end, sent), (release, released)) = (oneshot::channel(), oneshot::channel());
+        let body = stream::once(async move {
+            sent_end.send(()).unwrap();
+            released.await.unwrap_or_default();
+            message
+        });
+        let mut answer = JoinSet::new();
+        answer.spawn(exchange(grpc.clone(), method, Request::new(body)));
+        sent.await.unwrap();
+        // The node accepts the calls of a connection in their order.
+        call(grpc, "ManagementRpc/GetLeader", ()).await.unwrap();
+        Self { release, answer }
+    }
+
+    async fn expect_end(mut self) {
+        let answer =
+            timeout(PATIENCE, self.answer.join_next()).await.expect("the call is still open");
+        answer.unwrap().unwrap().unwrap_err();
+    }
+
+    async fn expect_answer(mut self) {
+        self.release.send(()).unwrap();
+        assert_eq!(self.answer.join_next().await.unwrap().unwrap().unwrap().len(), 1);
+    }
+}
+
+#[tokio::test]
+async fn every_route_checks_the_keys() {
+    let cluster = started().await;
+    let plain = connect(&cluster, "web").await;
+    let denied = Err(Code::PermissionDenied);
+    for web in [plain.clone(), plain.clone().send_compressed(CompressionEncoding::Gzip)] {
+        for (name, expected) in [("web/a", Ok(())), ("secret", denied)] {
+            let key = || Bytes::from(name);
+            let range = pb::RangeRequest { start: key(), end: "web0".into(), ..Default::default() };
+            let answers = [
+                call(&web, "Kv/Put", put(name)).await,
+                call(&web, "Kv/Get", pb::GetRequest { key: key(), consistency: 0 }).await,
+                call(&web, "Kv/Cas", pb::CasRequest { key: key(), ..Default::default() }).await,
+                call(&web, "Kv/Delete", pb::DeleteRequest { key: key(), session: None }).await,
+                call(&web, "Kv/Range", range).await,
+                call(&web, "ManagementRpc/Propose", propose(name)).await,
+                call(&web, "ManagementRpc/Query", query(name)).await,
+            ];
+            assert_eq!(answers, [expected; 7], "{name}");
+            let mut relayed = Request::new(stream::iter([propose(name)]));
+            relayed.metadata_mut().insert(pb::FORWARD, "1".parse().unwrap());
+            let answer = exchange::<_, ()>(web.clone(), "ManagementRpc/Propose", relayed).await;
+            assert_eq!(answer.map(drop).map_err(|status| status.code()), expected, "{name}");
+        }
+        let unreadable = pb::ProposeRequest { data: "?".into(), session: None };
+        assert_eq!(call(&web, "ManagementRpc/Propose", unreadable.clone()).await, denied);
+        assert_eq!(call(&web, "Kv/Put", 7_u64).await, denied, "the key has another type");
+        assert_eq!(call(&web, "ClusterRpc/Backup", ()).await, denied);
+
+        let writes = [propose("web/a"), propose("secret"), unreadable, propose("web/b")];
+        let writes = Request::new(stream::iter(writes));
+        let answers = exchange(web, "ManagementRpc/ProposeStream", writes).await.unwrap();
+        let done: Vec<bool> = answers.iter().map(|it: &pb::ProposeResponse| it.success).collect();
+        assert_eq!(done, [true, false, false, true]);
+    }
+    let mut request = Request::new(stream::iter([query("secret")]));
+    request.metadata_mut().insert("grpc-encoding", "deflate".parse().unwrap());
+    let refusal =
+        exchange::<_, ()>(plain.clone(), "ManagementRpc/Query", request).await.unwrap_err();
+    assert_eq!(refusal.code(), Code::Unimplemented);
+
+    let reader = connect(&cluster, "reader").await;
+    assert_eq!(call(&reader, "ManagementRpc/Query", query("secret")).await, Ok(()));
+    for method in ["Kv/OpenSession", "ManagementRpc/OpenSession"] {
+        assert_eq!(
+            [call(&plain, method, ()).await, call(&reader, method, ()).await],
+            [Ok(()), denied]
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_revocation_ends_the_calls_of_that_client_only() {
+    let cluster = started().await;
+    // This client delays the beginning of HTTP/2.
+    let mut silent = dial(&cluster, "web").await;
+    let (web, backup) = (connect(&cluster, "web").await, connect(&cluster, "backup").await);
+    let revoked = [
+        Begun::new(&web, "ManagementRpc/Query", query("web/a")).await,
+        Begun::new(&web, "ManagementRpc/Propose", propose("web/a")).await,
+        Begun::new(&web, "Kv/Put", put("web/a")).await,
+        Begun::new(&backup, "ClusterRpc/Backup", ()).await,
+    ];
+    let kept = Begun::new(&connect(&cluster, "admin").await, "Kv/Put", put("other")).await;
+    edit(&cluster, |text| text.replace(RIGHTS, "admin: all, web: {read: [other/]}"));
+    for call in revoked {
+        call.expect_end().await;
+    }
+    let closed = timeout(PATIENCE, silent.read_to_end(&mut Vec::new())).await;
+    assert!(closed.is_ok(), "the connection is still open");
+    kept.expect_answer().await;
+}
+
+/// The new authorities may no longer include the one that has issued the client's certificate.
+#[tokio::test]
+async fn other_authorities_end_all_calls() {
+    let cluster = started().await;
+    let begun = Begun::new(&connect(&cluster, "admin").await, "Kv/Put", put("a")).await;
+    certs(&cluster, &["--new-authority"]);
+    begun.expect_end().await;
+}
+
+#[tokio::test]
+async fn the_certificate_of_a_node_has_rights_only_while_it_is_a_member() {
+    let cluster = started().await;
+    let admin = ManagementRpcClient::new(channel(dial(&cluster, "admin").await).await);
+    let set_members = async |ids: &[u64]| {
+        let member = |&id: &u64| {
+            cluster
+                .member(id, if id == 1 { pb::MemberRole::Voter } else { pb::MemberRole::Learner })
+        };
+        let members = ids.iter().map(member).collect();
+        let request = pb::SetConfigurationRequest { members, ..Default::default() };
+        let header = admin.clone().set_configuration(request).await.unwrap().into_inner().header;
+        assert!(header.as_ref().unwrap().success, "{header:?}");
+    };
+    let read =
+        async || call(&connect(&cluster, "n2").await, "ManagementRpc/Query", query("secret")).await;
+    assert_eq!(read().await, Err(Code::PermissionDenied));
+    set_members(&[1, 2]).await;
+    assert_eq!(read().await, Ok(()));
+    let begun = Begun::new(&connect(&cluster, "n2").await, "Kv/Put", put("secret")).await;
+    set_members(&[1]).await;
+    assert_eq!(read().await, Err(Code::PermissionDenied));
+    begun.expect_end().await;
+}
+
+#[tokio::test]
+async fn the_file_of_another_cluster_gives_no_rights() {
+    let cluster = started().await;
+    edit(&cluster, |text| text.replace("name: test", "name: other").replace(RIGHTS, "web: all"));
+    logged(&cluster, "has the rights for another cluster").await;
+    let read = call(&connect(&cluster, "web").await, "ManagementRpc/Query", query("secret")).await;
+    assert_eq!(read, Err(Code::PermissionDenied));
+}
+
+/// A file or a directory with all its content.
+fn tree(path: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(path).into_iter().flatten();
+    entries.flat_map(|entry| tree(&entry.unwrap().path())).chain([path.to_owned()]).collect()
+}
+
+#[tokio::test]
+async fn only_the_owner_can_read_the_data() {
+    let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 2, trailing: 1}}\n");
+    let (data, recordings) = (cluster.data_dir(1), cluster.recordings());
+    let open_paths = || {
+        let is_open =
+            |path: &PathBuf| path.metadata().is_ok_and(|it| it.permissions().mode() & 0o77 != 0);
+        tree(&data)
+            .into_iter()
+            .chain(tree(&recordings))
+            .filter(|it| *it != recordings)
+            .filter(is_open)
+            .collect::<Vec<_>>()
+    };
+    let (program, mut shell) = (server(&cluster.config(), 1), Process::new("sh"));
+    shell.args(["-c", "umask 0; exec \"$@\"", "sh"]).arg(program.get_program());
+    shell.args(program.get_args()).arg("--record").arg(&recordings);
+    cluster.run(1, shell);
+    for key in ["a", "b", "c"] {
+        cluster.put(key, b"1").await;
+    }
+    until("a snapshot", async || 0 < cluster.status(1).await.snapshot_index).await;
+    cluster.kill(1);
+    assert_eq!(open_paths(), [] as [PathBuf; 0]);
+
+    // An older program has left such modes.
+    for path in tree(&data) {
+        fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
+    }
+    let (link, outside) = (data.join("link"), cluster.config());
+    std::os::unix::fs::symlink(&outside, &link).unwrap();
+    fs::set_permissions(&outside, Permissions::from_mode(0o644)).unwrap();
+    cluster.start(1);
+    assert_eq!(cluster.get("a").await.unwrap(), b"1");
+    assert_eq!(open_paths(), [link], "the target of a link is not the node's");
+}
