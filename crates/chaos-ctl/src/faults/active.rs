@@ -288,7 +288,7 @@ impl FaultInjector {
             Undo::Disks(disks) => self.end_disks(record, &disks).await?,
             Undo::Clocks(updates) => self.end_clocks(record, updates).await?,
             Undo::OpenFiles(limits) => self.end_open_files(record, limits),
-            Undo::BlockedLogs => self.end_blocked_logs(record).await?,
+            Undo::BlockedLogs => self.end_blocked_logs(record),
             Undo::Transfer(transfer) => Self::end_transfer(record, transfer),
             Undo::Membership(change, members) => self.end_change(record, change, &members)?,
         }

@@ -10,7 +10,6 @@ use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{Shown, micros};
-use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
@@ -84,16 +83,11 @@ impl FaultInjector {
         Undo::BlockedLogs
     }
 
-    pub(super) async fn end_blocked_logs(
-        &mut self,
-        record: &mut FaultRecord,
-    ) -> Result<(), Failure> {
+    pub(super) fn end_blocked_logs(&mut self, record: &mut FaultRecord) {
         for id in record.nodes.clone() {
-            let before = self.supervisor.cluster().process(id).block_log(false).unwrap_or(0);
-            self.supervisor.wait_until(Duration::from_millis(20), |_| false).await?;
-            let after = self.supervisor.cluster().process(id).block_log(false).unwrap_or(0);
+            let process = self.supervisor.cluster().process(id);
+            let [before, after] = [true, false].map(|it| process.block_log(it).unwrap_or(0));
             record.count("bytes stuck in the pipe", after.saturating_sub(before));
         }
-        Ok(())
     }
 }

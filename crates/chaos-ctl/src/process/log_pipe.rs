@@ -3,8 +3,7 @@
 
 use std::fs::File;
 use std::io::{self, Write as _};
-use std::os::fd::OwnedFd;
-use std::sync::Arc;
+use std::os::fd::{AsFd as _, OwnedFd};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::io::AsyncReadExt as _;
@@ -17,7 +16,9 @@ use tokio::task::JoinSet;
 pub(crate) struct BlockablePipe {
     blocked: watch::Sender<bool>,
     /// Bytes that were in the pipe when reading started again.
-    stuck: Arc<AtomicU64>,
+    stuck: AtomicU64,
+    /// The read end, for counting these bytes.
+    unread: OwnedFd,
     tasks: JoinSet<()>,
 }
 
@@ -31,21 +32,25 @@ impl BlockablePipe {
         let (sender, mut receiver) = pipe::pipe()?;
         rustix::pipe::fcntl_setpipe_size(&receiver, CAPACITY)?;
         let (blocked, mut gate) = watch::channel(false);
-        let stuck = Arc::new(AtomicU64::new(0));
-        let (counter, mut tasks) = (Arc::clone(&stuck), JoinSet::new());
+        let (stuck, unread) = (AtomicU64::new(0), receiver.as_fd().try_clone_to_owned()?);
+        let mut tasks = JoinSet::new();
         tasks.spawn(async move {
             let mut buffer = vec![0; CAPACITY];
-            while let Some(count) = next(&mut gate, &mut receiver, &counter, &mut buffer).await {
+            while let Some(count) = next(&mut gate, &mut receiver, &mut buffer).await {
                 if let Err(error) = file.write_all(&buffer[..count]) {
                     tracing::warn!(%error, "could not write a node's log");
                 }
             }
         });
-        Ok((Self { blocked, stuck, tasks }, sender.into_blocking_fd()?))
+        Ok((Self { blocked, stuck, unread, tasks }, sender.into_blocking_fd()?))
     }
 
     /// Stops or continues reading the pipe.
     pub(crate) fn set_blocked(&self, blocked: bool) {
+        if !blocked && *self.blocked.borrow() {
+            let bytes = rustix::io::ioctl_fionread(&self.unread).unwrap_or(0);
+            self.stuck.fetch_add(bytes, Ordering::Relaxed);
+        }
         self.blocked.send_replace(blocked);
     }
 
@@ -65,15 +70,12 @@ impl BlockablePipe {
 async fn next(
     gate: &mut watch::Receiver<bool>,
     receiver: &mut pipe::Receiver,
-    stuck: &AtomicU64,
     buffer: &mut [u8],
 ) -> Option<usize> {
     loop {
         if *gate.borrow_and_update() {
             // `drained` sets this to false before it drops the sender.
             gate.wait_for(|blocked| !*blocked).await.ok()?;
-            let bytes = rustix::io::ioctl_fionread(&*receiver).unwrap_or(0);
-            stuck.fetch_add(bytes, Ordering::Relaxed);
         }
         tokio::select! { biased;
             Ok(()) = gate.changed() => (),
@@ -102,9 +104,8 @@ mod tests {
         assert_eq!(log.stuck(), 0);
         log.set_blocked(false);
         drop(end);
-        let stuck = Arc::clone(&log.stuck);
+        assert_eq!(log.stuck(), 4, "the bytes are counted before any task runs");
         log.drained().await;
         assert_eq!(std::fs::read(&path).unwrap(), b"one\ntwo\n");
-        assert_eq!(stuck.load(Ordering::Relaxed), 4);
     }
 }
