@@ -67,9 +67,11 @@ fn create_in<T, E: From<RescueError>>(
 ) -> Result<T, E> {
     // A node may be running in a complete directory. The error should not be that it is locked.
     refuse_complete(dir)?;
-    create_dir_all(&RealDisk, dir).map_err(|error| {
-        RescueError::from(ForceNewClusterError::from(StorageError::from(error)))
-    })?;
+    // No sync comes before the mark below, because a node would start in an empty directory.
+    let is_missing = |dir: &&Path| !dir.exists() && !dir.as_os_str().is_empty();
+    let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
+    let make = |dir: &Path| RealDisk.create_dir(dir).map_err(|error| during("create", dir, error));
+    missing.iter().rev().try_for_each(|dir| make(dir))?;
     let _lock = ReadOnlyDisk::hold(dir).map_err(RescueError::from)?;
     refuse_complete(dir)?;
     clear(dir)?;
@@ -77,9 +79,12 @@ fn create_in<T, E: From<RescueError>>(
     let unfinished = dir.join(UNFINISHED_RECOVERY);
     // `fill` may read for a long time before it writes. If the process ends meanwhile, this directory
     // keeps a node from starting without data.
-    let marked = create_dir_all(&RealDisk, &unfinished);
-    let marked = marked.map_err(|error| during("create", &unfinished, error.source).into());
-    let done = marked.and_then(|()| fill(&unfinished)).and_then(|done| {
+    make(&unfinished)?;
+    // The directories exist, so this only makes their names durable.
+    for path in unfinished.ancestors().take(missing.len() + 2) {
+        create_dir_all(&RealDisk, path).map_err(|it| during(it.op, &it.path, it.source))?;
+    }
+    let done = fill(&unfinished).and_then(|done| {
         publish(&unfinished, dir)?;
         Ok(done)
     });
