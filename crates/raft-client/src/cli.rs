@@ -341,7 +341,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     let context = Context { target, client, timeout, format, is_shell: false };
     let outcome = command.run(&context).await;
     for addr in context.client.removed_endpoints() {
-        say(format, "note", &format!("note: {addr} was removed from the cluster"));
+        say(format, "note", &format!("note: {addr} is not a member of the cluster"));
     }
     if context.target.is_assumed { outcome.map_err(Failure::without_a_target) } else { outcome }
 }
