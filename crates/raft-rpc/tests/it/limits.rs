@@ -153,7 +153,7 @@ async fn there_is_room_for_so_many_unread_responses() {
     let held = futures_util::future::join_all(held.into_iter().map(read)).await;
     let told = held.iter().filter(|(status, _)| status == "0").count();
     let untold = held.iter().filter(|(status, length)| status == "10" && *length == 0).count();
-    assert_eq!((told, untold), (4, CALLS - 4), "4 MiB is the part of a connection");
+    assert_eq!((told, untold), (2, CALLS - 2), "a connection has an eighth of 20 MiB");
     for (status, length) in futures_util::future::join_all(reads.into_iter().map(read)).await {
         assert!(status == "0" && bytes.len() < length, "{status}, {length} bytes");
     }
