@@ -56,7 +56,7 @@ const GOLDEN: [Golden; 4] = [
         level: 4,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
-        snapshot: (29, 0),
+        snapshot: (29, 0x7d37_852c_e512_f8e8),
     },
 ];
 
