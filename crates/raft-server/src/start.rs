@@ -108,20 +108,7 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     serving: CancellationToken,
 ) -> Result<(), StartError> {
     let Options { config, id, join, record, distrust, dial, debug_faults } = options;
-    let node =
-        match (&join, config.node(id)) {
-            (Some(Some(addr)), _) => config.newcomer(id, Some(addr)).map_err(|error| {
-                StartError::Newcomer { id, addr: addr.clone(), error: error.into() }
-            })?,
-            (Some(None) | None, Some(node)) => node.clone(),
-            (Some(None) | None, None) => match (returning(&config, id), &join) {
-                (Some(node), _) => node,
-                (None, Some(_)) => config.newcomer(id, None).map_err(|error| {
-                    StartError::Unplaced { id, file: config.path.clone(), error: error.into() }
-                })?,
-                (None, None) => return Err(unknown_node(&config, id)),
-            },
-        };
+    let node = find_node(&config, id, join.as_ref())?;
     let bootstrap = if join.is_some() { Membership::default() } else { config.membership() };
     let protection = surroundings::protection(&config, &node)?;
     let security = surroundings::security(&protection, &node)?;
@@ -181,6 +168,29 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
     }
     tracing::info!(node = %id, "stopped");
     ended
+}
+
+/// Returns the configuration of this node, which need not be in the cluster file.
+fn find_node(
+    config: &ClusterConfig,
+    id: NodeId,
+    join: Option<&Option<String>>,
+) -> Result<NodeConfig, StartError> {
+    match (join, config.node(id)) {
+        (Some(Some(addr)), _) => config
+            .newcomer(id, Some(addr))
+            .map_err(|error| StartError::Newcomer { id, addr: addr.clone(), error: error.into() }),
+        (Some(None) | None, Some(node)) => Ok(node.clone()),
+        (Some(None) | None, None) => match (returning(config, id), join) {
+            (Some(node), _) => Ok(node),
+            (None, Some(_)) => config.newcomer(id, None).map_err(|error| StartError::Unplaced {
+                id,
+                file: config.path.clone(),
+                error: error.into(),
+            }),
+            (None, None) => Err(unknown_node(config, id)),
+        },
+    }
 }
 
 fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, StartError> {
