@@ -3093,7 +3093,8 @@ pub struct PeerProcess {
     /// A random number that the cluster got when it was created or upgraded. 0: not known yet.
     #[prost(fixed64, tag = "103")]
     pub cluster_id: u64,
-    /// In a refusal: the address of another process that uses the same data directory or a copy of it.
+    /// In a refusal: the address of another process that uses the same data directory or a copy of it. In the
+    /// first notice: the address of the member, if this process may run on a copy. It then counts only there.
     #[prost(string, tag = "104")]
     pub in_use_at: ::prost::alloc::string::String,
     /// The newest version of the state machine's rules that the program knows. 0: the program is older and knows
