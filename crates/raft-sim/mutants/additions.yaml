@@ -14,7 +14,7 @@
     pub(crate) fn forget_answers(&mut self) {
         for session in self.table.open.values_mut() {
             let session = Arc::make_mut(session);
-            (session.long_bytes, session.answers) = (0, BTreeMap::new());
+            (session.long_bytes, session.answers) = (0, Answers::default());
         }
         self.kept = Kept::default();
     }
