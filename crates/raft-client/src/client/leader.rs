@@ -125,9 +125,11 @@ impl Client {
             // any time left, the search would only blame nodes that had no time to answer.
             let is_first_loss = tries.attempts == 1 && !kind.is_answer() && !tries.left().is_zero();
             if self.go_on(&leader, error, tries) && !is_first_loss {
-                let is_cut_off = is_relayed && kind == FaultKind::NotLeader;
-                let ending = if is_cut_off { FailedKind::NoLeader } else { FailedKind::Unserved };
-                tries.pause(ending).await.map_err(RequestError::Over)?;
+                // An attempt without time for its answer would turn this refusal into a doubt.
+                if is_relayed && kind == FaultKind::NotLeader && tries.left() < SILENCE {
+                    return Err(RequestError::Over(tries.end(FailedKind::NoLeader)));
+                }
+                tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_client::{Client, ClientError, Consistency, FailedKind, Options};
+use raft_client::{Client, ClientError, Consistency, Options};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
@@ -100,7 +100,7 @@ async fn an_older_follower_cannot_help() {
     let client = Client::new(Options { operation_timeout, ..options(fakes.addr(2)) });
     let error = client.put("k".into(), "v".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
-    assert_eq!(failed.kind, FailedKind::NoLeader, "{failed}");
+    assert!(!failed.kind.is_refusal() && fakes.world().writes.is_empty(), "{failed}");
 }
 
 /// The client connects to a load balancer again until it gets the leader, if no node forwards its request.
