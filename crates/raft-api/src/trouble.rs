@@ -26,6 +26,11 @@ pub const DENIED: &str = "access denied";
 #[doc(hidden)]
 pub const UNRESTRICTED_CHECKSUM: u32 = 0x147e_9acc;
 
+/// In the metadata of the answer to `GetIdentity`, names the file to which `certificate_days_left`
+/// refers. Internal.
+#[doc(hidden)]
+pub const EXPIRING_FILE: &str = "raft-expiring-file";
+
 /// If the disk of a member is full, describes the effect and the remedy.
 pub fn full_disk(status: &StatusResponse) -> Option<String> {
     let effect = match status.disk_space() {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_api::certificate_names::{client_and_cluster, of_any_node};
-use raft_rpc::tls::{Credentials, CredentialsError, TlsStream};
+use raft_rpc::tls::{Credentials, CredentialsError, TlsStream, few_days_until};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// The certificate of a client, its key, and the authorities that issue the certificates of the
@@ -50,6 +50,8 @@ pub enum CertificateError {
     NoClient(String),
 }
 
+const NO_NAME: &str = "no DNS name (subjectAltName)";
+
 impl ClientCertificate {
     /// Reads a file that contains the certificate, its key and the authorities in PEM format. The
     /// certificate of the client comes first.
@@ -66,23 +68,32 @@ impl ClientCertificate {
         let names = credentials.names();
         let cluster = names.iter().find_map(|name| client_and_cluster(name));
         let Some((_, cluster)) = cluster else {
-            return Err(CertificateError::NoClient(names.join(", ")));
+            let names = if names.is_empty() { NO_NAME.to_owned() } else { names.join(", ") };
+            return Err(CertificateError::NoClient(names));
         };
         let node_name = of_any_node(cluster);
         let current = Arc::new(Mutex::new(CertificateContent { pem: pem.to_vec(), credentials }));
         Ok(Self { path: None, current, node_name, is_optional: false })
     }
 
-    /// The certificate for a new connection. If the file has valid new content, the client uses it.
+    /// The certificate for a new connection. If the file has valid new content for the same cluster, the
+    /// client uses it.
     pub(crate) fn credentials(&self) -> Credentials {
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
         let pem = self.path.as_ref().and_then(|path| std::fs::read(path).ok());
         if let Some(pem) = pem.filter(|pem| *pem != current.pem)
-            && let Ok(credentials) = Credentials::from_pem(&pem, &pem, &pem)
+            && let Ok(new) = Self::from_pem(&pem)
+            && new.node_name == self.node_name
         {
-            *current = CertificateContent { pem, credentials };
+            *current = CertificateContent { pem, credentials: new.credentials() };
         }
         current.credentials.clone()
+    }
+
+    /// The file and the days until the certificate expires, if they are few. Internal.
+    #[doc(hidden)]
+    pub fn expires_soon(&self) -> Option<(&Path, i64)> {
+        Some((self.path.as_deref()?, few_days_until(self.credentials().expires_at()?)?))
     }
 
     /// Opens a TLS connection to a node on this stream. Programs need this only for services that

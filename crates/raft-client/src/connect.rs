@@ -74,7 +74,7 @@ pub(crate) async fn channel(
                 stream = dial(&authority, within).await?;
             }
             Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
-            Err(error) => return Err(Fault::new(FaultKind::Rejected, error.to_string())),
+            Err(error) => return Err(Fault::of_handshake(&error)),
         }
     }
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use raft_api::pb::Refusal;
 use raft_api::trouble::{DENIED, OVER_QUOTA};
+use raft_rpc::tls::TlsError;
 
 /// An operation that failed, or whose outcome is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,6 +59,9 @@ impl fmt::Display for Failed {
             }
             FailedKind::TooLarge => write!(f, "the command is too large")?,
             FailedKind::Invalid => write!(f, "the store does not understand the command")?,
+            FailedKind::Rejected if reasons.are_untrusted_nodes() => {
+                write!(f, "the client trusts no node")?;
+            }
             FailedKind::Rejected => write!(f, "the server refused the request")?,
             // The client asked no node, so the message names no address.
             FailedKind::OutOfBounds => return write!(f, "{}", reasons.details()),
@@ -160,6 +164,11 @@ impl Reasons {
         !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
     }
 
+    /// Whether the client has refused the certificate of each node.
+    fn are_untrusted_nodes(&self) -> bool {
+        !self.by_addr.is_empty() && self.by_addr.values().all(Fault::is_of_untrusted_node)
+    }
+
     /// Adds that the client cannot tell which of several clusters it should use.
     pub(crate) fn with_conflict(self, conflict: String) -> Self {
         Self { conflict: Some(conflict.into()), ..self }
@@ -217,6 +226,7 @@ pub struct Fault {
 /// The details of these faults begin with these words.
 const SERVES: &str = "it serves";
 const NAMES: &str = "it names";
+const DISTRUSTS: &str = "this client refuses the certificate of the node";
 
 impl Fault {
     pub(crate) fn new(kind: FaultKind, detail: impl Into<String>) -> Self {
@@ -240,6 +250,24 @@ impl Fault {
         } else {
             Self::new(self.kind, format!("{}: {words}", self.detail))
         }
+    }
+
+    /// One end has refused the TLS handshake.
+    pub(crate) fn of_handshake(error: &TlsError) -> Self {
+        let detail = match error {
+            TlsError::Untrusted(why) => format!("{DISTRUSTS}: {why}"),
+            TlsError::Refused(why) => {
+                format!("the node refuses the certificate of this client: {why}")
+            }
+            other => other.to_string(),
+        };
+        Self::new(FaultKind::Rejected, detail)
+    }
+
+    /// Whether the client has refused the certificate of the node. Internal.
+    #[doc(hidden)]
+    pub fn is_of_untrusted_node(&self) -> bool {
+        self.kind == FaultKind::Rejected && self.detail.starts_with(DISTRUSTS)
     }
 
     /// Whether the node serves a cluster with another name than the user's cluster.

@@ -48,7 +48,8 @@ pub struct NodeIdentity {
     pub rights_checksum: Option<u32>,
     /// Why the node keeps its old certificates or rights, although their files have changed.
     pub reload_error: Option<String>,
-    /// The days until the certificate of the node or of an authority expires, if they are few.
+    /// The days until the certificate of the node or of its authority expires, if they are few. They
+    /// are negative after the expiry.
     pub certificate_days_left: Option<i64>,
     /// The level of the formats that the cluster uses. 0 if the node does not report it, like the next
     /// three numbers.
@@ -59,6 +60,8 @@ pub struct NodeIdentity {
     pub rules: u32,
     /// The newest version of these rules that the node's program knows.
     pub rules_max: u32,
+    /// The name of the file with this certificate. `None` if the node does not report it.
+    pub expiring_file: Option<String>,
 }
 
 impl NodeIdentity {
@@ -119,6 +122,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             level_max: answer.level_max,
             rules: answer.rules,
             rules_max: answer.rules_max,
+            expiring_file: None,
         }
     }
 }

@@ -277,9 +277,11 @@ impl Link {
         let asked = SystemTime::now();
         let mut answer = match cluster.get_identity(pb::GetIdentityRequest {}).await {
             Ok(answer) => {
+                let file = answer.metadata().get(raft_api::trouble::EXPIRING_FILE);
+                let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
                 let answer = answer.into_inner();
                 let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
-                Ok(NodeIdentity { clock_ahead_ms, ..NodeIdentity::from(answer) })
+                Ok(NodeIdentity { clock_ahead_ms, expiring_file, ..NodeIdentity::from(answer) })
             }
             Err(status) => Err(status),
         };

@@ -3,27 +3,41 @@
 //! A certificate contains DNS names that identify a process, and no addresses. So a proxy, a new
 //! address or a changed DNS entry needs no new certificate.
 
+#[doc(hidden)]
+pub mod pem;
+mod words;
+
 use std::error::Error;
 use std::fmt;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use rustls::client::Resumption;
 use rustls::crypto::{CryptoProvider, ring};
-use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
+use rustls::sign::CertifiedKey;
 use rustls::version::TLS13;
-use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore, ServerConfig};
+use rustls::{
+    CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig,
+    ServerConnection,
+};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, ReadBuf};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
+use self::pem::Blocks;
+#[doc(hidden)]
+pub use self::words::of_names as lacks_name;
 use crate::read_ahead::ReadAhead;
 
 /// The protocol that both ends announce in the handshake.
 const HTTP2: &[u8] = b"h2";
+
+/// The limit of rustls for a message in a handshake. Each certificate needs five more bytes there.
+const CHAIN_BYTES_MAX: usize = 0xffff;
 
 /// The certificates with which a process identifies itself and checks the other end.
 #[derive(Clone)]
@@ -33,6 +47,7 @@ pub struct Credentials {
     client: Arc<ClientConfig>,
     server: Arc<ServerConfig>,
     names: Arc<[String]>,
+    expires_at: Option<i64>,
 }
 
 impl fmt::Debug for Credentials {
@@ -62,22 +77,20 @@ pub enum CredentialsError {
 impl Credentials {
     /// Reads certificates in PEM format: the certificate of this process, perhaps with the
     /// certificates that lead to its authority, its private key, and the certificates of all
-    /// authorities that this process trusts.
+    /// authorities that this process trusts. One file may serve for several of them. A block that
+    /// would have no effect is an error.
     pub fn from_pem(chain: &[u8], key: &[u8], roots: &[u8]) -> Result<Self, CredentialsError> {
-        let chain = certificates(chain).map_err(CredentialsError::Certificate)?;
-        let names = chain.first().map(dns_names).transpose();
-        let names = names.map_err(CredentialsError::Certificate)?.unwrap_or_default();
-        let key = PrivateKeyDer::from_pem_slice(key)
-            .map_err(|error| CredentialsError::Key(pem_error(&error)))?;
+        let Parts { chain, key, roots } = Parts::read(chain, key, roots)?;
+        let (own, between) = chain.split_first().expect("a chain is not empty");
+        let names = dns_names(own).map_err(CredentialsError::Certificate)?;
+        let expires_at = expiry_of(own);
+        let has_other_root = roots.iter().any(|root| root != own);
         let mut trusted = RootCertStore::empty();
-        for root in certificates(roots).map_err(CredentialsError::Authorities)? {
+        for root in roots {
             trusted.add(root).map_err(|error| CredentialsError::Authorities(error.to_string()))?;
         }
         let (trusted, provider) = (Arc::new(trusted), Arc::new(provider()));
-        let unusable = |error: rustls::Error| match error {
-            rustls::Error::InconsistentKeys(_) => CredentialsError::Mismatch,
-            other => CredentialsError::Key(other.to_string()),
-        };
+        let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
         let mut client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&TLS13])
             .map_err(unusable)?
@@ -91,12 +104,16 @@ impl Credentials {
             WebPkiClientVerifier::builder_with_provider(trusted, Arc::clone(&provider)).build();
         let verifier =
             verifier.map_err(|error| CredentialsError::Authorities(error.to_string()))?;
-        let flaw = chain.split_first().and_then(|(own, between)| {
-            match verifier.verify_client_cert(own, between, UnixTime::now()).err()? {
-                rustls::Error::InvalidCertificate(why) => Some(words(&why).into()),
-                other => Some(other.to_string().into()),
+        let flaw = match verifier.verify_client_cert(own, between, UnixTime::now()) {
+            Ok(_) => None,
+            Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer))
+                if !has_other_root =>
+            {
+                let why = "the file has no certificate of an authority, so this process would trust no node";
+                return Err(CredentialsError::Authorities(why.to_owned()));
             }
-        });
+            Err(error) => Some(words::of_handshake(&error).cause().into()),
+        };
         let mut server = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])
             .map_err(unusable)?
@@ -106,7 +123,44 @@ impl Credentials {
         server.alpn_protocols = vec![HTTP2.to_vec()];
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        Ok(Self { flaw, client: Arc::new(client), server: Arc::new(server), names: names.into() })
+        let (client, server) = (Arc::new(client), Arc::new(server));
+        Ok(Self { flaw, client, server, names: names.into(), expires_at })
+    }
+
+    /// Performs a handshake with itself, in memory, and returns why it fails. So the certificate passes
+    /// all checks for a client and for a server called `name`. Internal.
+    #[doc(hidden)]
+    pub fn try_handshake(&self, name: &str) -> Result<(), String> {
+        let handshake = || -> io::Result<()> {
+            let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
+            let client = ClientConnection::new(Arc::clone(&self.client), name);
+            let server = ServerConnection::new(Arc::clone(&self.server));
+            let mut from = Connection::from(client.map_err(io::Error::other)?);
+            let mut to = Connection::from(server.map_err(io::Error::other)?);
+            while from.is_handshaking() || to.is_handshaking() {
+                let mut flight = Vec::new();
+                while from.wants_write() {
+                    from.write_tls(&mut flight)?;
+                }
+                let mut rest = &*flight;
+                if rest.is_empty() {
+                    return Err(io::ErrorKind::UnexpectedEof.into());
+                }
+                while !rest.is_empty() {
+                    to.read_tls(&mut rest)?;
+                    to.process_new_packets().map_err(io::Error::other)?;
+                }
+                std::mem::swap(&mut from, &mut to);
+            }
+            Ok(())
+        };
+        handshake().map_err(|error| TlsError::from(error).cause())
+    }
+
+    /// The Unix time at which the certificate of this process expires. Internal.
+    #[doc(hidden)]
+    pub fn expires_at(&self) -> Option<i64> {
+        self.expires_at
     }
 
     /// Why a process with the same authorities would have refused the certificate of this process when
@@ -170,26 +224,92 @@ fn provider() -> CryptoProvider {
     }
 }
 
-/// Reads all certificates of a file in PEM format. There must be at least one.
-fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-    match found {
-        Ok(found) if found.is_empty() => Err("there is no certificate".to_owned()),
-        Ok(found) => Ok(found),
-        Err(error) => Err(pem_error(&error)),
-    }
+/// The content of the files of a process.
+struct Parts {
+    /// Begins with the certificate of the key.
+    chain: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
+    roots: Vec<CertificateDer<'static>>,
 }
 
-fn pem_error(error: &rustls::pki_types::pem::Error) -> String {
-    match error {
-        rustls::pki_types::pem::Error::NoItemsFound => "there is none".to_owned(),
-        _ => "the file is incomplete or not in PEM format".to_owned(),
+impl Parts {
+    /// Reads the files, and checks that they fit together and that each block has a use.
+    fn read(chain: &[u8], key: &[u8], roots: &[u8]) -> Result<Self, CredentialsError> {
+        use CredentialsError::{Authorities, Certificate, Key, Mismatch};
+        let certificates = |pem| match Blocks::read(pem)? {
+            blocks if blocks.certificates.is_empty() => {
+                Err("the file contains no certificate in PEM format".to_owned())
+            }
+            blocks => Ok(blocks),
+        };
+        let chain = certificates(chain).map_err(Certificate)?;
+        let key_file = Blocks::read(key).map_err(Key)?;
+        let key = key_file.key().map_err(Key)?.clone_key();
+        let signing_key = pem::signing_key(&key).map_err(Key)?;
+        let roots = certificates(roots).map_err(Authorities)?;
+        let fits = |certificate: &CertificateDer<'static>| {
+            let pair = CertifiedKey::new(vec![certificate.clone()], Arc::clone(&signing_key));
+            pair.keys_match().is_ok()
+        };
+        match chain.certificates.iter().position(fits) {
+            Some(0) => (),
+            Some(at) => {
+                return Err(Certificate(format!(
+                    "the order is wrong: certificate {} belongs to the private key, and must be the first",
+                    at + 1
+                )));
+            }
+            None => {
+                // The library finds no key in a certificate that it cannot read.
+                dns_names(&chain.certificates[0]).map_err(Certificate)?;
+                return Err(Mismatch);
+            }
+        }
+        // The other end would close the connection before this process could read the reason.
+        if CHAIN_BYTES_MAX < chain.certificates.iter().map(|it| it.len() + 5).sum::<usize>() {
+            let why = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed ones";
+            return Err(Certificate(why.to_owned()));
+        }
+        let check_keys = |file: &Blocks| match file.keys.iter().find(|other| **other != key) {
+            Some(_) => Err("the file also contains a private key that has no use here".to_owned()),
+            None => Ok(()),
+        };
+        check_keys(&chain).map_err(Certificate)?;
+        check_keys(&roots).map_err(Authorities)?;
+        let is_used = |it| chain.certificates.contains(it) || roots.certificates.contains(it);
+        if !key_file.certificates.iter().all(is_used) {
+            return Err(
+                Key("the file also contains a certificate that has no use here".to_owned()),
+            );
+        }
+        Ok(Self { chain: chain.certificates, key, roots: roots.certificates })
     }
 }
 
 fn dns_names(certificate: &CertificateDer<'_>) -> Result<Vec<String>, String> {
-    let parsed = webpki::EndEntityCert::try_from(certificate).map_err(|error| error.to_string())?;
+    let parsed = webpki::EndEntityCert::try_from(certificate);
+    let parsed = parsed.map_err(|error| words::of_path_error(&error))?;
     Ok(parsed.valid_dns_names().map(str::to_ascii_lowercase).collect())
+}
+
+/// The Unix time at which a certificate expires. The library tells it only as the reason for a
+/// refusal, and a parser for X.509 would be a large dependency for every client.
+fn expiry_of(certificate: &CertificateDer<'_>) -> Option<i64> {
+    let parsed = webpki::EndEntityCert::try_from(certificate).ok()?;
+    let (never, usage) =
+        (UnixTime::since_unix_epoch(Duration::MAX), webpki::KeyUsage::client_auth());
+    match parsed.verify_for_usage(&[], &[], &[], never, usage, None, None) {
+        Err(webpki::Error::CertExpired { not_after, .. }) => not_after.as_secs().try_into().ok(),
+        _ => None,
+    }
+}
+
+/// The whole days until this Unix time, if they are so few that a certificate deserves a warning.
+/// They are negative as soon as the time has passed. Internal.
+#[doc(hidden)]
+pub fn few_days_until(time: i64) -> Option<i64> {
+    let now = i64::try_from(UnixTime::now().as_secs()).ok()?;
+    Some((time - now).div_euclid(24 * 60 * 60)).filter(|&days| days < 30)
 }
 
 /// A TLS connection. It does not offer vectored writes, because h2 collects small frames only
@@ -202,6 +322,12 @@ impl<T> TlsStream<T> {
     pub fn remote_names(&self) -> Vec<String> {
         let certificates = self.0.get_ref().1.peer_certificates().unwrap_or_default();
         certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
+    }
+
+    /// The Unix time at which the certificate of the other end expires. Internal.
+    #[doc(hidden)]
+    pub fn remote_expires_at(&self) -> Option<i64> {
+        expiry_of(self.0.get_ref().1.peer_certificates()?.first()?)
     }
 
     /// The stream below TLS.
@@ -262,24 +388,17 @@ pub enum TlsError {
     #[error("the other end refuses the certificate of this process: {0}")]
     Refused(String),
     /// The certificate of the other end is not valid here.
-    #[error("the other end has no valid certificate: {0}")]
+    #[error("this process refuses the certificate of the other end: {0}")]
     Untrusted(String),
+    /// The handshake failed for another reason than a certificate, such as the version of TLS.
+    #[error("{0}")]
+    Handshake(String),
 }
 
 impl From<io::Error> for TlsError {
     fn from(error: io::Error) -> Self {
         let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
-        match cause {
-            Some(rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType)) => {
-                Self::Plain
-            }
-            Some(rustls::Error::AlertReceived(alert)) => Self::Refused(alert_words(*alert)),
-            Some(rustls::Error::InvalidCertificate(why)) => Self::Untrusted(words(why)),
-            Some(rustls::Error::NoCertificatesPresented) => {
-                Self::Untrusted("it sent none".to_owned())
-            }
-            Some(_) | None => Self::Lost(error),
-        }
+        cause.map(words::of_handshake).unwrap_or(Self::Lost(error))
     }
 }
 
@@ -293,6 +412,14 @@ impl From<TlsError> for io::Error {
 }
 
 impl TlsError {
+    /// The reason, without the end that refused a certificate.
+    fn cause(self) -> String {
+        match self {
+            Self::Refused(why) | Self::Untrusted(why) => why,
+            other => other.to_string(),
+        }
+    }
+
     /// Finds the reason in the causes of an error.
     pub fn find<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a Self> {
         let mut next = Some(error);
@@ -306,37 +433,5 @@ impl TlsError {
             next = error.source();
         }
         None
-    }
-}
-
-fn alert_words(alert: AlertDescription) -> String {
-    match alert {
-        AlertDescription::UnknownCA => "it does not know the authority".to_owned(),
-        AlertDescription::CertificateExpired => {
-            "the certificate has expired, or the clocks differ".to_owned()
-        }
-        AlertDescription::CertificateRequired => "there is none".to_owned(),
-        AlertDescription::UnsupportedCertificate => {
-            "the certificate has another purpose".to_owned()
-        }
-        other => format!("{other:?}"),
-    }
-}
-
-fn words(why: &CertificateError) -> String {
-    match why {
-        CertificateError::UnknownIssuer => "it comes from an unknown authority".to_owned(),
-        CertificateError::BadSignature => "its authority has not signed it".to_owned(),
-        CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
-            "it has expired, or the clocks differ".to_owned()
-        }
-        CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-            "it is not valid yet, or the clocks differ".to_owned()
-        }
-        CertificateError::NotValidForNameContext { expected, presented } => {
-            let presented = presented.join(", ");
-            format!("it is for {presented}, and not for {}", expected.to_str())
-        }
-        other => other.to_string(),
     }
 }

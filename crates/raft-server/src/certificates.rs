@@ -4,15 +4,21 @@
 //! first, and `ca.key` with the newest one and its key. Each node has two files, such as `n1.crt`
 //! and `n1.key`. Each client has a single file, such as `admin.pem`, which also contains the
 //! authorities.
+//!
+//! The directory may also contain files of other programs. A private key counts as created here only if
+//! it belongs to a certificate with a subject that this module writes: `n1 of prod`, `admin of prod`, or
+//! `authority of prod 0123abcd`. No other key is ever replaced.
 
+mod directory;
+mod error;
+mod key;
+pub(crate) mod node;
 mod stored;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_client, of_node};
 use raft_core::NodeId;
@@ -23,8 +29,11 @@ use rcgen::{
 };
 use time::{Duration, OffsetDateTime};
 
-pub(crate) use self::stored::expires_at;
-use self::stored::{StoredCertificate, write};
+use self::directory::{Directory, has_only_keys_of};
+use self::error::IssueError;
+use self::key::Key;
+use self::node::NodeFiles;
+use self::stored::StoredCertificate;
 
 /// A certificate that expires within this time is renewed.
 const RENEWED_BEFORE: Duration = Duration::days(90);
@@ -42,7 +51,8 @@ pub(crate) struct Wanted {
     pub(crate) dir: PathBuf,
     /// The name of the cluster in its certificates.
     pub(crate) cluster: String,
-    /// The nodes and their host names, which only TLS clients of others need.
+    /// The nodes and their host names, which only TLS clients of others need. The certificates of
+    /// other nodes are not renewed, because these nodes may have been removed.
     pub(crate) nodes: Vec<(NodeId, BTreeSet<String>)>,
     /// Additional clients. `admin` always has a certificate, and existing ones are renewed.
     pub(crate) clients: BTreeSet<String>,
@@ -68,76 +78,50 @@ pub(crate) struct Done {
     pub(crate) waits: bool,
     /// The number of trusted authorities.
     pub(crate) authorities: usize,
+    /// The nodes that have a certificate, but are not wanted.
+    pub(crate) unlisted: Vec<NodeId>,
+    /// The files that end with `.pem`, but are not the file of the client with their name.
+    pub(crate) ignored: Vec<String>,
 }
 
-/// Why certificates could not be created.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum IssueError {
-    #[error("{}: {error}", path.display())]
-    File { path: PathBuf, error: io::Error },
-    #[error("{}: not a valid certificate: {why}", path.display())]
-    Damaged { path: PathBuf, why: String },
-    #[error("{} is missing, and only its owner can issue certificates", path.display())]
-    NoKey { path: PathBuf },
-    #[error("{} is not the key of the newest authority in ca.crt", path.display())]
-    WrongKey { path: PathBuf },
-    #[error("{} lacks the authority that issued the certificates beside it", path.display())]
-    WrongAuthorities { path: PathBuf },
-    #[error("{} is not a certificate of the cluster `{cluster}`", path.display())]
-    OtherCluster { path: PathBuf, cluster: String },
-    #[error("the old authority is still trusted, because it issued {}", path.display())]
-    InUse { path: PathBuf },
-    #[error("could not create a certificate: {0}")]
-    Library(#[from] rcgen::Error),
-}
-
-impl IssueError {
-    /// What the operator can do about the error.
-    pub(crate) fn hint(&self) -> Option<&'static str> {
-        Some(match self {
-            Self::Damaged { .. } | Self::WrongAuthorities { .. } => {
-                "delete this file, and repeat the command"
-            }
-            Self::NoKey { .. } | Self::WrongKey { .. } => {
-                "run this command on the machine that has the key. If it is lost, replace the authority: \
-                 `raft-server certs --new-authority`"
-            }
-            Self::OtherCluster { .. } => {
-                "set `tls: {dir: DIR}` in the cluster file to use another directory, or \
-                 `tls: {dir: certs, name: CLUSTER}` to keep the certificates of the other cluster"
-            }
-            Self::InUse { .. } => "first run `raft-server certs`, and copy the new files",
-            Self::File { .. } | Self::Library(_) => return None,
-        })
-    }
-}
+const CA: &str = "ca.crt";
+const CA_KEY: &str = "ca.key";
 
 /// The trusted authorities and the directory.
 struct Office<'a> {
     wanted: &'a Wanted,
+    dir: Directory,
     now: OffsetDateTime,
     /// The newest one comes first.
     authorities: Vec<StoredCertificate>,
+    /// The clients that need a certificate, and those that have one.
+    clients: BTreeSet<String>,
+    /// The certificates that nodes and clients had at the beginning.
+    issued: Vec<Issued>,
+    /// The certificates that this command created earlier. It may replace their keys.
+    own: Vec<StoredCertificate>,
     done: Done,
+}
+
+/// The existing certificate of a node or a client.
+struct Issued {
+    file: String,
+    node: Option<NodeId>,
+    certificate: StoredCertificate,
+    /// The other certificates in the file.
+    rest: Vec<StoredCertificate>,
 }
 
 /// Creates or renews the certificates.
 pub(crate) fn issue(wanted: &Wanted, change: Change) -> Result<Done, IssueError> {
-    let dir = &wanted.dir;
-    let unusable = |error| IssueError::File { path: dir.clone(), error };
-    let alone = fs::create_dir_all(dir).and_then(|()| fs::File::open(dir)).map_err(unusable)?;
-    alone.lock().map_err(unusable)?;
-    let authorities = StoredCertificate::read_all(&dir.join(CA))?;
-    let now = OffsetDateTime::now_utc();
-    let mut office = Office { wanted, now, authorities, done: Done::default() };
-    let issued = office.issued()?;
+    let mut office = Office::open(wanted)?;
     let is_first = office.authorities.is_empty();
-    let is_new = office.complete_authority(&issued)?;
-    let expires_soon = |newest: &StoredCertificate| newest.expires < now + RENEWED_BEFORE;
+    let is_new = office.complete_authority()?;
+    let old = office.authorities.first().filter(|it| it.expires < office.now + RENEWED_BEFORE);
     match change {
         // A new authority would cut the owners of these certificates off from their cluster.
-        _ if is_first && !is_new && !issued.is_empty() && change != Change::AddAuthority => {
-            return Err(IssueError::NoKey { path: office.path(CA_KEY) });
+        _ if is_first && !is_new && !office.issued.is_empty() && change != Change::AddAuthority => {
+            return Err(IssueError::NoKey { path: office.dir.path(CA_KEY) });
         }
         _ if is_first => {
             if !is_new {
@@ -146,267 +130,281 @@ pub(crate) fn issue(wanted: &Wanted, change: Change) -> Result<Done, IssueError>
             office.renew()?;
         }
         _ if is_new => office.done.waits = true,
-        Change::Renew if !office.authorities.first().is_some_and(expires_soon) => office.renew()?,
+        Change::Renew if old.is_none() => office.renew()?,
+        // Only the operator can decide to leave the authority of somebody else.
+        Change::Renew if old.is_some_and(|old| !office.own.contains(old)) => {
+            return Err(IssueError::OldAuthority { path: office.dir.path(CA) });
+        }
         Change::Renew | Change::AddAuthority => {
             office.add_authority()?;
             office.done.waits = true;
         }
-        Change::RemoveOldAuthorities => office.remove_old_authorities(&issued)?,
+        Change::RemoveOldAuthorities => office.remove_old_authorities()?,
     }
     office.update_clients()?;
-    office.done.authorities = office.authorities.len();
-    Ok(office.done)
+    let Office { dir, own, authorities, done, .. } = office;
+    Ok(Done { written: dir.commit(&own)?, authorities: authorities.len(), ..done })
 }
 
-const CA: &str = "ca.crt";
-const CA_KEY: &str = "ca.key";
-
-impl Office<'_> {
-    fn path(&self, name: &str) -> PathBuf {
-        self.wanted.dir.join(name)
+impl<'a> Office<'a> {
+    /// Reads the certificates in the directory.
+    fn open(wanted: &'a Wanted) -> Result<Self, IssueError> {
+        let dir = Directory::open(&wanted.dir)?;
+        let authorities = dir.certificates(CA)?;
+        let mut clients = wanted.clients.clone();
+        clients.insert("admin".to_owned());
+        let (now, done) = (OffsetDateTime::now_utc(), Done::default());
+        let (issued, own) = (Vec::new(), Vec::new());
+        let mut office = Self { wanted, dir, now, authorities, clients, issued, own, done };
+        let in_key = office.dir.certificates(CA_KEY).unwrap_or_default();
+        let authorities = office.authorities.iter().cloned().chain(in_key);
+        office.own = authorities.filter(|it| office.is_own_authority(it)).collect();
+        for name in office.dir.names_before(".crt")? {
+            let id = name.strip_prefix('n').and_then(|id| id.parse().ok()).map(NodeId);
+            let Some(id) = id.filter(|id| id.to_string() == name) else { continue };
+            office.note_issued(&name, Some(id))?;
+            if wanted.nodes.iter().all(|(listed, _)| *listed != id) {
+                office.done.unlisted.push(id);
+            }
+        }
+        for name in office.dir.names_before(".pem")? {
+            let file = format!("{name}.pem");
+            let is_client = |it: &String| {
+                client_and_cluster(it).is_some_and(|(client, _)| client.eq_ignore_ascii_case(&name))
+            };
+            let found = office.dir.certificates(&file).unwrap_or_default();
+            let has_name = found.first().is_some_and(|first| first.names.iter().any(is_client));
+            if has_name || office.clients.contains(&name) {
+                office.note_issued(&name, None)?;
+                office.clients.insert(name);
+            } else {
+                office.done.ignored.push(file);
+            }
+        }
+        Ok(office)
     }
 
-    fn write(&mut self, path: PathBuf, content: &str) -> Result<(), IssueError> {
-        write(&path, content).map_err(|error| IssueError::File { path: path.clone(), error })?;
-        self.done.written.push(path);
+    /// Reads the certificate of a node or a client. It must belong to this cluster, because a renewal
+    /// replaces it.
+    fn note_issued(&mut self, name: &str, node: Option<NodeId>) -> Result<(), IssueError> {
+        let file = format!("{name}.{}", if node.is_some() { "crt" } else { "pem" });
+        let mut found = self.dir.certificates(&file)?.into_iter();
+        let Some(certificate) = found.next() else { return Ok(()) };
+        let cluster = &self.wanted.cluster;
+        let is_ours = |name: &String| {
+            *name == of_any_node(cluster)
+                || client_and_cluster(name).is_some_and(|(_, of)| of.eq_ignore_ascii_case(cluster))
+        };
+        if !certificate.names.iter().any(is_ours) {
+            let (path, cluster) = (self.dir.path(&file), cluster.clone());
+            return Err(IssueError::OtherCluster { path, cluster });
+        }
+        if certificate.title.eq_ignore_ascii_case(&self.title(name)) {
+            self.own.push(certificate.clone());
+        }
+        self.issued.push(Issued { file, node, certificate, rest: found.collect() });
         Ok(())
     }
 
-    /// The name of an authority of this cluster, without its number.
-    fn authority_name(&self) -> String {
-        format!("authority of {} ", self.wanted.cluster)
+    /// The subject of the certificate of a node, a client or an authority.
+    fn title(&self, owner: &str) -> String {
+        format!("{owner} of {}", self.wanted.cluster)
+    }
+
+    fn is_own_authority(&self, authority: &StoredCertificate) -> bool {
+        authority.title.rsplit_once(' ').is_some_and(|(title, number)| {
+            let is_number = number.len() == 8 && u32::from_str_radix(number, 16).is_ok();
+            is_number && title.eq_ignore_ascii_case(&self.title("authority"))
+        })
     }
 
     fn add_authority(&mut self) -> Result<(), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         // The random number tells two authorities of a cluster apart.
         let number: u32 = rand::random();
-        let name = format!("{}{number:08x}", self.authority_name());
         let mut params = CertificateParams::new([])?;
-        params.distinguished_name = named(&name);
+        params.distinguished_name = named(&format!("{} {number:08x}", self.title("authority")));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         (params.not_before, params.not_after) =
             (self.now - CLOCKS_DIFFER, self.now + AUTHORITY_VALID);
         let pem = params.self_signed(&key)?.pem();
-        self.write(self.path(CA_KEY), &format!("{}{pem}", key.serialize_pem()))?;
-        self.complete_authority(&[]).map(drop)
+        self.dir.plan(CA_KEY, format!("{}{pem}", key.serialize_pem()));
+        self.complete_authority().map(drop)
     }
 
     /// Trusts the authority whose key is in the directory. Returns false if it was trusted before. It
-    /// was not if an earlier process ended between the two files. `issued` are the existing certificates.
-    fn complete_authority(
-        &mut self,
-        issued: &[(PathBuf, StoredCertificate)],
-    ) -> Result<bool, IssueError> {
+    /// was not if an earlier process ended between the two files.
+    fn complete_authority(&mut self) -> Result<bool, IssueError> {
         // A key that was created by another program has no certificate.
-        let owned = StoredCertificate::read_all(&self.path(CA_KEY)).unwrap_or_default();
-        let Some(newest) = owned.into_iter().next() else { return Ok(false) };
-        if self.authorities.iter().any(|authority| authority.subject == newest.subject) {
+        let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
+        let Some(newest) = in_key.into_iter().next() else { return Ok(false) };
+        if self.authorities.iter().any(|authority| authority.public_key == newest.public_key) {
             return Ok(false);
         }
         // One of the two files may come from another cluster, whose authority must not become trusted.
         if !self.authorities.is_empty() {
-            if issued.iter().any(|(_, stored)| stored.issuer == newest.subject) {
-                return Err(IssueError::WrongAuthorities { path: self.path(CA) });
+            if self.issued.iter().any(|issued| newest.has_issued(&issued.certificate)) {
+                return Err(IssueError::WrongAuthorities { path: self.dir.path(CA) });
             }
-            let ours = self.authority_name();
-            if !newest.subject.windows(ours.len()).any(|part| part == ours.as_bytes()) {
+            if !self.is_own_authority(&newest) {
                 return Ok(false);
             }
         }
         self.authorities.insert(0, newest);
-        self.write_authorities().map(|()| true)
-    }
-
-    fn write_authorities(&mut self) -> Result<(), IssueError> {
-        let content = self.roots();
-        self.write(self.path(CA), &content)
+        self.dir.plan(CA, self.roots());
+        Ok(true)
     }
 
     /// The certificates of all trusted authorities.
     fn roots(&self) -> String {
-        self.authorities.iter().map(|authority| &*authority.pem).collect()
+        self.authorities.iter().map(StoredCertificate::pem).collect()
     }
 
     fn renew(&mut self) -> Result<(), IssueError> {
-        let cluster = &self.wanted.cluster;
+        let Wanted { cluster, nodes, .. } = self.wanted;
         // The operator should learn of a damaged key now, and not when the certificates expire.
-        if self.path(CA_KEY).exists() {
-            let names = BTreeSet::from([of_client(cluster, "admin")]);
-            let usages = [ExtendedKeyUsagePurpose::ClientAuth];
-            self.leaf(("admin", names), &usages, self.now + LEAF_VALID)?;
+        if self.dir.read(CA_KEY)?.is_some() {
+            self.issuer()?;
         }
-        for (id, hosts) in self.nodes()? {
+        for (id, hosts) in nodes {
+            let (file, key_file) = (format!("{id}.crt"), format!("{id}.key"));
             let mut names = BTreeSet::from([of_node(cluster, id.0), of_any_node(cluster)]);
-            names.extend(hosts);
-            let (path, key_path) =
-                (self.path(&format!("{id}.crt")), self.path(&format!("{id}.key")));
-            if self.is_good(&path, &names)? && self.fits(&path, &key_path) {
+            names.extend(hosts.iter().cloned());
+            if self.is_good((&file, &key_file), &names)? {
                 continue;
             }
             // The certificates of a majority never expire on the same day.
             let weeks = i64::try_from(id.0 % 52).expect("it is small");
             let until = self.now + LEAF_VALID - Duration::weeks(weeks);
-            let usages = [ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-            let (certificate, key) = self.leaf((&id.to_string(), names), &usages, until)?;
-            self.write(key_path, &key)?;
-            self.write(path, &certificate)?;
+            let (certificate, key) = self.leaf((&id.to_string(), Some(*id)), names, until)?;
+            self.dir.plan(&key_file, key);
+            self.dir.plan(&file, certificate);
         }
-        for client in self.clients()? {
-            let path = self.path(&format!("{client}.pem"));
-            let names = BTreeSet::from([of_client(cluster, &client)]);
-            if self.is_good(&path, &names)? && self.fits(&path, &path) {
-                continue;
+        for client in &self.clients {
+            let file = format!("{client}.pem");
+            let names = BTreeSet::from([of_client(cluster, client)]);
+            if !self.is_good((&file, &file), &names)? {
+                let (certificate, key) = self.leaf((client, None), names, self.now + LEAF_VALID)?;
+                self.dir.plan(&file, format!("{certificate}{key}{}", self.roots()));
             }
-            let (usages, until) = ([ExtendedKeyUsagePurpose::ClientAuth], self.now + LEAF_VALID);
-            let (certificate, key) = self.leaf((&client, names), &usages, until)?;
-            self.write(path, &format!("{certificate}{key}{}", self.roots()))?;
         }
         Ok(())
     }
 
-    /// The clients that need a certificate, and those that have one.
-    fn clients(&self) -> Result<BTreeSet<String>, IssueError> {
-        let mut clients = self.wanted.clients.clone();
-        clients.insert("admin".to_owned());
-        clients.extend(self.names_before(".pem")?);
-        Ok(clients)
-    }
-
-    /// The nodes that need a certificate with their hosts, and those that have one.
-    fn nodes(&self) -> Result<BTreeMap<NodeId, BTreeSet<String>>, IssueError> {
-        let names = self.names_before(".crt")?;
-        let ids = names.iter().filter_map(|name| name.strip_prefix('n')?.parse().ok());
-        Ok(ids.map(|id| (NodeId(id), BTreeSet::new())).chain(self.wanted.nodes.clone()).collect())
-    }
-
-    /// The names of the files with this ending, without it.
-    fn names_before(&self, ending: &str) -> Result<Vec<String>, IssueError> {
-        let dir = &self.wanted.dir;
-        let unreadable = |error| IssueError::File { path: dir.clone(), error };
-        let mut names = Vec::new();
-        for entry in fs::read_dir(dir).map_err(unreadable)? {
-            let name = entry.map_err(unreadable)?.file_name();
-            let name = name.to_str().and_then(|name| name.strip_suffix(ending));
-            names.extend(name.filter(|name| !name.starts_with('.')).map(str::to_owned));
-        }
-        Ok(names)
-    }
-
-    /// The existing certificates of nodes and clients. All must belong to this cluster, because a
-    /// renewal replaces them.
-    fn issued(&self) -> Result<Vec<(PathBuf, StoredCertificate)>, IssueError> {
-        let cluster = &self.wanted.cluster;
-        let is_ours = |name: &String| {
-            *name == of_any_node(cluster)
-                || client_and_cluster(name).is_some_and(|(_, of)| of.eq_ignore_ascii_case(cluster))
+    /// Whether a certificate has these names, comes from the newest authority, is valid for long enough,
+    /// and works with its key.
+    fn is_good(
+        &self,
+        (file, key): (&str, &str),
+        names: &BTreeSet<String>,
+    ) -> Result<bool, IssueError> {
+        let issued = self.issued.iter().find(|issued| issued.file == file);
+        let (Some(issued), Some(chain), Some(key)) =
+            (issued, self.dir.read(file)?, self.dir.read(key)?)
+        else {
+            return Ok(false);
         };
-        let nodes = self.nodes()?.into_keys().map(|id| format!("{id}.crt"));
-        let clients = self.clients()?.into_iter().map(|client| format!("{client}.pem"));
-        let mut issued = Vec::new();
-        for path in nodes.chain(clients).map(|name| self.path(&name)) {
-            let Some(stored) = StoredCertificate::read_all(&path)?.into_iter().next() else {
-                continue;
+        let Issued { node, certificate, rest, .. } = issued;
+        let path = certificate.path_to(&self.authorities[..1], rest);
+        // A node works without its host names, so they are no reason to replace the work of others.
+        let may_lack_names = node.is_some() && !self.own.contains(certificate);
+        Ok(path.is_some_and(|path| self.now + RENEWED_BEFORE < path.chain)
+            && (may_lack_names || certificate.names.is_superset(names))
+            && self.flaw(*node, chain, key).is_none())
+    }
+
+    /// Why the certificate of this node, or of a client, would not work with this key now.
+    fn flaw(&self, node: Option<NodeId>, chain: Vec<u8>, key: Vec<u8>) -> Option<String> {
+        let roots = self.roots().into_bytes();
+        let Some(id) = node else {
+            return match Credentials::from_pem(&chain, &key, &roots) {
+                Ok(credentials) => credentials.flaw().map(str::to_owned),
+                Err(error) => Some(error.to_string()),
             };
-            if !stored.names.iter().any(is_ours) {
-                return Err(IssueError::OtherCluster { path, cluster: cluster.clone() });
-            }
-            issued.push((path, stored));
-        }
-        Ok(issued)
-    }
-
-    /// Whether a certificate has these names, comes from the newest authority, and is valid for long
-    /// enough.
-    fn is_good(&self, path: &Path, names: &BTreeSet<String>) -> Result<bool, IssueError> {
-        let stored = StoredCertificate::read_all(path)?;
-        Ok(stored.first().is_some_and(|stored| {
-            self.now + RENEWED_BEFORE < stored.expires
-                && stored.names.is_superset(names)
-                && self.authorities.first().is_some_and(|newest| newest.subject == stored.issuer)
-        }))
-    }
-
-    /// Whether the file `key` contains the key of the certificate, and both work.
-    fn fits(&self, certificate: &Path, key: &Path) -> bool {
-        let (Ok(certificate), Ok(key)) = (fs::read(certificate), fs::read(key)) else {
-            return false;
         };
-        self.works(&certificate, &key)
+        let paths = [format!("{id}.crt"), format!("{id}.key"), CA.to_owned()].map(PathBuf::from);
+        let files = NodeFiles { paths, contents: [chain, key, roots] };
+        files.check(&self.wanted.cluster, id).err().map(|error| error.to_string())
     }
 
-    /// Whether a node would accept this certificate with this key now.
-    fn works(&self, certificate: &[u8], key: &[u8]) -> bool {
-        let read = Credentials::from_pem(certificate, key, self.roots().as_bytes());
-        read.is_ok_and(|credentials| credentials.flaw().is_none())
+    /// The newest authority with its key.
+    fn issuer(&self) -> Result<Issuer<'static, Key>, IssueError> {
+        let (path, newest) = (self.dir.path(CA_KEY), &self.authorities[0]);
+        let Some(pem) = self.dir.read(CA_KEY)? else { return Err(IssueError::NoKey { path }) };
+        match Key::read(&pem) {
+            Ok(key) if key.belongs_to(newest) => {
+                Ok(Issuer::from_ca_cert_der(&newest.der[..].into(), key)?)
+            }
+            Ok(_) => Err(IssueError::WrongKey { path }),
+            Err(why) => Err(IssueError::UnusableKey { path, why }),
+        }
     }
 
-    /// Issues a certificate. Returns it with its key.
+    /// Issues the certificate of a node or a client. Returns it with its key.
     fn leaf(
         &self,
-        (subject, names): (&str, BTreeSet<String>),
-        usages: &[ExtendedKeyUsagePurpose],
+        (owner, node): (&str, Option<NodeId>),
+        names: BTreeSet<String>,
         until: OffsetDateTime,
     ) -> Result<(String, String), IssueError> {
-        let key_path = self.path(CA_KEY);
-        let newest = self.authorities.first().expect("there is an authority");
-        let pem = match fs::read_to_string(&key_path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(IssueError::NoKey { path: key_path });
-            }
-            read => read.map_err(|error| IssueError::File { path: key_path, error })?,
-        };
-        let wrong_key = || IssueError::WrongKey { path: self.path(CA_KEY) };
-        let signing_key = KeyPair::from_pem(&pem).map_err(|_damaged| wrong_key())?;
-        let issuer = Issuer::from_ca_cert_pem(&newest.pem, signing_key)?;
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(Vec::from_iter(names))?;
-        params.distinguished_name = named(&format!("{subject} of {}", self.wanted.cluster));
+        params.distinguished_name = named(&self.title(owner));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages = usages.to_vec();
+        params.extended_key_usages.extend(node.map(|_| ExtendedKeyUsagePurpose::ServerAuth));
+        params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
         params.use_authority_key_identifier_extension = true;
         params.not_before = self.now - CLOCKS_DIFFER;
-        params.not_after = until.min(newest.expires);
-        let (certificate, key) = (params.signed_by(&key, &issuer)?.pem(), key.serialize_pem());
-        if self.works(certificate.as_bytes(), key.as_bytes()) {
-            Ok((certificate, key))
+        params.not_after = until.min(self.authorities[0].expires);
+        let (certificate, key) =
+            (params.signed_by(&key, &self.issuer()?)?.pem(), key.serialize_pem());
+        let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
+        let flaw = if signed.iter().all(|it| self.authorities[0].has_issued(it)) {
+            self.flaw(node, certificate.clone().into(), key.clone().into())
         } else {
-            Err(wrong_key())
+            Some("this command cannot copy a subject that repeats an attribute, such as DC".into())
+        };
+        match flaw {
+            None => Ok((certificate, key)),
+            Some(why) => Err(IssueError::UnusableAuthority { path: self.dir.path(CA), why }),
         }
     }
 
     /// Stops trusting all authorities but the newest, unless a certificate still needs one of them.
-    fn remove_old_authorities(
-        &mut self,
-        issued: &[(PathBuf, StoredCertificate)],
-    ) -> Result<(), IssueError> {
+    fn remove_old_authorities(&mut self) -> Result<(), IssueError> {
         let old = self.authorities.split_off(1);
-        let is_old = |issuer: &[u8]| old.iter().any(|authority| authority.subject == issuer);
-        if let Some((path, _)) = issued.iter().find(|(_, stored)| is_old(&stored.issuer)) {
-            return Err(IssueError::InUse { path: path.clone() });
+        for Issued { file, node, certificate, rest } in &self.issued {
+            let leads_to = |authorities| certificate.path_to(authorities, rest).is_some();
+            if leads_to(&old) && !leads_to(&self.authorities) {
+                let unlisted = node.filter(|id| self.done.unlisted.contains(id));
+                return Err(IssueError::InUse { path: self.dir.path(file), unlisted });
+            }
         }
-        if old.is_empty() { Ok(()) } else { self.write_authorities() }
+        if !old.is_empty() {
+            self.dir.plan(CA, self.roots());
+        }
+        Ok(())
     }
 
-    /// Writes the trusted authorities into the files of the clients.
+    /// Writes the trusted authorities into the files of the clients, if this command has created them.
     fn update_clients(&mut self) -> Result<(), IssueError> {
-        let roots = self.roots();
-        for client in self.clients()? {
-            let path = self.path(&format!("{client}.pem"));
-            let Ok(content) = fs::read_to_string(&path) else { continue };
+        const KEY_END: &str = "-----END PRIVATE KEY-----";
+        for client in &self.clients {
+            let file = format!("{client}.pem");
+            let content = self.dir.read(&file)?.filter(|it| has_only_keys_of(it, &self.own));
+            let Some(Ok(content)) = content.map(String::from_utf8) else { continue };
             // The key follows the certificate of the client, and the authorities follow the key.
-            let Some(end) = content.find(KEY_END).map(|at| at + KEY_END.len()) else { continue };
-            let wanted = format!("{}\n{roots}", &content[..end]);
+            let start = content.split_once(KEY_END).map(|(start, _)| start);
+            let Some(start) = start.filter(|it| it.contains("CERTIFICATE")) else { continue };
+            let wanted = format!("{start}{KEY_END}\n{}", self.roots());
             if wanted != content {
-                self.write(path, &wanted)?;
+                self.dir.plan(&file, wanted);
             }
         }
         Ok(())
     }
 }
-
-const KEY_END: &str = "-----END PRIVATE KEY-----";
 
 fn named(name: &str) -> DistinguishedName {
     let mut distinguished = DistinguishedName::new();

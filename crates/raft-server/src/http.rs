@@ -253,6 +253,9 @@ impl Patient {
 
     /// Checks that the node can serve clients as well as the other nodes can.
     async fn check_ready(&self) -> Result<(), String> {
+        if let Some(tls) = self.instruments.get().and_then(|it| it.front.node.security.tls()) {
+            tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
+        }
         let until = Instant::now() + ANSWER_MAX;
         let mut goal = None;
         loop {

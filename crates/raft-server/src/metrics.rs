@@ -294,15 +294,21 @@ impl Instruments {
             "1 if the node keeps old certificates or rights, because it cannot use their files.",
             u64::from(tls.is_some_and(|tls| !tls.reload_error().is_empty())),
         );
-        let expiry = tls.map(|tls| tls.expiry()).unwrap_or_default();
+        text.gauge(
+            "raft_rights_checksum",
+            "A checksum of the rights that the node gives to clients, or 0 without TLS.",
+            tls.map_or(0, |tls| u64::from(tls.rights_checksum())),
+        );
+        let expiry = tls.map(|tls| tls.certificates()).map(|it| [it.own.at, it.authority.at]);
+        // 0 means no TLS, so an earlier time must not become 0.
+        let expiry =
+            expiry.map_or([0; 2], |it| it.map(|at| at.unix_timestamp().max(1).unsigned_abs()));
         text.gauges(
             (
                 "raft_certificate_expiry_seconds",
-                "The Unix time at which a certificate expires, or 0 without TLS.",
+                "The Unix time at which a certificate in use expires, or 0 without TLS.",
             ),
-            ["node", "ca"].into_iter().zip(expiry).map(|(of, at)| {
-                (Labels::new("of", of), at.and_then(|at| u64::try_from(at).ok()).unwrap_or(0))
-            }),
+            ["node", "ca"].into_iter().zip(expiry).map(|(of, at)| (Labels::new("of", of), at)),
         );
     }
 }

@@ -317,9 +317,12 @@ fn hint_for_refusal(reasons: &Reasons) -> &'static str {
         "the section `access` of the cluster file lists the rights of each client"
     } else if reasons.iter().any(|(_, fault)| fault.detail.contains(PEER_PORT)) {
         "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
+    } else if reasons.iter().any(|(_, fault)| fault.is_of_untrusted_node()) {
+        "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the file of this \
+         client must contain the authority of that certificate"
     } else if lacks_certificate(reasons) {
         "`raft-server certs NAME` creates the certificate of a client. If the client has one, copy its \
-         newest version"
+         newest version. The log of the node has the exact reason"
     } else {
         "check that client and server have the same version"
     }

@@ -147,7 +147,7 @@ impl Survey {
         remarks.extend(rows::one_for_each_node(&mut nodes, &identities, &ids, &listed));
         remarks.extend(identities.copies(&nodes, &known));
         remarks.extend(identities.open(&nodes));
-        remarks.extend(identities.expiring(&nodes));
+        remarks.extend(identities.expiring(&nodes, target.certificate.as_ref()));
         remarks.extend(memory.note());
         remarks.extend(clocks::note(identities.clocks(&nodes), SystemTime::now()));
         let addrs = nodes.iter().map(|node| node.addr.clone()).collect();

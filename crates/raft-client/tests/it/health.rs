@@ -172,10 +172,12 @@ fn open_nodes_are_named() {
 #[test]
 fn status_names_certificates_that_expire_soon() {
     let fakes = started();
-    fakes.world().certificate_days_left = [(1, 20), (3, 9)].into();
+    fakes.world().certificate_days_left = [(1, 20), (2, -1), (3, 0)].into();
     let (code, said) = status(&fakes);
     assert_eq!(code, 0, "{said}");
-    assert!(said.contains("certificates of n1, n3 expire, the first in 9 days"), "{said}");
+    for remark in ["n1 expires in 20 days", "n2 has expired", "n3 expires within a day"] {
+        assert!(said.contains(&format!("\na certificate of {remark}: ")), "{said}");
+    }
 }
 
 /// A client whose rights were taken away on some nodes only can still use the others.

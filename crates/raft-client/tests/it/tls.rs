@@ -84,7 +84,11 @@ fn only_known_clients_are_served() {
     let foreign = other.dir.path().join("certs/admin.pem");
     let refused = real.run(&["--cert", foreign.to_str().unwrap(), "get", "web/a"]);
     assert_eq!(refused.status.code(), Some(4), "{}", text(&refused));
-    assert!(text(&refused).contains("unknown authority"), "{}", text(&refused));
+    let why = "this client refuses the certificate of the node: it comes from an unknown authority";
+    assert!(text(&refused).contains(why), "{}", text(&refused));
+    assert!(text(&refused).contains("hint: the node needs"), "{}", text(&refused));
+    let status = text(&real.run(&["--cert", foreign.to_str().unwrap(), "status"]));
+    assert!(status.contains("UNTRUSTED") && !status.contains("refuses this client"), "{status}");
 
     let web = |arguments: &[&str]| real.run(&[&["--cert", "certs/web.pem"], arguments].concat());
     assert!(web(&["put", "other", "1"]).status.success(), "all clients have all rights");

@@ -1,65 +1,101 @@
-//! The files of certificates.
+//! The content of certificates, and their paths to an authority.
 
 use std::collections::BTreeSet;
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write as _};
 use std::net::IpAddr;
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::Path;
 
+use raft_rpc::tls::pem::Blocks;
 use time::OffsetDateTime;
+use x509_parser::certificate::X509Certificate;
+use x509_parser::error::X509Error;
 use x509_parser::extensions::GeneralName;
-use x509_parser::pem::Pem;
-
-use super::IssueError;
+use x509_parser::prelude::FromDer as _;
 
 /// A certificate from a file.
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct StoredCertificate {
-    pub(super) pem: String,
-    pub(super) subject: Vec<u8>,
-    pub(super) issuer: Vec<u8>,
-    /// The DNS names and the addresses.
+    pub(super) der: Vec<u8>,
+    subject: Vec<u8>,
+    issuer: Vec<u8>,
+    /// The common name in the subject.
+    pub(super) title: String,
+    pub(super) public_key: Vec<u8>,
+    /// The DNS names, in lower case, and the addresses.
     pub(super) names: BTreeSet<String>,
+    /// Whether `keyUsage` allows the signature in a handshake.
+    pub(super) may_sign: bool,
     pub(super) expires: OffsetDateTime,
 }
 
+/// When the certificates on a path expire.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct PathExpiry {
+    /// The earliest expiry below the authority.
+    pub(super) chain: OffsetDateTime,
+    pub(super) authority: OffsetDateTime,
+}
+
 impl StoredCertificate {
-    /// Reads all certificates of a file. A missing file contains none.
-    pub(super) fn read_all(path: &Path) -> Result<Vec<Self>, IssueError> {
-        let content = match fs::read(path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            read => read.map_err(|error| IssueError::File { path: path.to_owned(), error })?,
-        };
-        let damaged = |why: String| IssueError::Damaged { path: path.to_owned(), why };
-        let mut found = Vec::new();
-        for part in Pem::iter_from_buffer(&content) {
-            let part = part.map_err(|error| damaged(error.to_string()))?;
-            if part.label == "CERTIFICATE" {
-                found.push(Self::of(&part).map_err(damaged)?);
-            }
-        }
-        if found.is_empty() { Err(damaged("there is none".to_owned())) } else { Ok(found) }
+    /// Reads all certificates of a file.
+    pub(super) fn all(pem: &[u8]) -> Result<Vec<Self>, String> {
+        let numbered = (1..).zip(Blocks::read(pem)?.certificates);
+        numbered
+            .map(|(number, der)| Self::of(&der).ok_or(format!("certificate {number} is damaged")))
+            .collect()
     }
 
-    fn of(part: &Pem) -> Result<Self, String> {
-        let parsed = part.parse_x509().map_err(|error| error.to_string())?;
-        let alternatives = parsed.subject_alternative_name().map_err(|error| error.to_string())?;
+    fn of(der: &[u8]) -> Option<Self> {
+        let (_, parsed) = X509Certificate::from_der(der).ok()?;
+        // Old authorities in public bundles have extensions that break the standard.
+        let alternatives = parsed.subject_alternative_name().ok().flatten();
         let names = alternatives.iter().flat_map(|names| &names.value.general_names);
-        let expires = OffsetDateTime::from_unix_timestamp(parsed.validity().not_after.timestamp());
-        Ok(Self {
-            pem: encoded(&part.contents),
+        let title = parsed.subject().iter_common_name().find_map(|name| name.as_str().ok());
+        let usage = parsed.key_usage().ok().flatten();
+        Some(Self {
+            der: der.to_vec(),
             subject: parsed.subject().as_raw().to_vec(),
             issuer: parsed.issuer().as_raw().to_vec(),
+            title: title.unwrap_or_default().to_owned(),
+            public_key: parsed.public_key().raw.to_vec(),
             names: names.filter_map(name).collect(),
-            expires: expires.map_err(|error| error.to_string())?,
+            may_sign: usage.is_none_or(|usage| usage.value.digital_signature()),
+            expires: parsed.validity().not_after.to_datetime(),
         })
+    }
+
+    /// The certificate in PEM format.
+    pub(super) fn pem(&self) -> String {
+        let (config, part) = (pem::EncodeConfig::new(), pem::Pem::new("CERTIFICATE", &*self.der));
+        pem::encode_config(&part, config.set_line_ending(pem::LineEnding::LF))
+    }
+
+    /// Whether this authority has signed the certificate. Two authorities can have the same name.
+    pub(super) fn has_issued(&self, certificate: &Self) -> bool {
+        let verify = || -> Result<(), X509Error> {
+            let (_, issuer) = X509Certificate::from_der(&self.der)?;
+            let (_, signed) = X509Certificate::from_der(&certificate.der)?;
+            signed.verify_signature(Some(issuer.public_key()))
+        };
+        self.subject == certificate.issuer && verify().is_ok()
+    }
+
+    /// Finds the path to one of the authorities that is valid for the longest time. `between` are
+    /// intermediate certificates. Certificates beside this path do not matter.
+    pub(super) fn path_to(&self, authorities: &[Self], between: &[Self]) -> Option<PathExpiry> {
+        let direct = authorities.iter().filter(|authority| authority.has_issued(self));
+        let direct = direct.map(|it| PathExpiry { chain: self.expires, authority: it.expires });
+        let issuers = between.iter().filter(|issuer| issuer.has_issued(self));
+        let indirect = issuers.filter_map(|issuer| {
+            let rest = between.iter().filter(|other| other.subject != issuer.subject);
+            let path = issuer.path_to(authorities, &rest.cloned().collect::<Vec<_>>())?;
+            Some(PathExpiry { chain: path.chain.min(self.expires), ..path })
+        });
+        direct.chain(indirect).max()
     }
 }
 
 fn name(name: &GeneralName<'_>) -> Option<String> {
     match name {
-        GeneralName::DNSName(name) => Some((*name).to_owned()),
+        GeneralName::DNSName(name) => Some(name.to_ascii_lowercase()),
         GeneralName::IPAddress(bytes) => {
             let v4 = <[u8; 4]>::try_from(*bytes).map(IpAddr::from);
             let v6 = || <[u8; 16]>::try_from(*bytes).map(IpAddr::from);
@@ -67,34 +103,4 @@ fn name(name: &GeneralName<'_>) -> Option<String> {
         }
         _ => None,
     }
-}
-
-/// Returns a certificate in PEM format.
-fn encoded(der: &[u8]) -> String {
-    let (config, part) = (pem::EncodeConfig::new(), pem::Pem::new("CERTIFICATE", der));
-    pem::encode_config(&part, config.set_line_ending(pem::LineEnding::LF))
-}
-
-/// Returns the Unix time at which the first of these certificates expires.
-pub(crate) fn expires_at(pem: &[u8]) -> Option<i64> {
-    let parts = Pem::iter_from_buffer(pem).filter_map(Result::ok);
-    let stored = parts.filter_map(|part| StoredCertificate::of(&part).ok());
-    stored.map(|stored| stored.expires.unix_timestamp()).min()
-}
-
-/// Replaces a file, so that a reader sees the old or the new content. Only its owner can read a
-/// file with a private key.
-pub(super) fn write(path: &Path, content: &str) -> io::Result<()> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let new = path.with_file_name(format!(".{name}.new"));
-    let is_secret = content.contains("PRIVATE KEY");
-    match fs::remove_file(&new) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => (),
-    }
-    let mode = if is_secret { 0o600 } else { 0o644 };
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&new)?;
-    file.write_all(content.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&new, path)
 }

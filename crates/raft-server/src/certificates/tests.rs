@@ -1,5 +1,13 @@
 //! Creation, renewal and replacement of certificates in a directory.
 
+mod foreign;
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown, symlink};
+use std::path::Path;
+
+use super::node::NodeCertificates;
 use super::*;
 
 fn wanted(dir: &Path) -> Wanted {
@@ -11,6 +19,14 @@ fn wanted(dir: &Path) -> Wanted {
 fn names(done: &Done) -> Vec<String> {
     let name = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().to_owned();
     done.written.iter().map(name).collect()
+}
+
+/// The names and the contents of all files.
+fn contents(dir: &Path) -> BTreeMap<String, String> {
+    let entries = fs::read_dir(dir).unwrap().map(Result::unwrap);
+    entries
+        .map(|it| (it.file_name().into_string().unwrap(), fs::read_to_string(it.path()).unwrap()))
+        .collect()
 }
 
 fn node(dir: &Path, id: u64) -> Credentials {
@@ -99,23 +115,55 @@ fn mistakes_replace_no_certificate() {
     assert_eq!(fs::read(path("n1.crt")).unwrap(), before);
 }
 
-/// Otherwise a new authority would lock out a node that has joined.
+/// Such a node may have been removed, or it may have joined. So it gets no new certificate unasked, and
+/// a new authority does not lock it out unnoticed.
 #[test]
-fn a_node_that_is_not_in_the_cluster_file_is_renewed_too() {
+fn a_node_that_is_not_in_the_cluster_file_is_not_renewed() {
     let dir = tempfile::tempdir().unwrap();
-    let mut wanted = wanted(dir.path());
-    issue(&wanted, Change::Renew).unwrap();
-    wanted.nodes.pop();
-    for change in [Change::AddAuthority, Change::Renew, Change::RemoveOldAuthorities] {
-        issue(&wanted, change).unwrap();
-    }
+    let (all, mut listed) = (wanted(dir.path()), wanted(dir.path()));
+    listed.nodes.pop();
+    issue(&all, Change::Renew).unwrap();
+    issue(&listed, Change::AddAuthority).unwrap();
+    let done = issue(&listed, Change::Renew).unwrap();
+    assert!(!names(&done).contains(&"n3.crt".to_owned()), "{done:?}");
+    assert_eq!(done.unlisted, [NodeId(3)]);
+    let error = issue(&listed, Change::RemoveOldAuthorities).unwrap_err();
+    assert!(error.hint().unwrap().contains("--node 3"), "{error}");
+    assert_eq!(names(&issue(&all, Change::Renew).unwrap()), ["n3.key", "n3.crt"]);
+    issue(&listed, Change::RemoveOldAuthorities).unwrap();
     assert_eq!(node(dir.path(), 3).flaw(), None);
 }
 
-#[cfg(unix)]
+#[test]
+fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
+    let [dir, elsewhere] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let wanted = wanted(dir.path());
+    issue(&wanted, Change::Renew).unwrap();
+    let (link, target) = (dir.path().join(CA_KEY), elsewhere.path().join("key"));
+    fs::rename(&link, &target).unwrap();
+    symlink(&target, &link).unwrap();
+    let paths = [CA_KEY, CA, "n1.key", "web.pem"].map(|name| dir.path().join(name));
+    for path in &paths {
+        fs::set_permissions(path, fs::Permissions::from_mode(0o440)).unwrap();
+        // Only root can give a file away.
+        if path.metadata().unwrap().uid() == 0 {
+            chown(path, Some(65534), Some(65533)).unwrap();
+        }
+    }
+    let rights = || {
+        let about = paths.each_ref().map(|path| path.metadata().unwrap());
+        about.map(|it| (it.uid(), it.gid(), it.mode()))
+    };
+    let (before, old) = (rights(), contents(dir.path()));
+    issue(&wanted, Change::AddAuthority).unwrap();
+    issue(&wanted, Change::Renew).unwrap();
+    assert!(contents(dir.path()).iter().all(|(name, new)| old[name] != *new));
+    assert_eq!(rights(), before);
+    assert!(link.is_symlink());
+}
+
 #[test]
 fn only_the_owner_can_read_a_key() {
-    use std::os::unix::fs::PermissionsExt as _;
     let dir = tempfile::tempdir().unwrap();
     issue(&wanted(dir.path()), Change::Renew).unwrap();
     for (name, is_secret) in [(CA, false), ("n1.crt", false), (CA_KEY, true), ("n1.key", true)]
@@ -133,7 +181,7 @@ fn a_damaged_key_is_noticed_before_a_certificate_is_due() {
     issue(&wanted(dir.path()), Change::Renew).unwrap();
     fs::write(dir.path().join(CA_KEY), "damaged").unwrap();
     let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
-    assert!(matches!(error, IssueError::WrongKey { .. }), "{error}");
+    assert!(matches!(error, IssueError::UnusableKey { .. }), "{error}");
 }
 
 #[test]

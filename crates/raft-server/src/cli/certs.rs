@@ -35,7 +35,8 @@ secret: its owner can create certificates for nodes and clients.";
 ///
 /// The command creates every certificate that is missing or expires within 90 days: one for each node in the
 /// cluster file, one for the client `admin`, and one for each named client. Nodes read new files within 10
-/// seconds, without a restart.
+/// seconds, without a restart. The command replaces no private key that it has not created, and a replaced file
+/// keeps its owner and mode.
 ///
 /// Exit code: 0 all certificates are valid, 2 some could not be created.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
@@ -50,7 +51,7 @@ pub(super) struct Certs {
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
-    /// A node that will join and is not in the cluster file. Can be repeated
+    /// A member or a new node that is not in the cluster file. Can be repeated
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: Vec<u64>,
 
@@ -111,11 +112,10 @@ impl Certs {
             (_, true) => Change::RemoveOldAuthorities,
             _ => Change::Renew,
         };
-        let done = issue(&wanted, change).map_err(|error| Failure {
-            error: error.to_string(),
-            hint: error.hint().map(str::to_owned),
-        })?;
+        let done = issue(&wanted, change)
+            .map_err(|error| Failure { error: error.to_string(), hint: error.hint() })?;
         let mut told = told(&wanted, &done, change);
+        told.push_str(&left_out(&done));
         if mode == TlsMode::Unset {
             told.push_str(&switch_on(&config)?);
         }
@@ -150,7 +150,9 @@ fn told(wanted: &Wanted, done: &Done, change: Change) -> String {
     let mut line = |text: String| writeln!(out, "{text}").expect("a string takes every text");
     let dir = wanted.dir.display();
     if done.written.is_empty() {
-        line(format!("all certificates in {dir} are valid: nothing was changed"));
+        let has_others = !done.unlisted.is_empty() || !done.ignored.is_empty();
+        let which = if has_others { "the needed" } else { "all" };
+        line(format!("{which} certificates in {dir} are valid: nothing was changed"));
         return out;
     }
     let name = |path: &PathBuf| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -179,6 +181,21 @@ fn told(wanted: &Wanted, done: &Done, change: Change) -> String {
         );
     }
     out
+}
+
+/// Names the files that the command does not renew.
+fn left_out(done: &Done) -> String {
+    let nodes = done.unlisted.iter().map(|id| {
+        format!(
+            "{id}.crt is not renewed, because {id} is not in the cluster file. If it is a member, add \
+             `--node {}`.\n",
+            id.0
+        )
+    });
+    let files = done.ignored.iter().map(|file| {
+        format!("{file} is ignored, because it is not a valid file of a client with this name.\n")
+    });
+    nodes.chain(files).collect()
 }
 
 /// Adds `tls` to the cluster file. If the cluster has data, it probably runs without TLS, so its nodes

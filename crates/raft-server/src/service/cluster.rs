@@ -41,7 +41,9 @@ impl ClusterRpc for Management {
         let status = self.status_of_replica().await?;
         let node = &self.front.node;
         let (used, supported) = (node.identity.used(), node.identity.supported());
-        Ok(Response::new(pb::GetIdentityResponse {
+        let certificates = node.security.tls().map(|tls| tls.certificates());
+        let expiring = certificates.as_ref().and_then(|it| it.expires_soon());
+        let mut response = Response::new(pb::GetIdentityResponse {
             cluster: node.config.name.clone(),
             cluster_id: node.identity.probable_cluster_id(),
             node_id: node.id.0,
@@ -57,9 +59,13 @@ impl ClusterRpc for Management {
             is_open: node.identity.is_open(),
             rights_checksum: node.security.tls().map(|tls| tls.rights_checksum()),
             reload_error: node.security.tls().map(|tls| tls.reload_error()).unwrap_or_default(),
-            certificate_days_left: node.security.tls().and_then(|tls| tls.expires_soon()),
+            certificate_days_left: expiring.map(|(_, days)| days),
             unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
-        }))
+        });
+        if let Some(file) = expiring.and_then(|(expiry, _)| expiry.file.parse().ok()) {
+            response.metadata_mut().insert(raft_api::trouble::EXPIRING_FILE, file);
+        }
+        Ok(response)
     }
 
     async fn get_memory(

@@ -164,13 +164,8 @@ pub(super) fn security(protection: &Protection, node: &NodeConfig) -> Result<Sec
     let unfit = |why: String, hint: &str| {
         Unfit { why, hint: hint.to_owned(), cause: UnfitPart::Tls }.for_peers(&node.peer)
     };
-    Security::new((protection.tls.clone(), protection.access.clone()), node.id).map_err(|error| {
-        let hint = format!(
-            "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here",
-            node.id.0
-        );
-        unfit(error.to_string(), &hint)
-    })
+    Security::new((protection.tls.clone(), protection.access.clone()), node.id)
+        .map_err(|error| unfit(error.to_string(), &error.hint(node.id)))
 }
 
 /// Returns the address with which this node must be added to a cluster.

@@ -249,6 +249,7 @@ async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> 
         }
     }
     let mut secured = tls.credentials().accept(Socket::prepared(stream)?).await?;
+    tls.note_expiry(&secured.remote_names(), secured.remote_expires_at());
     let remote = Remote { address, names: Some(secured.remote_names().into()), generation };
     place.keep();
     let stream = secured.get_mut().detach()?;

@@ -1,20 +1,19 @@
 //! The certificate of this node, and the names that it expects in the certificates of others.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
 use raft_api::cluster::{AccessRules, ClusterConfig, TlsFiles, TlsMode};
 use raft_api::trouble::{DENIED, PEER_PORT};
 use raft_core::NodeId;
-use raft_rpc::tls::{Credentials, CredentialsError, TlsError};
+use raft_rpc::tls::{Credentials, TlsError, few_days_until};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
@@ -22,7 +21,7 @@ use tokio::time::{Instant, sleep};
 use tokio_stream::wrappers::WatchStream;
 
 use super::socket::Socket;
-use crate::certificates::expires_at;
+use crate::certificates::node::{CertificatesError, NodeCertificates, NodeFiles};
 use crate::service::access::{Access, checksum_of};
 
 /// Opens connections, with TLS if the cluster uses it.
@@ -34,9 +33,9 @@ pub(crate) struct Security(Option<Arc<NodeTls>>);
 pub(crate) struct NodeTls {
     id: NodeId,
     files: TlsFiles,
-    current: RwLock<Credentials>,
-    /// The content of the files with the certificates.
-    content: Mutex<Content>,
+    certificates: RwLock<Arc<NodeCertificates>>,
+    /// The clients about whose certificates the node has warned since the last reminder.
+    expiring: Mutex<BTreeSet<String>>,
     /// The rights of the clients. `None` if every client has all rights.
     rules: RwLock<Option<AccessRules>>,
     /// Changes with every new set of certificates or rights.
@@ -47,13 +46,11 @@ pub(crate) struct NodeTls {
     reload_error: Mutex<String>,
 }
 
-/// The content of the files: the certificate, the key and the authorities.
-type Content = [Vec<u8>; 3];
-
-/// A node warns if a certificate expires within this number of days, and repeats the warning at this
-/// interval.
-const DAYS_LEFT_MIN: i64 = 30;
+/// The interval at which a node repeats its warning about the certificate of a client.
 const REMINDER: Duration = Duration::from_hours(24);
+
+/// The maximum number of clients about which a node warns in this interval.
+const EXPIRING_MAX: usize = 256;
 
 /// The interval at which a node compares the files with the certificates in use.
 const REREAD: Duration = Duration::from_secs(2);
@@ -68,19 +65,6 @@ pub(crate) struct Remote {
     pub(crate) generation: u64,
 }
 
-/// Why the certificates of a node cannot be used.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum CertificatesError {
-    #[error("cannot read {}: {error}", path.display())]
-    Unreadable { path: PathBuf, error: io::Error },
-    #[error("{}: {error}", path.display())]
-    Invalid { path: PathBuf, error: CredentialsError },
-    #[error("{}: other nodes would refuse this certificate: {why}", path.display())]
-    Untrusted { path: PathBuf, why: String },
-    #[error("{}: the certificate is for {found}, and not for {wanted}", path.display())]
-    OtherNode { path: PathBuf, found: String, wanted: String },
-}
-
 impl Security {
     /// Reads the certificates of this node if the cluster uses TLS.
     pub(crate) fn new(
@@ -88,12 +72,12 @@ impl Security {
         id: NodeId,
     ) -> Result<Self, CertificatesError> {
         let TlsMode::On(files) = mode else { return Ok(Self(None)) };
-        let (credentials, content) = read(&files, id)?;
+        let certificates = NodeFiles::read(&files.dir, id)?.check(&files.name, id)?;
         Ok(Self(Some(Arc::new(NodeTls {
             id,
             files,
-            current: RwLock::new(credentials),
-            content: Mutex::new(content),
+            certificates: RwLock::new(Arc::new(certificates)),
+            expiring: Mutex::default(),
             rules: RwLock::new(rules),
             generation: watch::Sender::new(0),
             authorities_since: AtomicU64::new(0),
@@ -118,14 +102,13 @@ impl Security {
     /// Reads the files again and again, until the node stops.
     pub(crate) async fn follow_files(self, cluster_file: PathBuf) {
         let Some(tls) = self.0 else { return };
-        let mut warned: Option<Instant> = None;
+        let (mut warned, mut reminded) = (None, Instant::now());
         loop {
-            if warned.is_none_or(|warned| REMINDER < warned.elapsed())
-                && let Some(days) = tls.expires_soon()
-            {
-                warned = Some(Instant::now());
-                tracing::warn!(node = %tls.id, days, "a certificate expires soon: run `raft-server certs`");
+            if REMINDER < reminded.elapsed() {
+                reminded = Instant::now();
+                tls.expiring.lock().unwrap_or_else(PoisonError::into_inner).clear();
             }
+            warned = tls.warn_of_expiry(warned.as_ref());
             sleep(REREAD).await;
             let (reader, file) = (Arc::clone(&tls), cluster_file.clone());
             let id = tls.id;
@@ -234,26 +217,46 @@ impl Remote {
 }
 
 impl NodeTls {
-    /// The number of days until the certificate of this node or of an authority expires, if they are
-    /// few.
-    pub(crate) fn expires_soon(&self) -> Option<i64> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let expires = self.expiry().into_iter().flatten().min()?;
-        Some((expires - i64::try_from(now).ok()?) / (24 * 60 * 60))
-            .filter(|&days| days < DAYS_LEFT_MIN)
+    /// The certificates in use.
+    pub(crate) fn certificates(&self) -> Arc<NodeCertificates> {
+        Arc::clone(&self.certificates.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The Unix times at which the certificate of this node and the first authority expire.
-    pub(crate) fn expiry(&self) -> [Option<i64>; 2] {
-        let content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        [&content[0], &content[2]].map(|pem| expires_at(pem))
+    /// Logs that a certificate in use expires soon or has expired, unless this was the last warning.
+    /// Returns the file and the days of the present warning.
+    fn warn_of_expiry(&self, last: Option<&(String, i64)>) -> Option<(String, i64)> {
+        let certificates = self.certificates();
+        let (expiry, days) = certificates.expires_soon()?;
+        let warning = (expiry.file.clone(), days);
+        if last != Some(&warning) {
+            let (node, file) = (self.id, &expiry.file);
+            if days < 0 {
+                tracing::error!(%node, file, "a certificate in use has expired: renew it");
+            } else {
+                tracing::warn!(%node, file, days, "a certificate expires soon: renew it");
+            }
+        }
+        Some(warning)
+    }
+
+    /// Logs once a day that the certificate of a client expires soon. Most programs do not look at
+    /// their own certificate.
+    pub(crate) fn note_expiry(&self, names: &[String], expires_at: Option<i64>) {
+        let Some(days) = expires_at.and_then(few_days_until) else { return };
+        let Some((client, _)) = names.iter().find_map(|name| client_and_cluster(name)) else {
+            return;
+        };
+        let mut warned = self.expiring.lock().unwrap_or_else(PoisonError::into_inner);
+        if warned.len() < EXPIRING_MAX && warned.insert(client.to_owned()) {
+            tracing::warn!(node = %self.id, client, days, "the certificate of a client expires soon");
+        }
     }
 
     /// Reads the files again. Returns whether the node uses anything new, and the problems of the
     /// files, which are usually empty. A damaged certificate does not keep the node from revoking a
     /// client, and a damaged cluster file does not keep it from using a renewed certificate.
     fn reread(&self, cluster_file: &Path) -> (bool, String) {
-        let authorities = || self.content.lock().unwrap_or_else(PoisonError::into_inner)[2].clone();
+        let authorities = || self.certificates().files.authorities().to_vec();
         let before = authorities();
         let results = [self.reread_certificates(), self.reread_rights(cluster_file)];
         let has_changed = results.contains(&Ok(true));
@@ -272,14 +275,13 @@ impl NodeTls {
 
     /// Uses the certificates in the files if they are new and valid as a whole.
     fn reread_certificates(&self) -> Result<bool, String> {
-        let (credentials, content) =
-            read(&self.files, self.id).map_err(|error| error.to_string())?;
-        let mut known = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        if *known == content {
+        let (TlsFiles { dir, name, .. }, id) = (&self.files, self.id);
+        let files = NodeFiles::read(dir, id).map_err(|error| error.to_string())?;
+        if files == self.certificates().files {
             return Ok(false);
         }
-        *known = content;
-        *self.current.write().unwrap_or_else(PoisonError::into_inner) = credentials;
+        let checked = files.check(name, id).map_err(|error| error.to_string())?;
+        *self.certificates.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(checked);
         Ok(true)
     }
 
@@ -326,7 +328,7 @@ impl NodeTls {
 
     /// The certificates that new connections use.
     pub(crate) fn credentials(&self) -> Credentials {
-        self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.certificates().credentials.clone()
     }
 
     /// The name of the cluster in certificates.
@@ -338,36 +340,4 @@ impl NodeTls {
     pub(crate) fn is_optional(&self) -> bool {
         self.files.optional
     }
-}
-
-/// Reads the certificate and the key of a node: `n1.crt` and `n1.key`, or else `tls.crt` and
-/// `tls.key`, which all nodes can share. `ca.crt` contains the authorities.
-fn read(files: &TlsFiles, id: NodeId) -> Result<(Credentials, Content), CertificatesError> {
-    let own = files.dir.join(format!("{id}.crt"));
-    let shared = files.dir.join("tls.crt");
-    let path = if !own.exists() && shared.exists() { shared } else { own };
-    let (key, roots) = (path.with_extension("key"), files.dir.join("ca.crt"));
-    let content = |path: &Path| {
-        fs::read(path)
-            .map_err(|error| CertificatesError::Unreadable { path: path.to_owned(), error })
-    };
-    let content = [content(&path)?, content(&key)?, content(&roots)?];
-    let read = Credentials::from_pem(&content[0], &content[1], &content[2]);
-    let credentials = read.map_err(|error| {
-        let path = match error {
-            CredentialsError::Authorities(_) => roots,
-            CredentialsError::Key(_) | CredentialsError::Mismatch => key,
-            _ => path.clone(),
-        };
-        CertificatesError::Invalid { path, error }
-    })?;
-    let wanted = of_node(&files.name, id.0);
-    if !credentials.names().contains(&wanted) {
-        let found = credentials.names().join(", ");
-        return Err(CertificatesError::OtherNode { path, found, wanted });
-    }
-    if let Some(why) = credentials.flaw() {
-        return Err(CertificatesError::Untrusted { path, why: why.to_owned() });
-    }
-    Ok((credentials, content))
 }

@@ -5,10 +5,14 @@ use std::process::Command;
 use hyper_util::rt::TokioIo;
 use nix::sys::signal::Signal;
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
+use rcgen::{CertificateParams, Issuer, KeyPair};
+use time::{Duration, OffsetDateTime};
+use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::hostile::{Frame, frame, stream};
+use crate::http::get;
 use crate::scrape::Scrape;
 use crate::support::{Cluster, until};
 
@@ -121,7 +125,69 @@ async fn new_files_neither_open_the_node_nor_lock_everybody_out() {
     for name in ["certs/n1.crt", "certs/n1.key"] {
         std::fs::copy(other.dir.path().join(name), cluster.dir.path().join(name)).unwrap();
     }
-    logged(&cluster, "other nodes would refuse this certificate").await;
+    logged(&cluster, "peers or clients would refuse this certificate").await;
     dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap();
     assert_eq!(cluster.log(1).matches("uses new certificates").count(), 1);
+}
+
+#[tokio::test]
+async fn a_client_without_tls_1_3_is_logged_and_counted() {
+    let cluster = started().await;
+    // A ClientHello of TLS 1.2 with one cipher suite and one signature algorithm.
+    let end = [0, 0, 2, 0xc0, 0x2b, 1, 0, 0, 8, 0, 13, 0, 4, 0, 2, 4, 3];
+    let hello = [&[0x16, 3, 1, 0, 55, 1, 0, 0, 51, 3, 3][..], &[7; 32], &end].concat();
+    let mut socket = TcpStream::connect(cluster.peer_address(1)).await.unwrap();
+    socket.write_all(&hello).await.unwrap();
+    logged(&cluster, "the other end does not offer TLS 1.3").await;
+    let labels = [("port", "peer"), ("why", "tls")];
+    assert_eq!(Scrape::of(&cluster, 1).await.count("raft_connections_refused_total", &labels), 1);
+}
+
+/// Issues a certificate for the key of node 1, with the authority of the cluster.
+fn issued(cluster: &Cluster, names: &[&str], valid: Duration) -> String {
+    let read = |name| std::fs::read_to_string(cluster.dir.path().join("certs").join(name)).unwrap();
+    let [signer, key] = ["ca.key", "n1.key"].map(|name| KeyPair::from_pem(&read(name)).unwrap());
+    let names: Vec<String> = names.iter().map(|&name| name.to_owned()).collect();
+    let mut params = CertificateParams::new(names).unwrap();
+    params.not_after = OffsetDateTime::now_utc() + valid;
+    let issuer = Issuer::from_ca_cert_pem(&read("ca.crt"), signer).unwrap();
+    params.signed_by(&key, &issuer).unwrap().pem()
+}
+
+#[tokio::test]
+async fn a_node_warns_before_the_certificate_of_a_client_expires() {
+    let cluster = started().await;
+    let read = |name| std::fs::read(cluster.dir.path().join("certs").join(name)).unwrap();
+    let chain = issued(&cluster, &["web.test.raft-client.internal"], Duration::hours(60));
+    let web = Credentials::from_pem(chain.as_bytes(), &read("n1.key"), &read("ca.crt")).unwrap();
+    for _ in 0..2 {
+        let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+        web.connect(socket, NODE_1).await.unwrap();
+    }
+    logged(&cluster, "days=2").await;
+    assert_eq!(cluster.log(1).matches("the certificate of a client expires soon").count(), 1);
+}
+
+#[tokio::test]
+async fn a_node_with_an_expired_certificate_is_not_ready() {
+    let cluster = started().await;
+    let file = cluster.dir.path().join("certs/n1.crt");
+    let lasting = std::fs::read(&file).unwrap();
+    let is_used = || cluster.log(1).contains("expires soon");
+    // On a busy machine, a certificate can expire before the node reads it.
+    for seconds in [3, 10, 40] {
+        let (valid, names) = (Duration::seconds(seconds), [NODE_1, "any.test.raft-node.internal"]);
+        let end = OffsetDateTime::now_utc() + valid;
+        std::fs::write(&file, issued(&cluster, &names, valid)).unwrap();
+        until("the end of the certificate", async || end < OffsetDateTime::now_utc()).await;
+        if is_used() {
+            break;
+        }
+    }
+    let why = || get(&cluster, 1, "/readyz").unwrap_or_default();
+    let expired = (503, "the certificate in n1.crt has expired".to_owned());
+    until("the node to notice the expiry", async || why() == expired).await;
+    logged(&cluster, "a certificate in use has expired").await;
+    std::fs::write(&file, lasting).unwrap();
+    until("the renewal", async || why().1 == "the node knows no leader").await;
 }

@@ -79,7 +79,11 @@ impl Row {
                 uptime(report),
             ]),
             Err(fault) => {
-                let word = if fault.kind == FaultKind::Rejected { "DENIED" } else { "DOWN" };
+                let word = match fault.kind {
+                    _ if fault.is_of_untrusted_node() => "UNTRUSTED",
+                    FaultKind::Rejected => "DENIED",
+                    _ => "DOWN",
+                };
                 let (addr, reason) = (node.addr.clone(), fault.to_string());
                 Self::Down { node: name(id), addr, word, reason }
             }

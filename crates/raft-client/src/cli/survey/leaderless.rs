@@ -1,9 +1,9 @@
 //! Explains what a cluster without a leader needs, if some of its nodes do not answer.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_api::pb::MemberRole;
-use raft_client::{FaultKind, NodeStatus};
+use raft_client::FaultKind;
 
 use super::Survey;
 use super::rows::names;
@@ -27,15 +27,20 @@ pub(super) fn explained(survey: &Survey) -> Option<String> {
         return None;
     }
     // These nodes run. Advice for nodes that have lost their data would be dangerous here.
-    let refuses = |node: &&NodeStatus| {
-        node.status.as_ref().is_err_and(|fault| fault.kind == FaultKind::Rejected)
-    };
-    let refusing: Vec<&str> = survey.nodes.iter().filter(refuses).map(|node| &*node.addr).collect();
-    if !refusing.is_empty() {
-        let refusing = refusing.join(", ");
-        return Some(format!(
-            "{refusing}: the node runs, but refuses this client, so the client cannot tell whether there is a leader"
-        ));
+    let mut refusals: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for node in &survey.nodes {
+        let what = match &node.status {
+            Err(fault) if fault.is_of_untrusted_node() => "this client refuses its certificate",
+            Err(fault) if fault.kind == FaultKind::Rejected => "refuses this client",
+            _ => continue,
+        };
+        refusals.entry(what).or_default().push(&node.addr);
+    }
+    if !refusals.is_empty() {
+        let told =
+            |(what, addrs): (_, Vec<_>)| format!("{}: the node runs, but {what}", addrs.join(", "));
+        let refusals = refusals.into_iter().map(told).collect::<Vec<_>>().join("; ");
+        return Some(format!("{refusals}, so the client cannot tell whether there is a leader"));
     }
     let voters = Voters::of(survey)?;
     (!voters.silent.is_empty()).then(|| voters.described())

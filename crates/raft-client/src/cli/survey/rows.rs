@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::join_all;
 use raft_api::pb::{self, StatusResponse};
 use raft_api::trouble::{REQUIRE_TLS, USE_TLS};
-use raft_client::{Client, NodeIdentity, NodeStatus, by_cluster};
+use raft_client::{Client, ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
 
 /// Identifies a process by its node's id, its data directory's incarnation, and its own random
 /// number.
@@ -87,16 +87,33 @@ impl Identities {
         })
     }
 
-    /// The remark about certificates that expire soon.
-    pub(super) fn expiring(&self, nodes: &[NodeStatus]) -> Option<String> {
+    /// The remarks about certificates that expire soon, or have expired: those of the nodes, and that of
+    /// this client.
+    pub(super) fn expiring(
+        &self,
+        nodes: &[NodeStatus],
+        own: Option<&ClientCertificate>,
+    ) -> Vec<String> {
         let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
-        let left: BTreeMap<u64, i64> =
-            identities.filter_map(|it| Some((it.node, it.certificate_days_left?))).collect();
-        let days = left.values().min()?.max(&0);
-        Some(format!(
-            "certificates of {} expire, the first in {days} days: run `raft-server certs`, and copy the new files\n",
-            names(&left.keys().copied().collect::<BTreeSet<_>>())
-        ))
+        let of_nodes = identities.filter_map(|it| {
+            let file = it.expiring_file.as_ref().map(|file| format!(" in {file}"));
+            let what = format!("a certificate of n{}{}", it.node, file.unwrap_or_default());
+            Some((what, it.certificate_days_left?))
+        });
+        let own = own.and_then(ClientCertificate::expires_soon);
+        let own = own.map(|(file, days)| {
+            (format!("the certificate of this client in {}", file.display()), days)
+        });
+        let told = |(what, days): (String, i64)| {
+            let when = match days {
+                ..0 => "has expired".to_owned(),
+                0 => "expires within a day".to_owned(),
+                1 => "expires in 1 day".to_owned(),
+                _ => format!("expires in {days} days"),
+            };
+            format!("{what} {when}: renew it with `raft-server certs`, or at its source\n")
+        };
+        of_nodes.chain(own).map(told).collect()
     }
 
     /// The problem if the rights of a client depend on the node that it asks.

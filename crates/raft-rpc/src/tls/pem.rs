@@ -1,0 +1,120 @@
+//! Reads files in PEM format. Internal: only `raft-server` needs this module.
+//!
+//! The usual readers skip every block that they do not recognise. A node would then trust fewer
+//! authorities than its file names, and nobody would know. This reader returns every block, or
+//! refuses the file.
+
+use std::sync::Arc;
+
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::SigningKey;
+
+use super::words::{KEY_TYPES, of_path_error};
+
+/// The content of a file.
+#[derive(Debug, Default)]
+pub struct Blocks {
+    /// The certificates, in the order of the file.
+    pub certificates: Vec<CertificateDer<'static>>,
+    /// The private keys.
+    pub keys: Vec<PrivateKeyDer<'static>>,
+}
+
+impl Blocks {
+    /// Reads all blocks. Other text may stand between them, as OpenSSL writes it.
+    pub fn read(content: &[u8]) -> Result<Self, String> {
+        if content.iter().any(|&byte| byte < b'\t') {
+            return Err(
+                "the file is binary (DER, PKCS #12 or UTF-16), and not in PEM format".into()
+            );
+        }
+        // `cat` leaves byte order marks inside a file, and joins lines if a file has no last line end.
+        let text = String::from_utf8_lossy(content).replace('\u{feff}', "");
+        let text = text.replace("----------BEGIN ", "-----\r-----BEGIN ");
+        let mut lines = (1..)
+            .zip(text.split('\n'))
+            .flat_map(|(number, line)| line.split('\r').map(move |line| (number, line.trim())));
+        let mut blocks = Self::default();
+        while let Some((number, line)) = lines.next() {
+            match line.strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")) {
+                Some(label) => blocks
+                    .add(label, lines.by_ref().map(|(_, line)| line))
+                    .map_err(|why| format!("the block {label} in line {number} {why}"))?,
+                None if is_part_of_block(line) => {
+                    return Err(format!(
+                        "line {number} is part of a block without a valid BEGIN line"
+                    ));
+                }
+                None => (),
+            }
+        }
+        Ok(blocks)
+    }
+
+    /// Reads the rest of a block. An error continues a sentence whose subject is the block.
+    fn add<'a>(&mut self, label: &str, lines: impl Iterator<Item = &'a str>) -> Result<(), String> {
+        let (mut body, mut last) = (String::new(), "");
+        for line in lines {
+            last = line;
+            if line.contains("-----") {
+                break;
+            }
+            body.push_str(line);
+        }
+        let end = format!("-----END {label}-----");
+        if !last.starts_with(&end) {
+            return Err("has no valid END line".to_owned());
+        }
+        if label == "ENCRYPTED PRIVATE KEY" || body.starts_with("Proc-Type:") {
+            return Err("is encrypted: store the key without a passphrase".to_owned());
+        }
+        let block = format!("-----BEGIN {label}-----\n{body}\n{end}\n");
+        let damaged = |_error| "is damaged".to_owned();
+        match label {
+            "CERTIFICATE" => {
+                let certificate =
+                    CertificateDer::from_pem_slice(block.as_bytes()).map_err(damaged)?;
+                webpki::anchor_from_trusted_cert(&certificate)
+                    .map_err(|error| format!("cannot be used: {}", of_path_error(&error)))?;
+                self.certificates.push(certificate);
+            }
+            "PRIVATE KEY" | "EC PRIVATE KEY" | "RSA PRIVATE KEY" => {
+                self.keys.push(PrivateKeyDer::from_pem_slice(block.as_bytes()).map_err(damaged)?);
+            }
+            // `openssl ecparam -genkey` writes the name of the curve, which the key contains too.
+            "EC PARAMETERS" => (),
+            _ => {
+                return Err(
+                    "would have no effect: only CERTIFICATE, PRIVATE KEY, EC PRIVATE KEY and \
+                            RSA PRIVATE KEY are supported"
+                        .to_owned(),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// The only private key of the file.
+    pub fn key(&self) -> Result<&PrivateKeyDer<'static>, String> {
+        match &*self.keys {
+            [key] => Ok(key),
+            [] => Err("the file contains no private key".to_owned()),
+            keys => Err(format!("the file contains {} private keys instead of one", keys.len())),
+        }
+    }
+}
+
+/// Whether a line between the blocks looks like the frame or the data of a block.
+fn is_part_of_block(line: &str) -> bool {
+    let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/".contains(&byte);
+    let is_fingerprint = line.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_data = 64 <= line.len() && line.bytes().all(is_base64) && !is_fingerprint;
+    is_data || (!line.starts_with('#') && (line.contains("--BEGIN") || line.contains("--END")))
+}
+
+/// Prepares a private key for signatures.
+pub fn signing_key(key: &PrivateKeyDer<'_>) -> Result<Arc<dyn SigningKey>, String> {
+    let loaded = super::provider().key_provider.load_private_key(key.clone_key());
+    loaded.map_err(|_unknown| format!("the key is damaged, or it is not {KEY_TYPES}"))
+}

@@ -1,0 +1,176 @@
+//! Changes the files in the directory of the certificates.
+//!
+//! All changes are collected first. So an error in any file leaves the whole directory as it was, and
+//! a single check protects the private keys from every change.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
+use std::path::{Path, PathBuf};
+
+use raft_rpc::tls::pem::Blocks;
+use rustix::fs::{XattrFlags, fsetxattr, getxattr};
+
+use super::IssueError;
+use super::key::Key;
+use super::stored::StoredCertificate;
+
+/// The directory with its planned changes. No other `raft-server certs` uses it meanwhile.
+pub(super) struct Directory {
+    path: PathBuf,
+    _lock: File,
+    /// The names and the new contents of files.
+    planned: Vec<(String, String)>,
+}
+
+impl Directory {
+    pub(super) fn open(path: &Path) -> Result<Self, IssueError> {
+        let lock = fs::create_dir_all(path).and_then(|()| File::open(path)).map_err(at(path))?;
+        lock.lock().map_err(at(path))?;
+        Ok(Self { path: path.to_owned(), _lock: lock, planned: Vec::new() })
+    }
+
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.path.join(name)
+    }
+
+    /// The names of the existing files with this ending, without it.
+    pub(super) fn names_before(&self, ending: &str) -> Result<Vec<String>, IssueError> {
+        let mut names = Vec::new();
+        for entry in fs::read_dir(&self.path).map_err(at(&self.path))? {
+            let name = entry.map_err(at(&self.path))?.file_name();
+            let name = name.to_str().and_then(|name| name.strip_suffix(ending));
+            names.extend(name.filter(|name| !name.starts_with('.')).map(str::to_owned));
+        }
+        names.sort();
+        Ok(names)
+    }
+
+    /// The content of a file after the planned changes. `None` if there is no such file.
+    pub(super) fn read(&self, name: &str) -> Result<Option<Vec<u8>>, IssueError> {
+        match self.planned.iter().find(|(planned, _)| planned == name) {
+            Some((_, content)) => Ok(Some(content.clone().into_bytes())),
+            None => read(&self.path(name)),
+        }
+    }
+
+    /// The certificates in a file. Only a missing file contains none.
+    pub(super) fn certificates(&self, name: &str) -> Result<Vec<StoredCertificate>, IssueError> {
+        let Some(content) = self.read(name)? else { return Ok(Vec::new()) };
+        let damaged = |why| IssueError::Damaged { path: self.path(name), why };
+        match StoredCertificate::all(&content).map_err(damaged)? {
+            none if none.is_empty() => Err(damaged("the file contains no certificate".to_owned())),
+            found => Ok(found),
+        }
+    }
+
+    pub(super) fn plan(&mut self, name: &str, content: String) {
+        self.planned.retain(|(planned, _)| planned != name);
+        self.planned.push((name.to_owned(), content));
+    }
+
+    /// Writes the planned files, and returns their paths. It replaces only private keys that belong to
+    /// one of the certificates `own`.
+    pub(super) fn commit(self, own: &[StoredCertificate]) -> Result<Vec<PathBuf>, IssueError> {
+        let paths: Vec<PathBuf> = self.planned.iter().map(|(name, _)| self.path(name)).collect();
+        for path in &paths {
+            if read(path)?.is_some_and(|content| !has_only_keys_of(&content, own)) {
+                return Err(IssueError::ForeignKey { path: path.clone() });
+            }
+        }
+        let mut replacements: Vec<Replacement> = Vec::new();
+        for (path, (_, content)) in paths.iter().zip(&self.planned) {
+            // A link may lead to a safer disk, so the new content goes to its target.
+            let target = if path.is_symlink() || path.exists() {
+                path.canonicalize()
+            } else {
+                Ok(path.clone())
+            };
+            let target = target.map_err(at(path))?;
+            if replacements.iter().any(|other| other.target == target) {
+                return Err(at(path)(io::Error::other("another name leads to the same file")));
+            }
+            replacements.push(Replacement::prepare(target, content).map_err(at(path))?);
+        }
+        for replacement in &replacements {
+            replacement.finish().map_err(at(&replacement.target))?;
+        }
+        Ok(paths)
+    }
+}
+
+fn at(path: &Path) -> impl Fn(io::Error) -> IssueError {
+    move |error| IssueError::File { path: path.to_owned(), error }
+}
+
+fn read(path: &Path) -> Result<Option<Vec<u8>>, IssueError> {
+    match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read.map(Some).map_err(at(path)),
+    }
+}
+
+/// Whether each private key in a file belongs to one of these certificates. A file that is not
+/// understood may contain any key.
+pub(super) fn has_only_keys_of(content: &[u8], own: &[StoredCertificate]) -> bool {
+    let Ok(Blocks { certificates, keys }) = Blocks::read(content) else { return false };
+    let is_own = |key| Key::of(key).is_ok_and(|key| own.iter().any(|it| key.belongs_to(it)));
+    !(certificates.is_empty() && keys.is_empty()) && keys.iter().all(is_own)
+}
+
+/// A complete new file beside the file that it replaces.
+struct Replacement {
+    new: PathBuf,
+    target: PathBuf,
+}
+
+impl Replacement {
+    /// Writes the new file. If it replaces none and has a private key, only its owner can read it.
+    fn prepare(target: PathBuf, content: &str) -> io::Result<Self> {
+        let name = target.file_name().unwrap_or_default().to_string_lossy();
+        let replacement = Self { new: target.with_file_name(format!(".{name}.new")), target };
+        let Self { new, target } = &replacement;
+        match fs::remove_file(new) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => (),
+        }
+        let mode = if content.contains("PRIVATE KEY") { 0o600 } else { 0o644 };
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(new)?;
+        if target.exists() {
+            copy_rights(target, &file).map_err(|error| {
+                io::Error::new(error.kind(), format!("cannot keep its owner and mode: {error}"))
+            })?;
+        }
+        file.write_all(content.as_bytes())?;
+        file.sync_all()?;
+        Ok(replacement)
+    }
+
+    /// Replaces the file, so that a reader sees the old or the new content.
+    fn finish(&self) -> io::Result<()> {
+        fs::rename(&self.new, &self.target)?;
+        File::open(self.target.parent().unwrap_or(Path::new("/")))?.sync_all()
+    }
+}
+
+impl Drop for Replacement {
+    fn drop(&mut self) {
+        // After `finish`, the file does not exist. The next call removes a file that stays.
+        drop(fs::remove_file(&self.new));
+    }
+}
+
+/// Gives a file the owner, the group, the mode and the access control list of another file.
+fn copy_rights(from: &Path, to: &File) -> io::Result<()> {
+    const ACL: &str = "system.posix_acl_access";
+    let (old, new) = (from.metadata()?, to.metadata()?);
+    if (old.uid(), old.gid()) != (new.uid(), new.gid()) {
+        fchown(to, Some(old.uid()), Some(old.gid()))?;
+    }
+    let mut list = vec![0; 64 << 10];
+    // Most files have no list, and some file systems know none.
+    if let Ok(length) = getxattr(from, ACL, &mut list[..]) {
+        fsetxattr(to, ACL, &list[..length], XattrFlags::empty())?;
+    }
+    to.set_permissions(old.permissions())
+}

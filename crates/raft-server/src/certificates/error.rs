@@ -1,0 +1,82 @@
+//! Why certificates could not be created, and what the operator can do.
+
+use std::io;
+use std::path::PathBuf;
+
+use raft_core::NodeId;
+
+/// Why certificates could not be created.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum IssueError {
+    #[error("{}: {error}", path.display())]
+    File { path: PathBuf, error: io::Error },
+    #[error("{}: {why}", path.display())]
+    Damaged { path: PathBuf, why: String },
+    #[error("{} is missing, and only its owner can issue certificates", path.display())]
+    NoKey { path: PathBuf },
+    #[error("{} is not the key of the first authority in ca.crt", path.display())]
+    WrongKey { path: PathBuf },
+    #[error("{}: {why}", path.display())]
+    UnusableKey { path: PathBuf, why: String },
+    #[error(
+        "{} would be replaced, but no certificate shows that this command has created its private key",
+        path.display()
+    )]
+    ForeignKey { path: PathBuf },
+    #[error("the first authority in {} has expired or expires within 90 days", path.display())]
+    OldAuthority { path: PathBuf },
+    #[error("a certificate from the first authority in {} would be refused: {why}", path.display())]
+    UnusableAuthority { path: PathBuf, why: String },
+    #[error("{} lacks the authority that issued the certificates beside it", path.display())]
+    WrongAuthorities { path: PathBuf },
+    #[error("{} is not a certificate of the cluster `{cluster}`", path.display())]
+    OtherCluster { path: PathBuf, cluster: String },
+    /// `unlisted` is the owner of the file, if it is a node that is not in the cluster file.
+    #[error("the old authority is still trusted, because it issued {}", path.display())]
+    InUse { path: PathBuf, unlisted: Option<NodeId> },
+    #[error("could not create a certificate: {0}")]
+    Library(#[from] rcgen::Error),
+}
+
+impl IssueError {
+    /// What the operator can do about the error. Any file may contain a private key, so no hint
+    /// advises to delete one.
+    pub(crate) fn hint(&self) -> Option<String> {
+        let hint = match self {
+            Self::Damaged { .. } | Self::WrongAuthorities { .. } => {
+                "correct this file, or move it to another directory, and repeat the command"
+            }
+            Self::NoKey { .. } | Self::WrongKey { .. } => {
+                "run this command on the machine that has the key, or get the certificates from their \
+                 source. If the key is lost, replace the authority: `raft-server certs --new-authority`"
+            }
+            Self::UnusableKey { .. } => {
+                "this command needs the key of the authority in PEM format, without a passphrase"
+            }
+            Self::ForeignKey { .. } => {
+                "nothing was changed. Renew the certificate at its source. Or move this file to another \
+                 directory, and repeat the command"
+            }
+            Self::OldAuthority { .. } | Self::UnusableAuthority { .. } => {
+                "renew the authority at its source, or replace it: `raft-server certs --new-authority`"
+            }
+            Self::OtherCluster { .. } => {
+                "set `tls: {dir: DIR}` in the cluster file to use another directory, or \
+                 `tls: {dir: certs, name: CLUSTER}` to keep the certificates of the other cluster"
+            }
+            Self::InUse { unlisted: Some(id), .. } => {
+                return Some(format!(
+                    "if {id} is a member, first run `raft-server certs --node {}`, and copy the new files. \
+                     If it was removed, move its files to another directory",
+                    id.0
+                ));
+            }
+            Self::InUse { .. } => "first run `raft-server certs`, and copy the new files",
+            Self::File { error, .. } if error.kind() == io::ErrorKind::PermissionDenied => {
+                "run this command as the owner of the files, or as root"
+            }
+            Self::File { .. } | Self::Library(_) => return None,
+        };
+        Some(hint.to_owned())
+    }
+}

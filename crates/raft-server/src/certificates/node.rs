@@ -1,0 +1,149 @@
+//! Reads and checks the certificates that a node uses.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use raft_api::certificate_names::{of_any_node, of_node};
+use raft_core::NodeId;
+use raft_rpc::tls::{Credentials, CredentialsError, few_days_until, lacks_name};
+use time::OffsetDateTime;
+
+use super::CA;
+use super::stored::StoredCertificate;
+
+/// The files of a node: its certificate, its key and the authorities.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct NodeFiles {
+    pub(super) paths: [PathBuf; 3],
+    pub(super) contents: [Vec<u8>; 3],
+}
+
+/// Certificates that peers and clients accept.
+#[derive(Debug)]
+pub(crate) struct NodeCertificates {
+    pub(crate) files: NodeFiles,
+    pub(crate) credentials: Credentials,
+    /// The first expiry in the node's chain. After it, nobody can connect.
+    pub(crate) own: Expiry,
+    /// The expiry of the authority of this chain. After it, some other gRPC clients cannot connect.
+    pub(crate) authority: Expiry,
+}
+
+/// When a certificate in a file expires.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Expiry {
+    pub(crate) at: OffsetDateTime,
+    /// The name of the file, without its directory.
+    pub(crate) file: String,
+}
+
+/// Why the certificates of a node cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CertificatesError {
+    #[error("cannot read {}: {error}", path.display())]
+    Unreadable { path: PathBuf, error: io::Error },
+    #[error("{}: {error}", path.display())]
+    Invalid { path: PathBuf, error: CredentialsError },
+    #[error("{}: peers or clients would refuse this certificate: {why}", path.display())]
+    Untrusted { path: PathBuf, why: String },
+}
+
+impl CertificatesError {
+    /// What the operator of this node can do about the error.
+    pub(crate) fn hint(&self, id: NodeId) -> String {
+        match self {
+            Self::Unreadable { path, error } if error.kind() == io::ErrorKind::PermissionDenied => {
+                format!(
+                    "the user of the node must be able to enter the directory and to read the file: \
+                     `chown USER {}`",
+                    path.display()
+                )
+            }
+            _ => format!(
+                "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here. \
+                 For certificates from another source, docs/security.md lists the requirements",
+                id.0
+            ),
+        }
+    }
+}
+
+impl NodeFiles {
+    /// Reads `n1.crt` and `n1.key`, or else `tls.crt` and `tls.key`, which all nodes can share.
+    pub(crate) fn read(dir: &Path, id: NodeId) -> Result<Self, CertificatesError> {
+        let (own, shared) = (dir.join(format!("{id}.crt")), dir.join("tls.crt"));
+        let chain = if !own.exists() && shared.exists() { shared } else { own };
+        let (key, roots) = (chain.with_extension("key"), dir.join(CA));
+        let content = |path: &PathBuf| {
+            fs::read(path)
+                .map_err(|error| CertificatesError::Unreadable { path: path.clone(), error })
+        };
+        let contents = [content(&chain)?, content(&key)?, content(&roots)?];
+        Ok(Self { paths: [chain, key, roots], contents })
+    }
+
+    /// The content of the file with the authorities.
+    pub(crate) fn authorities(&self) -> &[u8] {
+        &self.contents[2]
+    }
+
+    /// Checks the certificate in every role: as a client of its peers, and as a server for peers and
+    /// clients. The others are assumed to trust the same authorities.
+    pub(crate) fn check(
+        self,
+        cluster: &str,
+        id: NodeId,
+    ) -> Result<NodeCertificates, CertificatesError> {
+        let [chain, key, roots] = &self.contents;
+        let [chain_path, key_path, roots_path] = &self.paths;
+        let invalid = |error| {
+            let path = match error {
+                CredentialsError::Authorities(_) => roots_path,
+                CredentialsError::Key(_) | CredentialsError::Mismatch => key_path,
+                _ => chain_path,
+            };
+            CertificatesError::Invalid { path: path.clone(), error }
+        };
+        let refused = |why| CertificatesError::Untrusted { path: chain_path.clone(), why };
+        let credentials = Credentials::from_pem(chain, key, roots).map_err(invalid)?;
+        // Peers compare the names exactly, so a wildcard is not enough.
+        let (own_name, names) = (of_node(cluster, id.0), credentials.names());
+        for name in [&own_name, &of_any_node(cluster)] {
+            if !names.contains(name) {
+                return Err(refused(lacks_name(names, name)));
+            }
+        }
+        credentials.try_handshake(&own_name).map_err(refused)?;
+        let chain = StoredCertificate::all(chain).map_err(refused)?;
+        let roots = StoredCertificate::all(roots);
+        let roots = roots.map_err(|why| invalid(CredentialsError::Authorities(why)))?;
+        let (own, between) = chain.split_first().expect("credentials have a certificate");
+        // The TLS library of the nodes does not check this, but those of other gRPC clients do.
+        if !own.may_sign {
+            return Err(refused("its keyUsage lacks digitalSignature".to_owned()));
+        }
+        let path = own.path_to(&roots, between);
+        let expiry = |at: Option<OffsetDateTime>, path: &Path| Expiry {
+            at: at.unwrap_or(own.expires),
+            file: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+        };
+        let authority = expiry(path.map(|path| path.authority), roots_path);
+        let own = expiry(path.map(|path| path.chain), chain_path);
+        Ok(NodeCertificates { files: self, credentials, own, authority })
+    }
+}
+
+impl NodeCertificates {
+    /// The first expiry with the whole days until then, if they are few. They are negative after it.
+    pub(crate) fn expires_soon(&self) -> Option<(&Expiry, i64)> {
+        let first = if self.authority.at < self.own.at { &self.authority } else { &self.own };
+        Some((first, few_days_until(first.at.unix_timestamp())?))
+    }
+
+    /// Checks that peers and clients can still open connections at this time.
+    pub(crate) fn check_valid(&self, now: OffsetDateTime) -> Result<(), String> {
+        let Expiry { at, file } = &self.own;
+        if now <= *at { Ok(()) } else { Err(format!("the certificate in {file} has expired")) }
+    }
+}

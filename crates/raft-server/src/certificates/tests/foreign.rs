@@ -1,0 +1,261 @@
+//! Certificates and keys of other programs: a node uses them or says why not, and no change destroys
+//! them.
+
+use super::*;
+
+/// A certificate with its key.
+struct Pair {
+    certificate: String,
+    key: String,
+}
+
+impl Pair {
+    /// Creates a certificate that is valid for a year. Without an issuer, it signs itself.
+    fn new(
+        title: &str,
+        issuer: Option<&Self>,
+        change: impl FnOnce(&mut CertificateParams),
+    ) -> Self {
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
+        let mut params = CertificateParams::default();
+        params.distinguished_name = named(title);
+        params.not_after = in_days(365);
+        change(&mut params);
+        let certificate = match issuer {
+            None => params.self_signed(&key),
+            Some(Self { certificate, key: signer }) => {
+                let signer = KeyPair::from_pem(signer).unwrap();
+                params.signed_by(&key, &Issuer::from_ca_cert_pem(certificate, signer).unwrap())
+            }
+        };
+        Self { certificate: certificate.unwrap().pem(), key: key.serialize_pem() }
+    }
+
+    fn authority(title: &str, issuer: Option<&Self>, days: i64) -> Self {
+        Self::new(title, issuer, |params| {
+            params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+            params.not_after = in_days(days);
+        })
+    }
+
+    /// Issues a certificate for node 1.
+    fn node(&self, change: impl FnOnce(&mut CertificateParams)) -> Self {
+        Self::new("n1", Some(self), |params| {
+            set_names(params, &[&of_node("demo", 1), &of_any_node("demo")]);
+            change(params);
+        })
+    }
+
+    /// The key as `openssl ecparam -genkey` writes it.
+    fn key_in_sec1(&self) -> String {
+        // The key in this format begins at a fixed position of the format PKCS #8.
+        let der = pem::parse(&self.key).unwrap().into_contents().split_off(29);
+        block("EC PARAMETERS", b"curve") + &block("EC PRIVATE KEY", &der)
+    }
+}
+
+fn in_days(days: i64) -> OffsetDateTime {
+    OffsetDateTime::now_utc() + Duration::days(days) + Duration::hours(12)
+}
+
+fn set_names(params: &mut CertificateParams, names: &[&str]) {
+    let name = |name: &&str| rcgen::SanType::DnsName((*name).try_into().unwrap());
+    params.subject_alt_names = names.iter().map(name).collect();
+}
+
+fn block(label: &str, content: &[u8]) -> String {
+    pem::encode(&pem::Pem::new(label, content))
+}
+
+fn check(chain: &str, key: &str, roots: &str) -> Result<NodeCertificates, String> {
+    let paths = ["n1.crt", "n1.key", CA].map(PathBuf::from);
+    let files = NodeFiles { paths, contents: [chain, key, roots].map(Into::into) };
+    files.check("demo", NodeId(1)).map_err(|error| error.to_string())
+}
+
+#[track_caller]
+fn assert_refused(checked: Result<NodeCertificates, String>, file: &str, words: &str) {
+    let error = checked.map(drop).expect_err(words);
+    assert!(error.starts_with(file) && error.contains(words), "{words}: {error}");
+}
+
+#[test]
+fn a_node_takes_only_a_certificate_that_works_in_every_role() {
+    use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
+    type Mistake = fn(&mut CertificateParams);
+    let root = Pair::authority("root", None, 3650);
+    let mistakes: [(Mistake, &str); 9] = [
+        (|it| it.extended_key_usages = vec![ClientAuth], "lacks serverAuth"),
+        (|it| it.extended_key_usages = vec![ServerAuth], "lacks clientAuth"),
+        (|it| it.key_usages = vec![KeyUsagePurpose::KeyEncipherment], "lacks digitalSignature"),
+        (|it| set_names(it, &[&of_node("demo", 1)]), "not for any.demo."),
+        (|it| set_names(it, &["*.demo.raft-node.internal"]), "not for n1.demo."),
+        (|it| set_names(it, &[]), "no DNS name"),
+        (|it| it.is_ca = IsCa::Ca(BasicConstraints::Unconstrained), "CA:true"),
+        (|it| it.not_after = in_days(-2), "has expired"),
+        (|it| it.not_before = in_days(2), "not valid yet"),
+    ];
+    for (mistake, words) in mistakes {
+        let node = root.node(mistake);
+        assert_refused(check(&node.certificate, &node.key, &root.certificate), "n1.crt", words);
+    }
+    let between = Pair::authority("between", Some(&root), 3650);
+    let Pair { certificate, key } = between.node(|_| ());
+    let with_chain = |chain: String| check(&chain, &key, &root.certificate);
+    with_chain(certificate.clone() + &between.certificate).unwrap();
+    for (chain, words) in [
+        (certificate.clone(), "intermediate certificate is missing"),
+        (between.certificate.clone() + &certificate, "certificate 2 belongs to the private key"),
+        (certificate.clone() + &between.certificate.repeat(300), "64 KiB"),
+    ] {
+        assert_refused(with_chain(chain), "n1.crt", words);
+    }
+}
+
+#[test]
+fn every_block_of_a_file_is_used_or_the_file_is_refused() {
+    let [root, other] = ["root", "other"].map(|title| Pair::authority(title, None, 3650));
+    let node = root.node(|_| ());
+    let with_roots = |roots: &str| check(&node.certificate, &node.key, roots);
+    let (needed, other_pem) = (&root.certificate, &other.certificate);
+    for roots in [
+        format!("\u{feff}{needed}{other_pem}"),
+        format!("{other_pem}\u{feff}{needed}"),
+        format!("{}{needed}", other_pem.trim_end()),
+        format!("{other_pem}  {}", needed.replace('\n', "\r\n  ")),
+        format!("# {}\nsubject=CN = root\n{needed}", other_pem.replace('\n', "\n# ")),
+    ] {
+        with_roots(&roots).unwrap();
+    }
+    for (addition, words) in [
+        (other_pem.replace("CERTIFICATE", "TRUSTED CERTIFICATE"), "TRUSTED CERTIFICATE in line 1"),
+        (block("X509 CRL", b"list"), "would have no effect"),
+        (block("CERTIFICATE", b"other bytes"), "is damaged"),
+        (other_pem[..100].to_owned(), "no valid END line"),
+        (other_pem[1..].to_owned(), "line 1 is part of a block"),
+        (format!("#{other_pem}"), "line 2 is part of a block"),
+        (other_pem.replace("-----", "\u{2014}\u{2013}"), "line 2 is part of a block"),
+        ("0\u{1}\u{2}".to_owned(), "binary"),
+        (other.key.clone(), "a private key that has no use"),
+    ] {
+        assert_refused(with_roots(&(addition + needed)), CA, words);
+    }
+    let with_key = |key: &str| check(&node.certificate, key, needed);
+    with_key(&node.key_in_sec1()).unwrap();
+    with_key(&format!("{}{}{needed}", node.key, node.certificate)).unwrap();
+    for (key, words) in [
+        (block("ENCRYPTED PRIVATE KEY", b"secret"), "passphrase"),
+        (node.key.replacen('\n', "\nProc-Type: 4,ENCRYPTED\n\n", 1), "passphrase"),
+        (block("PRIVATE KEY", b"another type"), "P-256"),
+        (node.key.clone() + &other.key, "2 private keys"),
+        (node.key.clone() + other_pem, "a certificate that has no use"),
+        (other.key.clone(), "does not belong"),
+    ] {
+        assert_refused(with_key(&key), "n1.key", words);
+    }
+    let alone = node.certificate.clone() + &node.key;
+    assert_refused(check(&alone, &alone, &alone), CA, "no certificate of an authority");
+}
+
+#[test]
+fn only_certificates_in_use_expire() {
+    let expiry = |chain: &str, node: &Pair, roots: &str| {
+        let checked = check(&(node.certificate.clone() + chain), &node.key, roots).unwrap();
+        checked.expires_soon().map(|(expiry, days)| (expiry.file.clone(), days))
+    };
+    // The expired authority has the same name as the valid one.
+    let [valid, expired] = [3650, -1].map(|days| Pair::authority("root", None, days));
+    let both = expired.certificate.clone() + &valid.certificate;
+    assert_eq!(expiry(&expired.certificate, &valid.node(|_| ()), &both), None);
+    assert_eq!(expiry("", &expired.node(|_| ()), &both), Some((CA.to_owned(), -1)));
+    let between = Pair::authority("between", Some(&valid), 3);
+    let node = between.node(|_| ());
+    assert_eq!(expiry(&between.certificate, &node, &both), Some(("n1.crt".to_owned(), 3)));
+    let checked = check(&(node.certificate + &between.certificate), &node.key, &both).unwrap();
+    assert_eq!(checked.check_valid(in_days(2)), Ok(()));
+    assert_eq!(
+        checked.check_valid(in_days(4)).unwrap_err(),
+        "the certificate in n1.crt has expired"
+    );
+}
+
+/// Whatever lies in whichever file, each change either keeps it or fails and changes nothing.
+#[test]
+fn no_change_replaces_the_key_of_another_program() {
+    let root = Pair::authority("root", None, 3650);
+    let node = root.node(|_| ());
+    let client = Pair::new("web", Some(&root), |it| set_names(it, &[&of_client("demo", "web")]));
+    let namesake = Pair::authority("authority of demo-2 0123abcd", None, 3650);
+    let secrets = [
+        root.key_in_sec1(),
+        root.key.clone() + &root.certificate,
+        namesake.key + &namesake.certificate,
+        node.certificate + &node.key,
+        client.certificate + &client.key + &root.certificate,
+        block("ENCRYPTED PRIVATE KEY", b"secret"),
+        "a key in an unknown format".to_owned(),
+    ];
+    for file in [CA_KEY, CA, "n1.key", "n1.crt", "web.pem", "ca-key.pem"] {
+        for secret in &secrets {
+            let dir = tempfile::tempdir().unwrap();
+            let mut wanted = wanted(dir.path());
+            wanted.nodes.truncate(1);
+            issue(&wanted, Change::Renew).unwrap();
+            fs::write(dir.path().join(file), secret).unwrap();
+            for change in
+                [Change::Renew, Change::AddAuthority, Change::Renew, Change::RemoveOldAuthorities]
+            {
+                let before = contents(dir.path());
+                if let Err(error) = issue(&wanted, change) {
+                    assert_eq!(contents(dir.path()), before, "{file}: {error}");
+                    assert!(!error.hint().unwrap().contains("delete"), "{error}");
+                    assert_ne!(file, "ca-key.pem", "{error}");
+                }
+                assert_eq!(contents(dir.path())[file], *secret, "{file}, {change:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_authority_of_another_program_issues_certificates() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |name, content: &str| fs::write(dir.path().join(name), content).unwrap();
+    let root = Pair::authority("root", None, 3650);
+    let first = root.node(|_| ());
+    write(CA, &root.certificate);
+    write(CA_KEY, &root.key_in_sec1());
+    write("ca-key.pem", &root.key);
+    write("n1.crt", &first.certificate);
+    write("n1.key", &first.key);
+    let done = issue(&wanted(dir.path()), Change::Renew).unwrap();
+    assert_eq!(names(&done), ["n2.key", "n2.crt", "n3.key", "n3.crt", "admin.pem", "web.pem"]);
+    assert_eq!(done.ignored, ["ca-key.pem"]);
+    assert_eq!(node(dir.path(), 2).flaw(), None);
+
+    let old = Pair::authority("root", None, 10);
+    write(CA, &old.certificate);
+    write(CA_KEY, &old.key);
+    let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
+    assert!(matches!(error, IssueError::OldAuthority { .. }), "{error}");
+}
+
+/// These subjects are in existing directories, and prove that the keys may be replaced.
+#[test]
+fn old_certificates_of_this_command_are_replaced() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |name, content: String| fs::write(dir.path().join(name), content).unwrap();
+    let root = Pair::authority("authority of demo 0123abcd", None, 10);
+    let node = root.node(|it| it.distinguished_name = named("n1 of demo"));
+    let web =
+        Pair::new("web of demo", Some(&root), |it| set_names(it, &[&of_client("demo", "web")]));
+    write(CA_KEY, root.key + &root.certificate);
+    write("web.pem", web.certificate + &web.key + &root.certificate);
+    write(CA, root.certificate);
+    write("n1.crt", node.certificate);
+    write("n1.key", node.key);
+    let wanted = wanted(dir.path());
+    assert_eq!(names(&issue(&wanted, Change::Renew).unwrap()), [CA_KEY, CA, "web.pem"]);
+    assert_eq!(issue(&wanted, Change::Renew).unwrap().written.len(), 3 * 2 + 2);
+    assert_eq!(issue(&wanted, Change::RemoveOldAuthorities).unwrap().authorities, 1);
+}
