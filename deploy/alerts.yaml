@@ -102,9 +102,22 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} cannot use its changed certificates or rights"
           runbook: docs/monitoring.md#rafttlsfilesunusable
-      - alert: RaftCertificateExpires
-        expr: (raft_certificate_expiry_seconds > 0) - time() < 30 * 24 * 3600
+      - alert: RaftRightsDiffer
+        expr: count by (job) (count_values by (job) ("checksum", raft_rights_checksum > 0)) > 1
+        for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: a certificate of node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.job }}: the nodes give different rights to clients"
+          runbook: docs/monitoring.md#raftrightsdiffer
+      - alert: RaftCertificateExpired
+        expr: (raft_certificate_expiry_seconds > 0) <= time()
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the authority in ca.crt{{ else }}the certificate{{ end }} of node {{ $labels.instance }} has expired'
+          runbook: docs/monitoring.md#raftcertificateexpired
+      - alert: RaftCertificateExpires
+        expr: (raft_certificate_expiry_seconds > time()) - time() < 30 * 24 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the authority in ca.crt{{ else }}the certificate{{ end }} of node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           runbook: docs/monitoring.md#raftcertificateexpires

@@ -221,6 +221,44 @@ tests:
               summary: "raft: node b cannot use its changed certificates or rights"
               runbook: docs/monitoring.md#rafttlsfilesunusable
 
+  - name: a revocation reaches node a, and node b after five minutes, but never node c of the other cluster
+    interval: 1m
+    input_series:
+      - {series: 'raft_rights_checksum{job="raft", instance="a"}', values: '4000000001x20'}
+      - {series: 'raft_rights_checksum{job="raft", instance="b"}', values: '4000000000x5 4000000001x15'}
+      - {series: 'raft_rights_checksum{job="raft", instance="without-tls"}', values: '0x20'}
+      - {series: 'raft_rights_checksum{job="raft-2", instance="c"}', values: '4000000000x20'}
+      - {series: 'raft_rights_checksum{job="raft-2", instance="d"}', values: '4000000001x20'}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: RaftRightsDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raft-2}
+            exp_annotations:
+              summary: "raft-2: the nodes give different rights to clients"
+              runbook: docs/monitoring.md#raftrightsdiffer
+
+  - name: a certificate and an authority expire after ten minutes, and node c does not use TLS
+    interval: 1m
+    input_series:
+      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="a", of="node"}', values: '600x20'}
+      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="b", of="ca"}', values: '600x20'}
+      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="c", of="node"}', values: '0x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftCertificateExpired}
+      - {eval_time: 11m, alertname: RaftCertificateExpires}
+      - eval_time: 11m
+        alertname: RaftCertificateExpired
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raft, instance: a, of: node}
+            exp_annotations:
+              summary: "raft: the certificate of node a has expired"
+              runbook: docs/monitoring.md#raftcertificateexpired
+          - exp_labels: {severity: critical, job: raft, instance: b, of: ca}
+            exp_annotations:
+              summary: "raft: the authority in ca.crt of node b has expired"
+              runbook: docs/monitoring.md#raftcertificateexpired
+
   - name: the certificate of node b expires after 32 days, and node c does not use TLS
     interval: 1h
     input_series:
@@ -233,5 +271,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b, of: node}
             exp_annotations:
-              summary: "raft: a certificate of node b expires in 29d 0h 0m 0s"
+              summary: "raft: the certificate of node b expires in 29d 0h 0m 0s"
               runbook: docs/monitoring.md#raftcertificateexpires
