@@ -181,15 +181,15 @@ fn find_node(
             .newcomer(id, Some(addr))
             .map_err(|error| StartError::Newcomer { id, addr: addr.clone(), error: error.into() }),
         (Some(None) | None, Some(node)) => Ok(node.clone()),
-        (Some(None) | None, None) => match (returning(config, id), join) {
-            (Some(node), _) => Ok(node),
-            (None, Some(_)) => config.newcomer(id, None).map_err(|error| StartError::Unplaced {
-                id,
-                file: config.path.clone(),
-                error: error.into(),
-            }),
-            (None, None) => Err(unknown_node(config, id)),
-        },
+        (Some(None) | None, None) => {
+            match (returning(config, id), join) {
+                (Some(node), _) => Ok(node),
+                (None, Some(_)) => config.newcomer(id, None).map_err(|error| {
+                    StartError::Unplaced { id, file: config.path.clone(), error: error.into() }
+                }),
+                (None, None) => Err(unknown_node(config, id)),
+            }
+        }
     }
 }
 
