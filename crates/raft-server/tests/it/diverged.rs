@@ -35,7 +35,7 @@ async fn a_node_with_another_state_ends() {
     let said = log.lines().find(|line| line.contains("the replicated state has diverged")).unwrap();
     assert!(said.contains("after entry 4096, its hash is"), "{said}");
     assert!(said.contains(&format!("set-config --remove {victim}")), "{said}");
-    assert!(said.ends_with("; exiting"), "{said}");
+    assert!(said.ends_with("; exiting cause=diverged"), "{said}");
 
     // After a restart, the node finds the published hash in its own log.
     cluster.forget_log(victim);
