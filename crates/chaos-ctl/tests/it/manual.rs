@@ -129,7 +129,7 @@ fn the_commands_of_the_operations_page_work() {
     let [cluster, restored] = files.as_slice() else { panic!("the page has two cluster files") };
     std::fs::write(stage.path("cluster.yaml"), cluster).unwrap();
     std::fs::write(stage.path("new.yaml"), restored).unwrap();
-    assert_eq!(commands.len(), 11, "{commands:?}");
+    assert_eq!(commands.len(), 14, "{commands:?}");
 
     let mut script = vec![MACHINES.to_owned()];
     script.push("mkdir -p lib backup".to_owned());
