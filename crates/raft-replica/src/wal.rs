@@ -32,7 +32,7 @@ use raft_core::{Persist, SnapshotMeta};
 use crate::disk::{Disk, create_dir_all, is_temporary, list_ours, remove_if_there};
 use crate::error::{DiskError, During as _, StorageError};
 use active::{Active, begin_segment};
-use format::{FIRST_FRAME, FRAME_HEADER, Owner, SegmentHeader, padded};
+use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub use spare::{PrepareJob, Prepared};
 use spare::{Retired, Spare, segment_len};
@@ -130,7 +130,7 @@ pub struct WalStats {
 pub struct Wal {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
-    owner: Owner,
+    owner: LogOwner,
     segment_bytes: u64,
     /// Summary of the log, including the last frame.
     log_metadata: LogMetadata,
@@ -469,8 +469,8 @@ impl SegmentInfo {
 }
 
 impl WalOptions {
-    fn owner(&self) -> Owner {
-        Owner { cluster: self.cluster, node: self.node, incarnation: self.incarnation }
+    fn owner(&self) -> LogOwner {
+        LogOwner { cluster: self.cluster, node: self.node, incarnation: self.incarnation }
     }
 }
 

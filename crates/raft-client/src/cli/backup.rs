@@ -12,7 +12,7 @@ use raft_client::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKin
 use serde_json::json;
 use tokio::time::timeout;
 
-use self::pipe::Pipe;
+use self::pipe::BackupPipe;
 use self::unfinished::Unfinished;
 use super::failure::{DEADLINE, REFUSED};
 use super::format::{Format, line};
@@ -72,7 +72,7 @@ enum TransferFault {
 
 impl Backup {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let is_pipe = Pipe::is_meant(&self.path);
+        let is_pipe = BackupPipe::is_meant(&self.path);
         let is_dir = !is_pipe && self.path.is_dir();
         if !is_dir && self.keep.is_some() {
             let message = format!("{} is not a directory", self.path.display());
@@ -125,7 +125,7 @@ impl Backup {
     }
 
     async fn write_pipe(&self, context: &Context) -> Result<BackupReport, Failure> {
-        let mut pipe = Pipe::open(&self.path).await?;
+        let mut pipe = BackupPipe::open(&self.path).await?;
         if pipe.is_stdout && context.is_shell {
             let message =
                 "in the shell, standard output has the results of all commands".to_owned();
@@ -138,7 +138,7 @@ impl Backup {
             let (node, index, bytes) = (stream.node(), stream.index(), stream.bytes());
             match pipe.receive(stream).await {
                 Ok(()) => {
-                    let Pipe { name, is_stdout: is_on_stdout, .. } = pipe;
+                    let BackupPipe { name, is_stdout: is_on_stdout, .. } = pipe;
                     let path =
                         if context.format == Format::Json { self.path.clone() } else { name };
                     let deleted = Vec::new();

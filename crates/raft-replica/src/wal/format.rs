@@ -25,7 +25,7 @@ const HEADER: usize = 80;
 /// The header of a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct SegmentHeader {
-    pub(super) owner: Owner,
+    pub(super) owner: LogOwner,
     /// The segment's number. Numbers have no gaps.
     pub(super) number: u64,
     /// Length of the file.
@@ -40,7 +40,7 @@ pub(super) struct SegmentHeader {
 
 /// The cluster and node to which a log belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Owner {
+pub(super) struct LogOwner {
     pub(super) cluster: ClusterId,
     pub(super) node: NodeId,
     pub(super) incarnation: Incarnation,
@@ -62,7 +62,7 @@ pub(super) struct FrameHeader {
     pub(super) records: u32,
 }
 
-impl std::fmt::Display for Owner {
+impl std::fmt::Display for LogOwner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} of cluster {} (incarnation {})", self.node, self.cluster, self.incarnation)
     }
@@ -108,7 +108,7 @@ impl SegmentHeader {
         }
         Unreadable::judge(&bytes[..HEADER - 4], u32_at(bytes, HEADER - 4), VERSION)?;
         let header = Self {
-            owner: Owner {
+            owner: LogOwner {
                 cluster: ClusterId(u64_at(bytes, 16)),
                 node: NodeId(u64_at(bytes, 24)),
                 incarnation: Incarnation(u64_at(bytes, 32)),
@@ -209,7 +209,7 @@ mod tests {
 
     fn header() -> SegmentHeader {
         let owner =
-            Owner { cluster: ClusterId(1), node: NodeId(2), incarnation: Incarnation(u64::MAX) };
+            LogOwner { cluster: ClusterId(1), node: NodeId(2), incarnation: Incarnation(u64::MAX) };
         let (first_frame, previous_end, previous_check) = (5, 6, 7);
         SegmentHeader { owner, number: 4, len: 8, first_frame, previous_end, previous_check }
     }

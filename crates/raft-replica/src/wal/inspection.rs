@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_core::{Entry, HardState, LogId, SnapshotMeta};
 
-use super::format::Owner;
+use super::format::LogOwner;
 use super::recover::{self, Replay};
 use super::segment::Segment;
 use super::{Cut, WalOptions, segment_path};
@@ -83,7 +83,7 @@ pub(crate) fn inspect(
 pub(crate) fn owner(disk: &dyn Disk, root: &Path) -> Option<WalOptions> {
     let dir = root.join("wal");
     let number = *recover::numbers(disk, &dir).ok()?.first()?;
-    let Owner { cluster, node, incarnation } =
+    let LogOwner { cluster, node, incarnation } =
         Segment::owner(disk, &segment_path(&dir, number)).ok()?;
     Some(WalOptions { cluster, node, incarnation, segment_bytes: 0 })
 }
@@ -91,7 +91,7 @@ pub(crate) fn owner(disk: &dyn Disk, root: &Path) -> Option<WalOptions> {
 fn look(
     disk: &dyn Disk,
     dir: &Path,
-    owner: &Owner,
+    owner: &LogOwner,
     inspection: &mut LogInspection,
 ) -> Result<(), StorageError> {
     let spares = recover::names(disk, dir)?.into_iter().filter(|name| is_temporary(name));

@@ -14,7 +14,7 @@ use std::path::Path;
 use raft_core::pack::BytesArena;
 use raft_core::{Entry, Index, LogId};
 
-use super::format::{FrameHeader, Owner, SECTOR, SegmentHeader};
+use super::format::{FrameHeader, LogOwner, SECTOR, SegmentHeader};
 use super::log_metadata::LogMetadata;
 use super::record::Record;
 use super::segment::Segment;
@@ -31,7 +31,11 @@ pub(super) struct Found {
     pub(super) report: RecoveryReport,
 }
 
-pub(super) fn recover(disk: &dyn Disk, dir: &Path, owner: &Owner) -> Result<Found, StorageError> {
+pub(super) fn recover(
+    disk: &dyn Disk,
+    dir: &Path,
+    owner: &LogOwner,
+) -> Result<Found, StorageError> {
     clear_away(disk, dir)?;
     let (mut segments, mut replay) = (Vec::new(), Replay::default());
     read(disk, dir, owner, (&mut segments, &mut replay))?;
@@ -75,7 +79,7 @@ fn sync(disk: &dyn Disk, segments: &mut [Segment]) -> Result<(), DiskError> {
 pub(super) fn read(
     disk: &dyn Disk,
     dir: &Path,
-    owner: &Owner,
+    owner: &LogOwner,
     (segments, replay): (&mut Vec<Segment>, &mut Replay),
 ) -> Result<(), StorageError> {
     let opened = open_segments(disk, dir, owner, segments);
@@ -112,7 +116,7 @@ pub(super) fn names(disk: &dyn Disk, dir: &Path) -> Result<Vec<String>, DiskErro
 fn open_segments(
     disk: &dyn Disk,
     dir: &Path,
-    owner: &Owner,
+    owner: &LogOwner,
     segments: &mut Vec<Segment>,
 ) -> Result<(), StorageError> {
     for number in numbers(disk, dir)? {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 
 use super::checksums::Checksums;
-use super::format::{FIRST_FRAME, FRAME_HEADER, FrameHeader, Owner, SECTOR, SegmentHeader};
+use super::format::{FIRST_FRAME, FRAME_HEADER, FrameHeader, LogOwner, SECTOR, SegmentHeader};
 use super::recover::Replay;
 use super::{Cut, record, spare};
 use crate::disk::{Disk, DiskFile};
@@ -28,7 +28,7 @@ pub(super) struct Segment {
 
 impl Segment {
     /// The cluster and node to which the segment belongs.
-    pub(super) fn owner(disk: &dyn Disk, path: &Path) -> Result<Owner, StorageError> {
+    pub(super) fn owner(disk: &dyn Disk, path: &Path) -> Result<LogOwner, StorageError> {
         let file = disk.open(path).during("open", path)?;
         let mut sector = [0; SECTOR];
         let count = file.read_at(0, &mut sector).during("read", path)?;
@@ -40,7 +40,7 @@ impl Segment {
         disk: &dyn Disk,
         path: PathBuf,
         number: u64,
-        owner: &Owner,
+        owner: &LogOwner,
     ) -> Result<Self, StorageError> {
         let file = disk.open(&path).during("open", &path)?;
         let len = file.len().during("read", &path)?;

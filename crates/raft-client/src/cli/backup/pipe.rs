@@ -15,7 +15,7 @@ use tokio::task::spawn_blocking;
 use super::{Failure, TransferFault, unwritten};
 
 /// An output whose bytes cannot be taken back.
-pub(super) struct Pipe {
+pub(super) struct BackupPipe {
     file: Arc<File>,
     /// The name of the output in messages.
     pub(super) name: PathBuf,
@@ -24,7 +24,7 @@ pub(super) struct Pipe {
     pub(super) is_used: bool,
 }
 
-impl Pipe {
+impl BackupPipe {
     /// Whether the path stands for such an output, and not for a new file or a directory.
     pub(super) fn is_meant(path: &Path) -> bool {
         let is_stream = |it: Metadata| it.file_type().is_fifo() || it.file_type().is_char_device();
