@@ -1605,7 +1605,7 @@ pub struct GetMemoryResponse {
     /// The length of all keys and values.
     #[prost(uint64, tag = "7")]
     pub data_bytes: u64,
-    /// The leader refuses writes that would make all keys and values longer than this.
+    /// The leader refuses writes that would make state_bytes larger than this.
     #[prost(uint64, tag = "8")]
     pub quota_bytes: u64,
     /// Whether the disk had no space for the node's last snapshot. Until it has space, the log grows in memory and on
