@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 use raft_rpc::tls::pem::Blocks;
 use rustix::fs::{XattrFlags, fsetxattr, getxattr};
 
-use super::IssueError;
 use super::key::Key;
 use super::stored::StoredCertificate;
+use super::{CA_KEY, IssueError};
 
 /// The directory with its planned changes. No other `raft-server certs` uses it meanwhile.
 pub(super) struct Directory {
@@ -79,7 +79,8 @@ impl Directory {
             }
         }
         let mut replacements: Vec<Replacement> = Vec::new();
-        for (path, (_, content)) in paths.iter().zip(&self.planned) {
+        let authority = self.path(CA_KEY).canonicalize().ok();
+        for (path, (name, content)) in paths.iter().zip(&self.planned) {
             // A link may lead to a safer disk, so the new content goes to its target.
             let target = if path.is_symlink() || path.exists() {
                 path.canonicalize()
@@ -87,7 +88,8 @@ impl Directory {
                 Ok(path.clone())
             };
             let target = target.map_err(at(path))?;
-            if replacements.iter().any(|other| other.target == target) {
+            let is_authority = name != CA_KEY && authority.as_ref() == Some(&target);
+            if is_authority || replacements.iter().any(|other| other.target == target) {
                 return Err(at(path)(io::Error::other("another name leads to the same file")));
             }
             replacements.push(Replacement::prepare(target, content).map_err(at(path))?);

@@ -163,6 +163,19 @@ fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
 }
 
 #[test]
+fn a_link_does_not_replace_the_key_of_the_authority() {
+    for name in ["n1.key", "web.pem"] {
+        let dir = tempfile::tempdir().unwrap();
+        issue(&wanted(dir.path()), Change::Renew).unwrap();
+        fs::remove_file(dir.path().join(name)).unwrap();
+        symlink(CA_KEY, dir.path().join(name)).unwrap();
+        let before = contents(dir.path());
+        issue(&wanted(dir.path()), Change::Renew).unwrap_err();
+        assert_eq!(contents(dir.path()), before, "{name}");
+    }
+}
+
+#[test]
 fn only_the_owner_can_read_a_key() {
     let dir = tempfile::tempdir().unwrap();
     issue(&wanted(dir.path()), Change::Renew).unwrap();

@@ -210,6 +210,7 @@ fn switch_on(config: &ClusterConfig) -> Result<String, Failure> {
         hint: Some(format!("the certificates are ready: add the line `{setting}` yourself")),
     };
     let before = fs::read_to_string(&config.path).map_err(|error| failure(error.to_string()))?;
+    let length = before.len() as u64;
     let line_end = if before.ends_with('\n') { "" } else { "\n" };
     let addition = format!("{line_end}{setting}\n");
     // A file in another style, such as JSON, cannot be extended by a line.
@@ -219,8 +220,11 @@ fn switch_on(config: &ClusterConfig) -> Result<String, Failure> {
         return Err(failure("the file has an unusual structure".to_owned()));
     }
     let file = OpenOptions::new().append(true).open(&config.path);
-    file.and_then(|mut file| file.write_all(addition.as_bytes()))
-        .map_err(|error| failure(error.to_string()))?;
+    // A full disk may take a part of the line, which would make the file invalid.
+    let append = |mut file: fs::File| {
+        file.write_all(addition.as_bytes()).or_else(|error| file.set_len(length).and(Err(error)))
+    };
+    file.and_then(append).map_err(|error| failure(error.to_string()))?;
     let mut out = format!("added `{setting}` to {path}\n");
     if has_data {
         out.push_str(
