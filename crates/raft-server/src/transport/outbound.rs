@@ -145,6 +145,9 @@ impl Dialer {
     async fn run(mut self) {
         let mut pause = PAUSE_MIN;
         let mut wanted = Some(Instant::now());
+        // The address at which the last stream broke, if its port was still open then. On a busy
+        // machine, a killed process can take long to close all its sockets.
+        let mut unexplained = None;
         for attempt in 0_usize.. {
             self.until_wanted(&mut wanted).await;
             self.choose_address(attempt);
@@ -156,13 +159,17 @@ impl Dialer {
                 _ => None,
             };
             self.me.numbers.note_mismatch(self.peer, mismatch);
+            let may_have_exited = unexplained.take().is_some_and(|address| address == self.address);
             let next = match broken {
                 Broken::Lost(_) => {
                     pause = PAUSE_MIN;
-                    self.examine().await;
+                    unexplained = (!self.examine().await).then(|| self.address.clone());
                     pause
                 }
                 Broken::Unreachable(_) => {
+                    if may_have_exited {
+                        self.examine().await;
+                    }
                     pause = (pause * 2).min(PAUSE_MAX);
                     pause
                 }
@@ -227,14 +234,16 @@ impl Dialer {
         self.address = addresses.into_iter().nth(position).unwrap_or_default();
     }
 
-    /// Tells the driver after a broken connection if the peer's process has exited.
-    async fn examine(&self) {
-        let Some(error) = refusal(|| TcpStream::connect(&self.address)).await else { return };
+    /// Tells the driver after a broken connection if the peer's process has exited, and returns
+    /// whether it has.
+    async fn examine(&self) -> bool {
+        let Some(error) = refusal(|| TcpStream::connect(&self.address)).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
         if self.gone.try_send(self.peer).is_err() {
             // The driver is busy, and will notice the missing heartbeats instead.
             tracing::debug!(node = %self.me.id, peer = %self.peer, "the driver is busy, and was not told about the exit of the peer's process");
         }
+        true
     }
 
     /// Logs why a stream ended, but not the same reason twice in a row.

@@ -300,8 +300,9 @@ async fn a_leader_waits_until_it_can_be_done_without() {
 /// The other nodes detect a killed leader by its closed connections, unless that is disabled.
 #[tokio::test]
 async fn a_killed_leader_is_noticed_by_its_sockets() {
-    for fast in [true, false] {
-        let more = format!("raft: {{fast_failover: {fast}}}\n");
+    // With a short timeout, a pause of the machine could start the election first.
+    for (fast, timeout) in [(true, "2s"), (false, "300-600ms")] {
+        let more = format!("raft: {{fast_failover: {fast}, election_timeout: {timeout}}}\n");
         let mut cluster = Cluster::with(3, &more);
         cluster.start_all();
         cluster.put("key", b"value").await;
