@@ -380,9 +380,17 @@ impl<S: StateMachine> Driver<S> {
     }
 
     fn publish(&mut self, events: Vec<Event>) {
-        if events.is_empty() {
-            return;
+        let before = self.view;
+        if !events.is_empty() {
+            self.on_events(events);
         }
+        self.view = self.view.among_members(self.replica.node());
+        if self.view != before {
+            self.inbox.ends.view.send_replace(self.view);
+        }
+    }
+
+    fn on_events(&mut self, events: Vec<Event>) {
         for event in &events {
             self.hearsay.note(event, self.replica.node().leader());
             match event {
@@ -399,13 +407,7 @@ impl<S: StateMachine> Driver<S> {
         if view.leader != self.view.leader {
             self.hearsay.on_new_leader();
         }
-        self.view = view.among_members(self.replica.node());
-        let view = self.view;
-        self.inbox.ends.view.send_if_modified(|published| {
-            let changed = *published != view;
-            *published = view;
-            changed
-        });
+        self.view = view;
     }
 
     fn on_completion(&mut self, done: Completion<S>) {

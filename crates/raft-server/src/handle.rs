@@ -149,6 +149,8 @@ pub(crate) struct NodeView {
     pub(crate) leader: Option<NodeId>,
     /// Whether this node belongs to the cluster.
     pub(crate) is_member: bool,
+    /// Whether the members include this node, but its data directory is not that of the member.
+    pub(crate) has_lost_data: bool,
     /// Whether this node was a member and no longer is.
     pub(crate) removed: bool,
     /// The entry with the active configuration.
@@ -235,6 +237,7 @@ impl NodeView {
             leader: node.leader(),
             removed: false,
             is_member: false,
+            has_lost_data: false,
             members_as_of: Index(0),
         };
         view.among_members(node)
@@ -247,8 +250,11 @@ impl NodeView {
         let left = !members.is_empty() && !members.contains(node.id());
         let members_as_of = node.membership_as_of().index;
         let removed = left || node.is_removed();
-        let is_member = !removed && node.membership().contains(node.id());
-        Self { is_member, removed, members_as_of, ..self }
+        let is_member = !removed && members.contains(node.id());
+        // A member that was added learns from its leader that its own disk is meant.
+        let is_replacement = !node.is_own_member() && members.is_voter(node.id());
+        let has_lost_data = is_member && (is_replacement || node.has_lost_entries());
+        Self { is_member, has_lost_data, removed, members_as_of, ..self }
     }
 }
 

@@ -38,6 +38,8 @@ const EVERY_DISK: LogId = LogId { term: Term(QUESTION_TERM_MIN), index: Index(QU
 pub enum Reachability {
     /// The peer's process has accepted the connection, which is still open.
     Connected,
+    /// The peer's port accepts connections, but its process says nothing. It may be frozen.
+    Silent,
     /// The peer's machine has refused the connection, because no process listens.
     Refused,
     /// The attempt has not ended, or has failed for another reason.
@@ -137,7 +139,7 @@ impl<S: StateMachine> Replica<S> {
     pub fn note_reachability(&mut self, of: impl Fn(NodeId) -> Reachability) {
         for (&id, founder) in self.founding.iter_mut().flat_map(|it| &mut it.founders) {
             founder.reachability = of(id);
-            if founder.reachability == Reachability::Connected {
+            if matches!(founder.reachability, Reachability::Connected | Reachability::Silent) {
                 founder.note_running();
             }
         }

@@ -5,6 +5,7 @@ use raft_replica::{Reachability, StateMachine};
 
 use super::Driver;
 use super::requests::tell;
+use crate::handle::NodeView;
 use crate::http::{Checkup, Vitals};
 
 /// The information from leaders about the end of the log.
@@ -67,15 +68,11 @@ impl<S: StateMachine> Driver<S> {
             |leader| self.outlets.peers.reachability(leader) == Reachability::Connected;
         let follows =
             HEARTBEATS_MIN <= self.hearsay.heartbeats && status.leader.is_some_and(hears_node);
-        let (node, is_member) =
-            (self.replica.node(), !status.removed && status.membership.contains(self.me));
-        // A member that was added learns from its leader that its own disk is meant.
-        let is_replacement = !node.is_own_member() && !status.is_learner;
+        let NodeView { is_member, has_lost_data, .. } = self.view;
         let vitals = Vitals {
             stopping: self.stopping.is_some(),
             is_member,
-            is_ignored: is_member
-                && (is_replacement || node.has_lost_entries() || self.hearsay.is_ignored()),
+            is_ignored: has_lost_data || (is_member && self.hearsay.is_ignored()),
             has_leader: leads || follows,
             // Every leader appends an entry, so an empty state is never up to date.
             committed: status

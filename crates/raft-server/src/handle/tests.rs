@@ -9,6 +9,7 @@ fn handle() -> (Handle, DriverChannels) {
         leader: None,
         removed: false,
         is_member: true,
+        has_lost_data: false,
         members_as_of: Index(1),
     };
     Handle::new(view, (1 << 20, usize::MAX), Arc::default())

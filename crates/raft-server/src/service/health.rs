@@ -14,7 +14,7 @@ use crate::handle::NodeView;
 /// Only the leader serves this name, so that a load balancer can send writes to the leader.
 const LEADER_SERVICE: &str = "raft.Leader";
 
-/// A node serves all its services while it is a member and does not stop.
+/// A node serves all its services while it is a member, has its data and does not stop.
 #[derive(Clone, Debug)]
 pub(crate) struct HealthService {
     /// The names of the node's services.
@@ -28,7 +28,9 @@ impl HealthService {
         let view = *self.view.borrow();
         let serves = match service {
             LEADER_SERVICE => view.role == RoleName::Leader,
-            _ if service.is_empty() || self.services.contains(&service) => view.is_member,
+            _ if service.is_empty() || self.services.contains(&service) => {
+                view.is_member && !view.has_lost_data
+            }
             _ => return ServingStatus::ServiceUnknown,
         };
         if serves && !self.stop.is_cancelled() {

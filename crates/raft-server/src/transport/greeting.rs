@@ -17,6 +17,7 @@ use tonic::codegen::http::uri::{Authority, PathAndQuery};
 
 use super::security::Security;
 use super::signed::Signed;
+use super::socket::Socket;
 use super::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -38,15 +39,12 @@ pub(crate) struct Answer {
     pub(crate) address: SocketAddr,
 }
 
-/// Opens a stream to the node `whom`, or to any node, at `address`. Also returns the address of the
-/// connection.
+/// Opens a stream on a connection to the node at `address`.
 pub(super) async fn open(
-    security: &Security,
-    (address, whom): (&str, Option<NodeId>),
+    socket: Socket,
+    address: &str,
     message_bytes_max: usize,
-) -> Result<(BidiStream, SocketAddr), Box<dyn Error + Send + Sync>> {
-    let socket = security.connect(address, whom).await?;
-    let remote = socket.peer_addr()?;
+) -> Result<BidiStream, Box<dyn Error + Send + Sync>> {
     let options = client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -55,17 +53,19 @@ pub(super) async fn open(
     };
     let authority = Authority::try_from(address)?;
     let channel = Channel::open(socket, authority, options).await?;
-    Ok((channel.talk(STREAM, message_bytes_max).await?, remote))
+    Ok(channel.talk(STREAM, message_bytes_max).await?)
 }
 
 /// Finds out which process answers at `address`, without announcing this node. Returns `None` if no
 /// node answers in time.
 pub(crate) async fn ask(security: &Security, address: &str) -> Option<Answer> {
     let answer = async {
-        let (mut talk, address) = open(security, (address, None), GREETING_BYTES_MAX).await.ok()?;
+        let socket = security.connect(address, None).await.ok()?;
+        let remote = socket.peer_addr().ok()?;
+        let mut talk = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
         let Signed { message, process, .. } = next_notice(&mut talk).await?.ok()?;
         let speaker = speaker(&message, &process);
-        Some(Answer { cluster: ClusterId(message.cluster), speaker, address })
+        Some(Answer { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
     timeout(ASK_TIMEOUT, answer).await.ok().flatten()
 }

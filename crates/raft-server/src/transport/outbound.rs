@@ -13,6 +13,7 @@ use futures_util::StreamExt as _;
 use raft_api::convert::OutgoingFrame;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{NodeId, Place};
+use raft_replica::Reachability;
 use raft_rpc::tls::TlsError;
 use raft_rpc::{BidiStream, Disconnected};
 use tokio::net::TcpStream;
@@ -82,6 +83,8 @@ enum Broken {
     Unwanted,
 }
 
+/// Time limit for the handshakes and the peer's first notice. It ends before the keepalive closes the
+/// connection.
 const GREETING_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A peer can refuse a stream only after it knows the caller. If it does not refuse within this
@@ -275,7 +278,7 @@ impl Dialer {
 
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> Broken {
-        self.outbox.set_refused(false);
+        self.outbox.forget_refusal();
         let (mut talk, process, heard) = match self.greet(&self.address).await {
             Ok((talk, Signed { message, process, .. })) => {
                 (talk, process.clone(), self.floor.reached(speaker(&message, &process)))
@@ -297,23 +300,45 @@ impl Dialer {
     /// Opens a stream to this address, and checks that the peer answers there.
     async fn greet(&self, address: &str) -> Result<(BidiStream, Signed<pb::PeerNotice>), Broken> {
         let unreachable = |why: &str| Broken::Unreachable(why.to_owned());
-        let opening = open(&self.me.security, (address, Some(self.peer)), self.frame_bytes_max);
-        let opened =
-            timeout(CONNECT_TIMEOUT, opening).await.map_err(|_late| unreachable("timeout"))?;
-        self.outbox.set_refused(opened.as_ref().is_err_and(|it| self.is_not_listening(&**it)));
-        let (mut talk, _) = opened.map_err(|error| match TlsError::find(&*error) {
-            Some(refused) => Broken::Refused(refused.to_string()),
-            None => Broken::Unreachable(innermost(&*error)),
+        // A timeout changes nothing: the port of a frozen process accepts no more connections when its
+        // backlog is full.
+        let connected = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
+        let stream = connected.map_err(|_late| unreachable("timeout"))?.map_err(|error| {
+            let is_refused = self.is_not_listening(&error);
+            let port = if is_refused { Reachability::Refused } else { Reachability::Unknown };
+            self.outbox.note_port(port);
+            unreachable(&innermost(&error))
         })?;
-        let greeting = timeout(GREETING_TIMEOUT, next_notice(&mut talk))
-            .await
-            .map_err(|_late| unreachable("the peer did not identify itself in time"))?
-            .ok_or_else(|| {
-                unreachable("the peer closed the connection before it identified itself")
-            })?
-            .map_err(|status| Broken::Unreachable(in_words(&status)))?;
+        // Only the timeout shows a silent process. A proxy also accepts connections for a process that
+        // does not run, but then closes them.
+        let greeted = timeout(GREETING_TIMEOUT, self.read_greeting(stream, address)).await;
+        let port = if greeted.is_err() { Reachability::Silent } else { Reachability::Unknown };
+        self.outbox.note_port(port);
+        let (talk, greeting) =
+            greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
         self.check(&greeting).map_err(Broken::Refused)?;
         Ok((talk, greeting))
+    }
+
+    /// Opens a stream on a new connection, and waits for the peer's first notice.
+    async fn read_greeting(
+        &self,
+        stream: TcpStream,
+        address: &str,
+    ) -> Result<(BidiStream, Signed<pb::PeerNotice>), Broken> {
+        let broken = |error: &(dyn Error + 'static)| match TlsError::find(error) {
+            Some(refused) => Broken::Refused(refused.to_string()),
+            None => Broken::Unreachable(innermost(error)),
+        };
+        let socket = self.me.security.secure(stream, address, Some(self.peer)).await;
+        let opened = open(socket.map_err(|it| broken(&it))?, address, self.frame_bytes_max).await;
+        let mut talk = opened.map_err(|it| broken(&*it))?;
+        let why = match next_notice(&mut talk).await {
+            Some(Ok(greeting)) => return Ok((talk, greeting)),
+            Some(Err(status)) => in_words(&status),
+            None => "the peer closed the connection before it identified itself".to_owned(),
+        };
+        Err(Broken::Unreachable(why))
     }
 
     /// Opens a stream to the IP address from which the peer has connected, after its host name has
@@ -322,7 +347,7 @@ impl Dialer {
     async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, Heard)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
         // A refusal at an outdated address says nothing about the peer.
-        self.outbox.set_refused(false);
+        self.outbox.forget_refusal();
         let (talk, Signed { message, process, .. }) =
             self.greet(&address.to_string()).await.ok()?;
         if message.incarnation != incarnation.0 {
@@ -345,9 +370,9 @@ impl Dialer {
 
     /// Whether an error shows that the peer's process does not listen. If the peer has several
     /// addresses, it may listen at another one.
-    fn is_not_listening(&self, error: &(dyn Error + 'static)) -> bool {
+    fn is_not_listening(&self, error: &io::Error) -> bool {
         let book = self.address_book.borrow();
-        error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::ConnectionRefused)
+        error.kind() == io::ErrorKind::ConnectionRefused
             && book.peer_addresses(self.peer).len() == 1
             && book.detour(self.peer, &self.address).is_none()
     }

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
@@ -24,8 +24,6 @@ pub(crate) struct Outbox {
     wake_dialer: Notify,
     /// Notified when a message is dropped because there is no connection to the peer.
     missed: Notify,
-    /// Whether the peer's port refused the last connection, and no attempt has begun since.
-    is_refused: AtomicBool,
 }
 
 #[derive(Debug, Default)]
@@ -42,6 +40,8 @@ struct OutboxState {
     /// The number of connections so far, so that the task of an old connection takes no messages of
     /// a new connection.
     generation: u64,
+    /// What the dialer knows about the peer's port while there is no connection.
+    port: Reachability,
     /// The task to wake when a message is added.
     waker: Option<Waker>,
 }
@@ -105,7 +105,7 @@ impl Outbox {
     /// Accepts messages, because the peer is connected and its identity is checked.
     pub(crate) fn open(&self) {
         let mut state = self.lock();
-        state.open = true;
+        (state.open, state.port) = (true, Reachability::Unknown);
         let plea = state.plea.take();
         drop(state);
         if let Some(plea) = plea {
@@ -131,20 +131,23 @@ impl Outbox {
         self.lock().open
     }
 
-    /// Stores whether the peer's port refuses connections.
-    pub(crate) fn set_refused(&self, is_refused: bool) {
-        self.is_refused.store(is_refused, Ordering::Relaxed);
+    /// Stores the result of a failed attempt to connect.
+    pub(crate) fn note_port(&self, port: Reachability) {
+        self.lock().port = port;
+    }
+
+    /// Notes that a new attempt to connect begins. An earlier refusal says nothing about it.
+    pub(crate) fn forget_refusal(&self) {
+        let mut state = self.lock();
+        if state.port == Reachability::Refused {
+            state.port = Reachability::Unknown;
+        }
     }
 
     /// The result of the last attempt to connect.
     pub(crate) fn reachability(&self) -> Reachability {
-        if self.is_open() {
-            Reachability::Connected
-        } else if self.is_refused.load(Ordering::Relaxed) {
-            Reachability::Refused
-        } else {
-            Reachability::Unknown
-        }
+        let state = self.lock();
+        if state.open { Reachability::Connected } else { state.port }
     }
 
     /// The number of messages since the start, including dropped messages.
@@ -173,7 +176,7 @@ impl Outbox {
     fn shut(&self) -> u64 {
         let mut state = self.lock();
         let (generation, plea) = (state.generation + 1, state.plea.take());
-        let new = OutboxState { plea, generation, ..OutboxState::default() };
+        let new = OutboxState { plea, generation, port: state.port, ..OutboxState::default() };
         let old = std::mem::replace(&mut *state, new);
         drop(state);
         // Wakes the task of the old connection, so that it ends.

@@ -17,7 +17,7 @@ use raft_rpc::tls::{Credentials, TlsError, few_days_until};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::WatchStream;
 
 use super::socket::Socket;
@@ -54,6 +54,9 @@ const EXPIRING_MAX: usize = 256;
 
 /// The interval at which a node compares the files with the certificates in use.
 const REREAD: Duration = Duration::from_secs(2);
+
+/// After this time, a node reports that it still waits for these files.
+const READ_MAX: Duration = Duration::from_secs(4);
 
 /// The other end of an accepted connection.
 #[derive(Clone, Debug, Default)]
@@ -111,24 +114,36 @@ impl Security {
             warned = tls.warn_of_expiry(warned.as_ref());
             sleep(REREAD).await;
             let (reader, file) = (Arc::clone(&tls), cluster_file.clone());
-            let id = tls.id;
             // The files may be on a network disk that does not answer, so another thread reads them.
-            let read = spawn_blocking(move || reader.reread(&file)).await;
+            let mut reading = spawn_blocking(move || reader.reread(&file));
+            let read = match timeout(READ_MAX, &mut reading).await {
+                Ok(read) => read,
+                Err(_late) => {
+                    let (file, dir) = (cluster_file.display(), tls.files.dir.display());
+                    tls.note_reload(format!("reading {file} or a file in {dir} does not end"));
+                    reading.await
+                }
+            };
             let Ok((has_changed, error)) = read else { return }; // The node is stopping.
             if has_changed {
-                tracing::info!(node = %id, "uses new certificates or rights of clients");
+                tracing::info!(node = %tls.id, "uses new certificates or rights of clients");
             }
-            let mut last_error = tls.reload_error.lock().unwrap_or_else(PoisonError::into_inner);
-            if !error.is_empty() && *last_error != error {
-                tracing::warn!(node = %id, error, "keeps the old certificates or rights");
-            }
-            *last_error = error;
+            tls.note_reload(error);
         }
     }
 
     /// Connects to a node, and checks that its certificate belongs to `whom`, or to any node.
     pub(crate) async fn connect(&self, address: &str, whom: Option<NodeId>) -> io::Result<Socket> {
-        let stream = TcpStream::connect(address).await?;
+        self.secure(TcpStream::connect(address).await?, address, whom).await
+    }
+
+    /// Like [`Security::connect`], for a connection that is open already.
+    pub(crate) async fn secure(
+        &self,
+        stream: TcpStream,
+        address: &str,
+        whom: Option<NodeId>,
+    ) -> io::Result<Socket> {
         let Some(tls) = &self.0 else { return Socket::new(stream) };
         let cluster = &tls.files.name;
         let name = whom.map_or_else(|| of_any_node(cluster), |id| of_node(cluster, id.0));
@@ -250,6 +265,15 @@ impl NodeTls {
         if warned.len() < EXPIRING_MAX && warned.insert(client.to_owned()) {
             tracing::warn!(node = %self.id, client, days, "the certificate of a client expires soon");
         }
+    }
+
+    /// Stores why the node cannot use the present files, and logs a new reason. `error` is empty if it can.
+    fn note_reload(&self, error: String) {
+        let mut last_error = self.reload_error.lock().unwrap_or_else(PoisonError::into_inner);
+        if !error.is_empty() && *last_error != error {
+            tracing::warn!(node = %self.id, error, "keeps the old certificates or rights");
+        }
+        *last_error = error;
     }
 
     /// Reads the files again. Returns whether the node uses anything new, and the problems of the

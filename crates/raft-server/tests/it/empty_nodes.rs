@@ -1,12 +1,16 @@
 //! No node with an empty data directory passes for the cluster.
 
 use std::process::Command;
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
 
 use crate::http::get;
 use crate::scrape::Scrape;
-use crate::support::{Cluster, server, until};
+use crate::support::{Cluster, connect, server, until};
 
 const IGNORED: &str = "the node has lost data, and counts for no majority";
 
@@ -32,9 +36,9 @@ fn lose_disk(cluster: &mut Cluster, id: u64) {
     cluster.forget_log(id);
 }
 
-/// The node with the data answers only after the others have wanted to elect a leader.
+/// The node with the data is frozen for longer than the others wait for a node that is off.
 #[tokio::test]
-async fn two_empty_nodes_wait_for_a_slow_third() {
+async fn two_empty_nodes_wait_for_a_frozen_third() {
     let mut cluster = with_data().await;
     let survivor = cluster.leader().await;
     let lost: Vec<u64> = cluster.ids().filter(|&id| id != survivor).collect();
@@ -48,6 +52,7 @@ async fn two_empty_nodes_wait_for_a_slow_third() {
     for &id in &lost {
         is_told(&cluster, id, "not forming a new cluster").await;
     }
+    tokio::time::sleep(Duration::from_secs(8)).await;
     cluster.signal(survivor, Signal::SIGCONT);
     for &id in &lost {
         is_told(&cluster, id, "a peer knows another data directory").await;
@@ -71,6 +76,9 @@ async fn a_node_that_lost_its_disk_is_not_ready() {
         .await;
         let metrics = Scrape::of(&cluster, lost).await;
         assert_eq!(["raft_has_leader", "raft_is_voter"].map(|it| metrics.count(it, &[])), [0, 0]);
+        let mut health = HealthClient::new(connect(&cluster.client_address(lost)).await);
+        let answer = health.check(HealthCheckRequest::default()).await.unwrap();
+        assert_eq!(answer.get_ref().status(), ServingStatus::NotServing);
         cluster.kill(lost);
     }
 }

@@ -107,7 +107,7 @@ impl World {
         let now_us = self.env.now_us;
         match rng.between(0, 4) {
             0 => self.env.network.clog(survivor, now_us + silence_us),
-            1 => drop(self.on_host(survivor, |host, env| host.pause(env, silence_us))),
+            1 => drop(self.on_host(survivor, |host, env| host.pause(env, answerless_us))),
             2 => self.cut_off(&BTreeSet::from([survivor]), Span(silence_us)),
             3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(answerless_us)),
             _ => drop(self.on_host(survivor, |host, _| host.stall(now_us + answerless_us))),
@@ -123,9 +123,8 @@ impl World {
         }
         let of = |(&id, peer): (&NodeId, &Host)| {
             let reachability = match peer.replica() {
-                _ if self.env.network.is_cut(at, id) || peer.is_paused(&self.env) => {
-                    Reachability::Unknown
-                }
+                _ if self.env.network.is_cut(at, id) => Reachability::Unknown,
+                Some(_) if peer.is_paused(&self.env) => Reachability::Silent,
                 Some(_) => Reachability::Connected,
                 None => Reachability::Refused,
             };
