@@ -12,6 +12,9 @@ use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
 
 use crate::rng::Rng;
 
+/// The time within which all members must agree after all faults and all client operations have ended.
+pub(crate) const CONVERGENCE_US: u64 = 30_000_000;
+
 /// The maximum number of machines of a cluster.
 const MACHINES_MAX: u64 = 7;
 
@@ -227,19 +230,26 @@ impl Scenario {
         scenario.draw_quota();
         scenario.draw_slow_machine();
         scenario.draw_level();
-        // In this combination, the largest snapshots would travel in the smallest chunks over the
-        // worst links or between the slowest disks. That would take half of the time that the
-        // members have to agree, and a second leader could not begin again in time.
-        let has_worst_links = scenario.loss_permille == 200 && scenario.delay_us.1 == 8_000;
-        if scenario.padding == 3_000 && (has_worst_links || scenario.write_us.1 == 30_000) {
-            let piece = &mut scenario.template.core.snapshot_chunk_bytes;
-            *piece = (*piece).max(300);
-        }
         if !scenario.is_fit_for_many() {
             scenario.clients.retain(|&number| number <= 4);
         }
+        scenario.enlarge_chunks();
         scenario.settle();
         scenario
+    }
+
+    /// Enlarges the chunks of snapshots until a transfer takes at most half of the time that the members
+    /// have to agree, so that a second leader can begin again. A leader sends one chunk at a time.
+    fn enlarge_chunks(&mut self) {
+        // The sessions of a client keep about three answers with a value.
+        let size = (self.keys + 3 * self.clients.len() as u64) * self.padding as u64;
+        // On average, two messages, two operations of disks, their notices, and repetitions after losses.
+        let repetitions_us = self.loss_permille * 200;
+        let round_us =
+            self.delay_us.1 + self.write_us.0 + self.write_us.1 + self.notice_us.1 + repetitions_us;
+        let needed = usize::try_from(size * round_us / (CONVERGENCE_US / 2)).unwrap_or(usize::MAX);
+        let chunk = &mut self.template.core.snapshot_chunk_bytes;
+        *chunk = needed.max(*chunk);
     }
 
     /// Draws a quota that the data reaches. Most seeds have none.

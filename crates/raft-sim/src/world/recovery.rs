@@ -10,14 +10,12 @@ use crate::host::{End, Host};
 use crate::invariants::Violation;
 use crate::plan::Recovery;
 use crate::rng::Rng;
+use crate::scenario::CONVERGENCE_US;
 use crate::sometimes::Mark;
 use crate::word::Salt;
 
 /// The time within which restored nodes must complete a write and leave every joint configuration.
 const RECOVERY_US: u64 = 30_000_000;
-/// The time within which all members must agree after all faults and all client operations have
-/// ended.
-const CONVERGENCE_US: u64 = 30_000_000;
 
 impl World {
     /// Ends the faults: first for a majority only, if the plan says so, and then for all nodes.

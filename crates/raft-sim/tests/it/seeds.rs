@@ -43,11 +43,11 @@ fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
     assert!(missing.is_empty(), "never happened: {missing:?}\n{sometimes}");
 }
 
-/// This seed once sent a snapshot of 24 KB in chunks of 60 bytes between the slowest disks, which took
-/// 20 s for each leader.
+/// These seeds draw snapshots of 20 KB, the smallest chunks and the slowest disks. In chunks of 60 bytes, a
+/// transfer would take 20 to 33 s.
 #[test]
 fn a_drawn_snapshot_can_arrive_in_time() {
-    batch(&[19_223]);
+    batch(&[8_817, 19_223]);
 }
 
 #[test]
