@@ -136,7 +136,7 @@ pub(super) fn check(
     let rules = access.map(|access| access_rules(source, access)).transpose()?;
     if rules.is_some() && !matches!(mode, TlsMode::On(_)) {
         let error = source.error(&[Key("access")], "rights need TLS, which identifies the clients");
-        return Err(error.with_hint("`raft-server certs` creates certificates and adds `tls`"));
+        return Err(error.with_hint("add `tls: {dir: certs}`, and run `raft-server certs`"));
     }
     Ok((mode, rules))
 }

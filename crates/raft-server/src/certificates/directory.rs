@@ -3,6 +3,7 @@
 //! All changes are collected first. So an error in any file leaves the whole directory as it was, and
 //! a single check protects the private keys from every change.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
@@ -27,23 +28,37 @@ impl Directory {
     pub(super) fn open(path: &Path) -> Result<Self, IssueError> {
         let lock = fs::create_dir_all(path).and_then(|()| File::open(path)).map_err(at(path))?;
         lock.lock().map_err(at(path))?;
-        Ok(Self { path: path.to_owned(), _lock: lock, planned: Vec::new() })
+        let mut directory = Self { path: path.to_owned(), _lock: lock, planned: Vec::new() };
+        for owner in directory.names_before(".key")? {
+            if let Some(certificate) = directory.prepared_certificate(&owner) {
+                directory.plan(&format!("{owner}.crt"), certificate);
+            }
+        }
+        Ok(directory)
+    }
+
+    /// The certificate for a key, if an earlier process has replaced the key and ended before it
+    /// replaced the certificate.
+    fn prepared_certificate(&self, owner: &str) -> Option<String> {
+        let target = target_of(&self.path(&format!("{owner}.crt"))).ok()?;
+        let prepared = read(&Replacement::beside(&target)).ok()??;
+        let key = Key::read(&self.read(&format!("{owner}.key")).ok()??).ok()?;
+        let fits = key.belongs_to(StoredCertificate::all(&prepared).ok()?.first()?);
+        String::from_utf8(prepared).ok().filter(|_| fits)
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.path.join(name)
     }
 
-    /// The names of the existing files with this ending, without it.
-    pub(super) fn names_before(&self, ending: &str) -> Result<Vec<String>, IssueError> {
-        let mut names = Vec::new();
+    /// The names of the existing and planned files with this ending, without it.
+    pub(super) fn names_before(&self, ending: &str) -> Result<BTreeSet<String>, IssueError> {
+        let mut names: Vec<String> = self.planned.iter().map(|(name, _)| name.clone()).collect();
         for entry in fs::read_dir(&self.path).map_err(at(&self.path))? {
-            let name = entry.map_err(at(&self.path))?.file_name();
-            let name = name.to_str().and_then(|name| name.strip_suffix(ending));
-            names.extend(name.filter(|name| !name.starts_with('.')).map(str::to_owned));
+            names.extend(entry.map_err(at(&self.path))?.file_name().into_string());
         }
-        names.sort();
-        Ok(names)
+        let owners = names.iter().filter_map(|name| name.strip_suffix(ending));
+        Ok(owners.filter(|name| !name.starts_with('.')).map(str::to_owned).collect())
     }
 
     /// The content of a file after the planned changes. `None` if there is no such file.
@@ -81,18 +96,16 @@ impl Directory {
         let mut replacements: Vec<Replacement> = Vec::new();
         let authority = self.path(CA_KEY).canonicalize().ok();
         for (path, (name, content)) in paths.iter().zip(&self.planned) {
-            // A link may lead to a safer disk, so the new content goes to its target.
-            let target = if path.is_symlink() || path.exists() {
-                path.canonicalize()
-            } else {
-                Ok(path.clone())
-            };
-            let target = target.map_err(at(path))?;
+            let target = target_of(path).map_err(at(path))?;
             let is_authority = name != CA_KEY && authority.as_ref() == Some(&target);
             if is_authority || replacements.iter().any(|other| other.target == target) {
                 return Err(at(path)(io::Error::other("another name leads to the same file")));
             }
             replacements.push(Replacement::prepare(target, content).map_err(at(path))?);
+        }
+        // If a key is replaced and its certificate is not, the next call needs the prepared one.
+        for replacement in &mut replacements {
+            replacement.is_kept = true;
         }
         for replacement in &replacements {
             replacement.finish().map_err(at(&replacement.target))?;
@@ -105,7 +118,16 @@ fn at(path: &Path) -> impl Fn(io::Error) -> IssueError {
     move |error| IssueError::File { path: path.to_owned(), error }
 }
 
+/// The file that gets the new content for this path. A link may lead to a safer disk, so it stays.
+fn target_of(path: &Path) -> io::Result<PathBuf> {
+    if path.is_symlink() || path.exists() { path.canonicalize() } else { Ok(path.to_owned()) }
+}
+
 fn read(path: &Path) -> Result<Option<Vec<u8>>, IssueError> {
+    // Reading a pipe would wait for ever.
+    if path.metadata().is_ok_and(|it| !it.is_file()) {
+        return Err(at(path)(io::Error::other("it is not a regular file")));
+    }
     match fs::read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         read => read.map(Some).map_err(at(path)),
@@ -124,14 +146,21 @@ pub(super) fn has_only_keys_of(content: &[u8], own: &[StoredCertificate]) -> boo
 struct Replacement {
     new: PathBuf,
     target: PathBuf,
+    /// Whether the new file stays after an error.
+    is_kept: bool,
 }
 
 impl Replacement {
+    /// The path of the new file for a target.
+    fn beside(target: &Path) -> PathBuf {
+        let name = target.file_name().unwrap_or_default().to_string_lossy();
+        target.with_file_name(format!(".{name}.new"))
+    }
+
     /// Writes the new file. If it replaces none and has a private key, only its owner can read it.
     fn prepare(target: PathBuf, content: &str) -> io::Result<Self> {
-        let name = target.file_name().unwrap_or_default().to_string_lossy();
-        let replacement = Self { new: target.with_file_name(format!(".{name}.new")), target };
-        let Self { new, target } = &replacement;
+        let replacement = Self { new: Self::beside(&target), target, is_kept: false };
+        let Self { new, target, .. } = &replacement;
         match fs::remove_file(new) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => (),
@@ -157,8 +186,9 @@ impl Replacement {
 
 impl Drop for Replacement {
     fn drop(&mut self) {
-        // After `finish`, the file does not exist. The next call removes a file that stays.
-        drop(fs::remove_file(&self.new));
+        if !self.is_kept {
+            drop(fs::remove_file(&self.new));
+        }
     }
 }
 

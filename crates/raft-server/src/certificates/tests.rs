@@ -175,6 +175,34 @@ fn a_link_does_not_replace_the_key_of_the_authority() {
     }
 }
 
+/// The directory is as a kill leaves it between two renames, at the creation or at a renewal.
+#[test]
+fn a_call_completes_a_pair_whose_replacement_was_interrupted() {
+    for is_renewal in [false, true] {
+        let dir = tempfile::tempdir().unwrap();
+        let (wanted, path) = (wanted(dir.path()), |name| dir.path().join(name));
+        issue(&wanted, Change::Renew).unwrap();
+        let old = fs::read(path("n2.crt")).unwrap();
+        issue(&wanted, Change::AddAuthority).unwrap();
+        issue(&wanted, Change::Renew).unwrap();
+        let complete = contents(dir.path());
+        fs::rename(path("n2.crt"), path(".n2.crt.new")).unwrap();
+        if is_renewal {
+            fs::write(path("n2.crt"), old).unwrap();
+        }
+        assert_eq!(names(&issue(&wanted, Change::Renew).unwrap()), ["n2.crt"]);
+        assert_eq!(contents(dir.path()), complete);
+    }
+}
+
+#[test]
+fn a_prepared_certificate_for_another_key_is_not_used() {
+    let dir = tempfile::tempdir().unwrap();
+    issue(&wanted(dir.path()), Change::Renew).unwrap();
+    fs::copy(dir.path().join("n1.crt"), dir.path().join(".n2.crt.new")).unwrap();
+    assert!(issue(&wanted(dir.path()), Change::Renew).unwrap().written.is_empty());
+}
+
 #[test]
 fn only_the_owner_can_read_a_key() {
     let dir = tempfile::tempdir().unwrap();
