@@ -231,7 +231,7 @@ impl Serve {
         logging::init(self.log_level, self.log_format)
             .map_err(|error| Failure { error, hint: None })?;
         if let Err(error) = exit_file {
-            tracing::warn!(%error, "could not create the file of RAFT_EXIT_FILE: continuing without it");
+            tracing::warn!(%error, "cannot use the file of RAFT_EXIT_FILE: continuing without it");
         }
         let dial = ways(id, self.dial)?;
         let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 use std::fs::File;
-use std::io::{self, Write as _};
+use std::io::{self, Read as _, Write as _};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::Duration;
@@ -95,11 +95,23 @@ pub(crate) fn lacks_descriptors(error: &io::Error) -> bool {
     matches!(error.raw_os_error().map(Errno::from_raw), Some(Errno::EMFILE | Errno::ENFILE))
 }
 
-/// Creates or empties the file for the cause of an exit, if the environment names one.
+/// Creates or empties the file for the cause of an exit, if the environment names one. Refuses a file
+/// with other content.
 pub(crate) fn open_exit_file() -> io::Result<()> {
+    const BEGINNING: &[u8] = br#"{"cause":"#;
     let path = std::env::var_os("RAFT_EXIT_FILE").filter(|path| !path.is_empty());
     let Some(path) = path else { return Ok(()) };
-    *EXIT_FILE.lock().unwrap_or_else(PoisonError::into_inner) = Some(File::create(path)?);
+    // A pipe that is also opened for reading does not wait for another reader.
+    let file = File::options().read(true).append(true).create(true).open(path)?;
+    if file.metadata()?.is_file() {
+        let mut content = Vec::new();
+        (&file).take(BEGINNING.len() as u64).read_to_end(&mut content)?;
+        if !BEGINNING.starts_with(&content) {
+            return Err(io::Error::other("it contains something else than the cause of an exit"));
+        }
+        file.set_len(0)?;
+    }
+    *EXIT_FILE.lock().unwrap_or_else(PoisonError::into_inner) = Some(file);
     Ok(())
 }
 

@@ -245,7 +245,7 @@ impl ServiceContext {
         }
         let quota = ByteSize(self.node.budget.quota);
         format!(
-            "the write would exceed the quota of {quota} for all keys and values {OVER_QUOTA}: nothing was written"
+            "the write would exceed the quota of {quota} for all keys, values and their overhead {OVER_QUOTA}: nothing was written"
         )
     }
 

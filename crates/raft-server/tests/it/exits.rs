@@ -79,3 +79,13 @@ async fn the_exit_file_names_the_cause() {
     start_reporting(&mut cluster, server(&config, 1));
     assert_eq!(exit(&mut cluster).await, (Some(2), json!("damaged")));
 }
+
+#[tokio::test]
+async fn the_exit_file_replaces_no_other_content() {
+    let mut cluster = Cluster::new(1);
+    let (path, config) = (cluster.dir.path().join("exit"), cluster.config());
+    std::fs::write(&path, "something else").unwrap();
+    start_reporting(&mut cluster, server(&config, 9));
+    assert_eq!(cluster.ended(1).await.code(), Some(2));
+    assert_eq!(std::fs::read_to_string(&path).unwrap(), "something else");
+}
