@@ -1,6 +1,7 @@
 //! `upgrade`
 
-use raft_client::{ClientError, UpgradeError, Upgraded};
+use futures_util::future::join_all;
+use raft_client::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
 use serde_json::json;
 
 use super::failure::{DEADLINE, REFUSED};
@@ -28,6 +29,9 @@ impl Upgrade {
             context.client.upgrade(within).await.map_err(failed)?;
         let has_new_rules = rules_before < rules;
         let changed = level_before < level || has_new_rules;
+        if !changed {
+            check_leader_is_newest(&context.client, level, rules).await?;
+        }
         if context.format == Format::Json {
             return Ok(Done::with(line(&json!({
                 "schema": "raft-upgrade/1",
@@ -48,6 +52,17 @@ impl Upgrade {
         let nothing = || format!("nothing to do: the cluster is at level {level} already\n");
         Ok(Done::with(if changed { text } else { nothing() }))
     }
+}
+
+/// Fails if a member supports more than the cluster uses. A leader with the old program cannot notice
+/// this, and reports that nothing is to do.
+async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Result<(), Failure> {
+    let members = client.get_configuration().await.unwrap_or_default().members;
+    let identities = join_all(members.iter().map(|it| client.identity(&it.client_addr))).await;
+    let is_newer = |it: &NodeIdentity| level < it.level_max || (0 < rules && rules < it.rules_max);
+    let Some(newer) = identities.into_iter().flatten().find(is_newer) else { return Ok(()) };
+    let message = format!("the leader runs an older program than n{}", newer.node);
+    Err(failed(UpgradeError::Refused { message }))
 }
 
 fn failed(error: UpgradeError) -> Failure {
