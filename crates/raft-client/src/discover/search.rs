@@ -98,6 +98,13 @@ impl Directory {
             }
             first_answer.get_or_insert_with(Instant::now);
         }
+        // A search that the operation's deadline cuts short does not show that the other nodes are gone.
+        if !asked.is_empty() && within < self.options.attempt_timeout && self.allegiance.is_chosen()
+        {
+            let mut candidates = std::mem::take(&mut search.candidates);
+            candidates.retain(|(_, identity)| search.is_ours(identity));
+            search.candidates = candidates;
+        }
         search.end()
     }
 
@@ -167,7 +174,10 @@ impl Directory {
             return Err(heard.conflict(reasons));
         }
         answers.retain(|(answer, node)| answer.removed || is_chosen(&heard, &choice, node));
-        for (answer, _) in &answers {
+        // Without an id, only the late answer of another node may show that a node is of another cluster.
+        let has_heard_enough = silent.is_empty() || self.allegiance.cluster_id() != 0;
+        for (answer, _) in answers.iter().filter(|(_, it)| has_heard_enough || heard.is_backed(it))
+        {
             self.note_members(answer);
         }
         let rank = |answer: &pb::GetConfigurationResponse| {
