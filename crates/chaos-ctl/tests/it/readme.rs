@@ -50,7 +50,8 @@ fn plan(command: &str) -> Plan {
             let command = command.trim_end_matches(" &");
             Plan::Beside(command.replace("configs/cluster.yaml", "$RAFT_CONFIG"))
         }
-        _ if command.contains("chaos-ctl up") => Plan::Background(command.to_owned()),
+        // A kill just before the interruption would leave the cluster degraded.
+        _ if command.contains("chaos-ctl up") => Plan::Background(command.replace("15-30s", "1h")),
         _ if command.contains("chaos-ctl run") && !command.contains(" list") => {
             Plan::Run(format!("{command} --rounds 1 --dir $RAFT_RUN_DIR"))
         }

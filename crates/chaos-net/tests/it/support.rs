@@ -77,7 +77,10 @@ impl Lab {
 
     /// Closes the target's port and its idle connections.
     pub(crate) fn down(&mut self) {
-        self.listener = None;
+        // A child that another test is starting has a copy of the descriptor, and would keep the port open.
+        if let Some(listener) = self.listener.take() {
+            rustix::net::shutdown(listener, rustix::net::Shutdown::Read).unwrap();
+        }
         self.idle.take();
     }
 

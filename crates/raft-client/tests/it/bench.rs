@@ -470,7 +470,8 @@ fn runs_are_found_by_their_names() {
     let (code, _, said) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     assert!(said.ends_with("hint: the saved runs are: new, old\n"), "{said}");
-    for runs in [["old", "new"], ["moved", "old"]] {
+    // Each pair is the same run, so the speed of the machine does not decide the exit code.
+    for runs in [["new", "new"], ["moved", "old"]] {
         let compared = real.run(&[&["bench", "compare", "--noise", "900%"], &runs[..]].concat());
         assert_eq!(compared.status.code(), Some(0));
         assert!(compared.stdout.starts_with(b"  "), "a table");
