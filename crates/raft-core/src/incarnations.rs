@@ -1,4 +1,4 @@
-//! The identity of members. `docs/protocol.md` explains the rules in order.
+//! The identity of members. `docs/dev/protocol.md` explains the rules in order.
 //!
 //! A member is identified by its node id and its membership entry, which is the log entry that
 //! added it. Every node records the incarnation of each member's disk. A disk with another

@@ -2,7 +2,7 @@
 //!
 //! A node that is started with `--debug-faults DIR` reads its faults from `control.json` in this
 //! directory, and writes counters to `ledger.json`, which outlives its process.
-//! docs/laboratory-server.md describes both files.
+//! docs/dev/laboratory-server.md describes both files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

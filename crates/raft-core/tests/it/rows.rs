@@ -1,4 +1,4 @@
-//! Checks that `docs/protocol.md` names only scripts, functions and tests that exist.
+//! Checks that `docs/dev/protocol.md` names only scripts, functions and tests that exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -43,7 +43,7 @@ fn quoted(cell: &str) -> impl Iterator<Item = &str> {
 
 /// The lines of all tables in the document. A line about a property has no id.
 fn rows() -> Vec<Row> {
-    let path = crate_dir().join("../../docs/protocol.md");
+    let path = crate_dir().join("../../docs/dev/protocol.md");
     let text = std::fs::read_to_string(path).expect("readable");
     let mut rows = Vec::new();
     for line in text.lines().filter(|line| line.starts_with("| ")) {

@@ -204,7 +204,7 @@ impl StartError {
             }
             Self::Record { .. } => Some("use a writable directory for --record".to_owned()),
             Self::Laboratory { .. } => {
-                Some("docs/laboratory-server.md describes fault injection".to_owned())
+                Some("docs/dev/laboratory-server.md describes fault injection".to_owned())
             }
             Self::Thread(error) => match Panicked::within(error) {
                 Some(panic) => panic.hint(),

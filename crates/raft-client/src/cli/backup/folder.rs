@@ -10,7 +10,7 @@ use super::unfinished::Unfinished;
 
 const SUFFIX: &str = ".backup";
 
-/// The beginning of a backup, as docs/storage.md describes it for snapshots: 8 bytes that all
+/// The beginning of a backup, as docs/dev/formats.md describes it for snapshots: 8 bytes that all
 /// snapshots have, the format version and the header's length, and 8 bytes that identify the
 /// cluster.
 const HEAD: usize = 24;
