@@ -47,7 +47,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// The exit code of the program. `docs/client.md` explains the codes.
+    /// The exit code of the program. `docs/troubleshooting.md` explains the codes.
     pub fn exit_code(self) -> u8 {
         match self {
             Self::Done => 0,

@@ -67,7 +67,7 @@ fn every_command_has_a_manual_page() {
     assert_eq!(run(&["man", nowhere.to_str().unwrap()]).status.code(), Some(2));
 }
 
-/// The help lists the same exit codes as the documentation of the client.
+/// The help lists the same exit codes as the client's column in the manual.
 #[test]
 fn the_exit_codes_are_told_alike() {
     let help = out(&["--help"]);
@@ -75,9 +75,10 @@ fn the_exit_codes_are_told_alike() {
     let is_code = |word: &&str| word.parse::<u8>().is_ok();
     let mut helped: Vec<&str> = told.split_whitespace().filter(is_code).collect();
     helped.sort_unstable();
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/client.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/troubleshooting.md");
     let page = std::fs::read_to_string(page).unwrap();
-    let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.split(' ').next());
+    let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.split_once(" | "));
+    let rows = rows.filter(|(_, meanings)| !meanings.starts_with("- |")).map(|(code, _)| code);
     let mut paged: Vec<&str> = rows.filter(is_code).collect();
     paged.sort_unstable();
     assert_eq!(helped, paged);
