@@ -46,7 +46,7 @@ def generate(figures: Run, page: str, text: str) -> str:
             raise Refused(f"{page} must contain `{begin}` once, followed by `{end}`")
         part = write(figures)
         if not part:
-            raise Refused(f"{DATA} has no figures for the part `{name}` of {page}", "docs/performance.md has the command for a complete run")
+            raise Refused(f"{DATA} has no figures for the part `{name}` of {page}", "docs/dev/benchmarks.md has the command for a complete run")
         text = f"{text[:found[0].start()]}{begin}\n\n{part}\n\n{end}{text[found[0].end():]}"
     return text
 
