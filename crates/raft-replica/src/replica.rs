@@ -117,7 +117,7 @@ pub struct Replica<S: StateMachine> {
     backlog: VecDeque<Apply>,
     memory: Memory<S>,
     catch_up: CatchUp,
-    next_snapshot: NextSnapshot<S::Image>,
+    next_snapshot: NextSnapshot<S>,
     backups: Backups,
     /// The newest snapshot, and the number of the persist that writes its marker to the log. The
     /// snapshot before it is needed until the marker is durable.

@@ -67,8 +67,6 @@ pub enum Fault {
     Copy,
     /// A majority is lost for good, and the operator founds a new cluster from a survivor.
     MajorityLost,
-    /// At the end, a majority of the initial members start with empty disks beside a survivor.
-    EmptyFounders,
 }
 
 impl Fault {
@@ -96,7 +94,6 @@ impl Fault {
         Self::Swizzle,
         Self::Copy,
         Self::MajorityLost,
-        Self::EmptyFounders,
     ];
 
     /// Whether the fault is present during the whole run.
@@ -107,7 +104,7 @@ impl Fault {
     /// Whether the fault concerns the cluster as a whole or the identity of a disk. The plan draws
     /// such faults separately.
     pub fn is_singular(self) -> bool {
-        matches!(self, Self::Copy | Self::MajorityLost | Self::EmptyFounders)
+        matches!(self, Self::Copy | Self::MajorityLost)
     }
 }
 
@@ -171,6 +168,8 @@ pub struct Scenario {
     pub quota: u64,
     /// The machine whose disk is slower than the others until the faults end, or 0.
     pub slow_machine: u64,
+    /// Whether at the end a majority of the initial members start with empty disks beside a survivor.
+    pub(crate) has_empty_founders: bool,
     /// The maximum time that a client waits between two operations.
     pub think_us: u64,
     /// The shortest and the longest delay of a message.
@@ -204,6 +203,7 @@ impl Scenario {
             // Each class of faults is present only in some seeds, and some seeds have hardly any
             // faults.
             faults: draw_faults(seed, rng),
+            has_empty_founders: Rng::stream(seed, "has empty founders").chance(300),
             fault_gap_us: rng.pick(&[150_000, 400_000, 900_000, 4_000_000]),
             nodes,
             learners: if rng.chance(300) { rng.between(0, nodes / 2) } else { 0 },
@@ -345,6 +345,7 @@ impl Scenario {
             padding: 0,
             quota: u64::MAX,
             slow_machine: 0,
+            has_empty_founders: false,
             think_us: 20_000,
             delay_us: (100, 300),
             loss_permille: 0,

@@ -154,8 +154,6 @@ sometimes! {
     Unreachable = "membership changes refused because a new quorum was unreachable",
     /// A member's disk was lost.
     DiskLost = "disks lost for good",
-    /// A majority of the initial members started with empty disks, while a member ran with the data.
-    FoundersEmptied = "majorities that started with empty disks beside a survivor",
     /// A node was told that its disk is not the disk that the other nodes know.
     StrangerTold = "nodes with a new disk that were told so",
     /// An operator was told that a leadership transfer is done.

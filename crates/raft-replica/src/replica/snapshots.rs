@@ -20,15 +20,25 @@ const AWAITED_PAUSE: Duration = Duration::from_secs(2);
 
 /// The steps before the replica writes a snapshot. Each step waits for a fixed index, so that it ends
 /// although further entries arrive.
-#[derive(Debug)]
-pub(super) enum NextSnapshot<I> {
+pub(super) enum NextSnapshot<S: StateMachine> {
     NotDue,
     /// The replica first applies the entries up to this index, which were committed already. If it
     /// applied a long backlog to a frozen state, it would copy most of the state.
     Due(Index),
     /// The state is frozen, and waits until its last entry is durable, because the log must continue
     /// the snapshot. A follower applies entries that only other nodes have synced.
-    Frozen(Membership, Box<StateImage<I>>),
+    Frozen(Membership, Box<StateImage<S::Image>>),
+}
+
+// The image of a state machine need not implement `Debug`.
+impl<S: StateMachine> std::fmt::Debug for NextSnapshot<S> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::NotDue => f.write_str("NotDue"),
+            Self::Due(index) => write!(f, "Due({index})"),
+            Self::Frozen(..) => f.write_str("Frozen"),
+        }
+    }
 }
 
 /// The snapshots in a row for which the disk had no space. The replica tries again after a pause,

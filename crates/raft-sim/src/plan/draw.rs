@@ -128,8 +128,7 @@ fn mishap(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) -> O
         | Fault::Reorder
         | Fault::Drift
         | Fault::Copy
-        | Fault::MajorityLost
-        | Fault::EmptyFounders => return None,
+        | Fault::MajorityLost => return None,
     })
 }
 

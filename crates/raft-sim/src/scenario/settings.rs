@@ -65,6 +65,7 @@ impl Scenario {
             ("keys", &mut self.keys),
             ("padding", &mut self.padding),
             ("quota", &mut self.quota),
+            ("empty_founders", &mut self.has_empty_founders),
             ("slow_machine", &mut self.slow_machine),
             ("think_us", &mut self.think_us),
             ("delay_us", &mut self.delay_us),

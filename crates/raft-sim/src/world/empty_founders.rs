@@ -14,7 +14,6 @@ use crate::agenda::Event;
 use crate::host::{End, Host};
 use crate::invariants::{Violation, has_quorum};
 use crate::rng::Rng;
-use crate::scenario::Fault;
 use crate::sometimes::Mark;
 use crate::word::Span;
 
@@ -31,12 +30,12 @@ const WATCH_US: u64 = 9_000_000;
 impl World {
     /// Replaces the disks of a majority of the initial members, if the scenario has this fault.
     pub(crate) fn empty_the_founders(&mut self) -> Result<(), Violation> {
-        if !self.env.scenario.has(Fault::EmptyFounders) {
+        if !self.env.scenario.has_empty_founders {
             return Ok(());
         }
         let mut rng = Rng::stream(self.env.scenario.seed, "empty founders");
         let Some((survivor, lost)) = self.draw_the_lost(&mut rng) else { return Ok(()) };
-        self.env.witness.sometimes.hit(Mark::FoundersEmptied);
+        self.env.witness.sometimes.add(Mark::DiskLost, lost.len() as u64);
         self.env.witness.trace.note(
             self.env.now_us,
             format_args!("{lost:?} lose their disks, and {survivor} keeps running"),

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use raft_sim::{Plan, run};
+use raft_sim::{Mark, Plan, run};
 use test_each_file::test_each_path;
 
 test_each_path! { for ["plan"] in "crates/raft-sim/tests/it/regressions" as plans => replay }
@@ -14,4 +14,10 @@ fn replay([path]: [&Path; 1]) {
     if let Some(violation) = &report.violation {
         panic!("{} violates {violation}\n{}", path.display(), report.recent.join("\n"));
     }
+}
+
+#[test]
+fn empty_founders_lose_their_disks() {
+    let plan = include_str!("regressions/empty_founders_beside_a_survivor.plan").parse().unwrap();
+    assert_eq!(run(plan, None).sometimes.count(Mark::DiskLost), 2);
 }
