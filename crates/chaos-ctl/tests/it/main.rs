@@ -32,6 +32,9 @@ mod process;
 #[cfg(test)]
 mod readme;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod replaced;
 #[cfg(test)]
 mod reports;

@@ -8,6 +8,8 @@ mod mirror;
 mod partitions;
 mod prefix;
 mod process;
+#[path = "generated/released.rs"]
+mod released;
 mod shapes;
 mod shared_port;
 mod support;

@@ -21,6 +21,9 @@ mod outages;
 #[cfg(test)]
 mod picture;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod sections;
 #[cfg(test)]
 mod support;

@@ -19,6 +19,9 @@ mod ranges;
 #[cfg(test)]
 mod recording;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod search;
 #[cfg(test)]
 mod standalone;

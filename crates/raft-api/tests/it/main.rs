@@ -9,4 +9,7 @@ mod convert;
 #[cfg(test)]
 mod generated;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod units;

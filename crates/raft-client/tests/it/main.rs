@@ -41,6 +41,9 @@ mod real;
 #[cfg(test)]
 mod relay;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod retries;
 #[cfg(test)]
 mod schema;

@@ -18,6 +18,9 @@ mod random_walk;
 #[cfg(test)]
 mod record;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod rows;
 #[cfg(test)]
 mod script;

@@ -6,6 +6,9 @@ mod encoding;
 mod image;
 #[cfg(test)]
 mod model;
+#[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
 
 use bytes::Bytes;
 use proptest::prelude::*;

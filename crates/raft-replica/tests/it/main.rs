@@ -27,6 +27,9 @@ mod names;
 #[cfg(test)]
 mod reads;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod repetitions;
 #[cfg(test)]
 mod replicas;

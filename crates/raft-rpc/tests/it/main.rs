@@ -7,6 +7,9 @@ mod foreign;
 #[cfg(test)]
 mod limits;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod support;
 #[cfg(test)]
 mod talk;

@@ -59,6 +59,9 @@ mod recording;
 #[cfg(test)]
 mod recover;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod requests;
 #[cfg(test)]
 mod rights;

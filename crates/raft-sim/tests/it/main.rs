@@ -11,6 +11,9 @@ mod plan;
 #[cfg(test)]
 mod regressions;
 #[cfg(test)]
+#[path = "generated/released.rs"]
+mod released;
+#[cfg(test)]
 mod seeds;
 #[cfg(test)]
 mod teeth;
