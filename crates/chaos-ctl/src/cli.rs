@@ -25,7 +25,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
-use raft_api::command_line::{self, Heading};
+use raft_console::command_line::{self, Heading};
 
 use self::cluster_args::ClusterArgs;
 use crate::exit::{Failure, Verdict};

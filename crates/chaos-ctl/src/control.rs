@@ -9,7 +9,7 @@ mod socket;
 
 use std::fmt;
 
-use raft_api::units::{ByteSize, DurationRange, HumanDuration};
+use raft_console::units::{ByteSize, DurationRange, HumanDuration};
 use serde::{Deserialize, Serialize};
 
 use crate::exit::{Failure, Verdict};

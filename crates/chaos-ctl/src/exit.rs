@@ -4,9 +4,9 @@ use std::fmt;
 
 use anstyle::{AnsiColor, Style};
 
-pub(crate) use raft_api::Verdict;
-pub(crate) use raft_api::Verdict as Code;
 use raft_api::cluster::ConfigError;
+pub(crate) use raft_console::exit::Verdict;
+pub(crate) use raft_console::exit::Verdict as Code;
 
 /// Why a command failed.
 #[derive(Debug)]

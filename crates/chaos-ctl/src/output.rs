@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anstream::AutoStream;
-use raft_api::outlet::Outlet;
+use raft_console::queued_writer::Outlet;
 
 use crate::exit::{Failure, Verdict};
 

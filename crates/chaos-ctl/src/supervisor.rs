@@ -21,8 +21,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use raft_api::cluster::ClusterConfig;
-use raft_api::units::HumanDuration;
-use raft_client::health::StateHashes;
+use raft_console::units::HumanDuration;
+use raft_sdk::health::StateHashes;
 use tokio::time::{sleep, sleep_until};
 
 use self::cluster::{Cluster, ClusterSetup};

@@ -16,12 +16,12 @@ use std::time::Duration;
 use raft_core::{ClusterId, Member, Membership, NodeId};
 
 use crate::contact::NodeAddresses;
-use crate::units::DurationRange;
+use raft_console::units::DurationRange;
 
 #[doc(hidden)]
 pub use self::security::Protection;
 pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
-pub use crate::yaml::ConfigError;
+pub use raft_console::yaml::ConfigError;
 
 /// The configuration of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

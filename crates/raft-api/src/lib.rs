@@ -1,40 +1,43 @@
-//! Definitions that clients, servers and tools share: the generated gRPC code, the configuration in
-//! `cluster.yaml`, exit codes, signals, and output that does not wait for its reader.
+//! What clients, servers and tools must agree on: the generated gRPC code, and the cluster file
+//! `cluster.yaml`.
 
 pub mod address;
 pub mod certificate_names;
 #[cfg(feature = "config")]
 pub mod cluster;
-#[cfg(feature = "command-line")]
-#[doc(hidden)]
-pub mod command_line;
 pub mod contact;
 pub mod convert;
-#[cfg(feature = "fold")]
-#[doc(hidden)]
-pub mod fold;
-pub mod host_names;
+#[cfg(feature = "config")]
+pub mod discovery;
 #[doc(hidden)]
 pub mod leaderless;
-#[cfg(feature = "config")]
-pub mod local;
-pub mod outlet;
 pub mod pb;
-#[cfg(any(test, feature = "schema"))]
-pub mod schema;
-pub mod signals;
-pub mod trouble;
-#[cfg(feature = "config")]
-pub mod units;
-pub mod verdict;
-#[cfg(feature = "config")]
-pub mod yaml;
+pub mod status_warnings;
 
 #[cfg(feature = "config")]
 pub use cluster::{ClusterConfig, ConfigError};
 pub use contact::NodeAddresses;
+pub use raft_core::{MEMBERS_MAX, NodeId};
+
+// Former paths of public items, for programs that use them.
 #[doc(hidden)]
 #[deprecated(note = "renamed to `NodeAddresses`")]
 pub use contact::NodeAddresses as Contact;
-pub use raft_core::{MEMBERS_MAX, NodeId};
-pub use verdict::Verdict;
+#[cfg(feature = "config")]
+#[doc(hidden)]
+pub use discovery as local;
+#[cfg(feature = "fold")]
+#[doc(hidden)]
+pub use raft_console::fold;
+#[cfg(feature = "schema")]
+#[doc(hidden)]
+pub use raft_console::schema;
+#[doc(hidden)]
+pub use raft_console::{
+    exit as verdict, exit::Verdict, queued_writer as outlet, signals, static_nss as host_names,
+};
+#[cfg(feature = "config")]
+#[doc(hidden)]
+pub use raft_console::{units, yaml};
+#[doc(hidden)]
+pub use status_warnings as trouble;

@@ -48,9 +48,9 @@ use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use raft_api::cluster::ClusterConfig;
-use raft_api::command_line::{self, Heading};
-use raft_api::units::{HumanDuration, UnitError};
-use raft_client::Client;
+use raft_console::command_line::{self, Heading};
+use raft_console::units::{HumanDuration, UnitError};
+use raft_sdk::Client;
 use tracing_subscriber::EnvFilter;
 
 use bytes::{bytes_of, printable, quoted, shortened, value_alone, value_of};
@@ -253,7 +253,7 @@ struct Context {
 }
 
 pub(crate) fn main() -> ExitCode {
-    raft_api::host_names::resolve_without_plugins();
+    raft_console::static_nss::resolve_without_plugins();
     let code = obey();
     output::Stderr::finish();
     code

@@ -19,8 +19,8 @@ use std::thread;
 
 use nix::sys::signal::{SigSet, Signal};
 use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::command_line::{self, Heading};
-use raft_api::signals::StopRequests;
+use raft_console::command_line::{self, Heading};
+use raft_console::signals::StopRequests;
 use raft_core::NodeId;
 use raft_replica::StateMachine;
 use tokio::signal::unix::{SignalKind, signal};
@@ -190,7 +190,7 @@ const EXIT_INTERRUPTED: u8 = 130;
 /// ends the process.
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     crate::abort_on_panic();
-    raft_api::host_names::resolve_without_plugins();
+    raft_console::static_nss::resolve_without_plugins();
     command_line::parse::<Cli>(&HEADINGS).run::<S>()
 }
 

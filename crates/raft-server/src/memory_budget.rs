@@ -15,7 +15,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use raft_api::cluster::{ClusterConfig, NodeConfig};
-use raft_api::units::ByteSize;
+use raft_console::units::ByteSize;
 use raft_replica::{MemoryUse, Replica, StateMachine};
 
 use crate::available_memory;

@@ -23,8 +23,8 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use raft_api::cluster::ClusterConfig;
 use raft_api::pb;
-use raft_api::trouble::OVER_QUOTA;
-use raft_api::units::ByteSize;
+use raft_api::status_warnings::OVER_QUOTA;
+use raft_console::units::ByteSize;
 use raft_core::{
     Incarnation, Index, MEMBERS_MAX, MembershipRefusal, NodeId, RoleName, TransferRefusal,
 };

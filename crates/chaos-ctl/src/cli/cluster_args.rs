@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::local::{self, Found, MADE, ports};
-use raft_api::yaml::Source;
+use raft_api::discovery::{self, Found, MADE, ports};
+use raft_console::yaml::Source;
 use serde_yaml::{Mapping, Value};
 
 use crate::exit::{Failure, Verdict};
@@ -52,7 +52,7 @@ impl ClusterArgs {
             return Ok(ClusterConfig::load(&file)?);
         }
         self.announce_substitution();
-        match local::find(self.config.as_deref())? {
+        match discovery::find(self.config.as_deref())? {
             Found::One(config) => Ok(*config),
             Found::Nothing => created(USUAL_NAME)?.ok_or_else(no_file),
             Found::Several(made) => {
@@ -119,7 +119,7 @@ const USUAL_NAME: &str = "local";
 /// The cluster that `up` has created here under this name, whether it runs or not.
 fn created(name: &str) -> Result<Option<ClusterConfig>, Failure> {
     let file = Path::new(".raft").join(name).join("cluster.yaml");
-    Ok(local::is_made(&file).then(|| ClusterConfig::load(&file)).transpose()?)
+    Ok(discovery::is_made(&file).then(|| ClusterConfig::load(&file)).transpose()?)
 }
 
 /// Creates a cluster for a user who has no cluster file, in `.raft/NAME`. If it exists already, it is

@@ -2,7 +2,7 @@
 //! `partition`, `link`, `heal`, `power-loss` and `disk`.
 
 use clap::Args;
-use raft_api::units::{ByteSize, DurationRange, HumanDuration};
+use raft_console::units::{ByteSize, DurationRange, HumanDuration};
 
 use super::ClusterArgs;
 use crate::control::{ControlCommand, Direction, DiskEffect, KillSignal, LinkEffect, Scope, ask};

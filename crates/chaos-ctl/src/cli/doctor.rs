@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use raft_api::cluster::ClusterConfig;
-use raft_api::command_line::JsonFlag;
+use raft_console::command_line::JsonFlag;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;

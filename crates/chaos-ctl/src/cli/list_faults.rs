@@ -3,7 +3,7 @@
 use std::iter;
 
 use clap::Args;
-use raft_api::command_line::JsonFlag;
+use raft_console::command_line::JsonFlag;
 use serde::Serialize;
 
 use super::table::table;

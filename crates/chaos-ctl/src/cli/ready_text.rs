@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_api::cluster::ClusterConfig;
-use raft_api::local::{self, Found};
+use raft_api::discovery::{self, Found};
 
 use super::status_text::leads;
 use super::table::table;
@@ -77,7 +77,7 @@ impl ReadyText<'_> {
 /// Whether commands in this directory find the cluster without an option, also in another terminal.
 fn is_found(config: &ClusterConfig) -> bool {
     std::env::var_os("RAFT_CONFIG").is_none_or(|value| value.is_empty())
-        && matches!(local::find(None), Ok(Found::One(found)) if found.path == config.path)
+        && matches!(discovery::find(None), Ok(Found::One(found)) if found.path == config.path)
 }
 
 /// The path relative to the current directory, if it is below this directory.

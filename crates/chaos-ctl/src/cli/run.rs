@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use chaos_report::CALM_CHECK;
 use clap::Args;
 use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::units::HumanDuration;
+use raft_console::units::HumanDuration;
 
 use super::archive::archive;
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};

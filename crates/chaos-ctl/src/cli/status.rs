@@ -7,11 +7,11 @@ use std::time::Duration;
 use clap::Args;
 use futures_util::future::join_all;
 use raft_api::cluster::ClusterConfig;
-use raft_api::command_line::JsonFlag;
 use raft_api::pb::StatusResponse;
-use raft_api::trouble;
-use raft_client::health::{self, Problem};
-use raft_client::{Client, Options};
+use raft_api::status_warnings;
+use raft_console::command_line::JsonFlag;
+use raft_sdk::health::{self, Problem};
+use raft_sdk::{Client, Options};
 use serde::Serialize;
 use tokio::time::sleep;
 
@@ -181,7 +181,7 @@ fn report(
         Problem::NoLeader if !known.in_force.is_empty() => LEADERLESS_BY_ORDER.to_owned(),
         problem => problem.to_string(),
     }));
-    problems.extend(view.answers().filter_map(|(_, status)| trouble::full_disk(status)));
+    problems.extend(view.answers().filter_map(|(_, status)| status_warnings::full_disk(status)));
     let configured = config.nodes.iter().map(|node| (node.id, &node.client));
     let nodes = configured.chain(joined.iter().map(|(id, client)| (*id, client)));
     let rows = nodes.map(|(id, client)| {

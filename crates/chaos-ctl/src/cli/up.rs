@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
 use raft_api::cluster::ClusterConfig;
-use raft_api::units::{DurationRange, HumanDuration};
+use raft_console::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, cluster_name, create_cluster};
 use super::ready_text::{ReadyText, near};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use raft_api::units::DurationRange;
+use raft_console::units::DurationRange;
 use tokio::task::JoinSet;
 
 use super::FaultInjector;

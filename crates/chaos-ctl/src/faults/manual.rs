@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use chaos_net::{Cut, Link, Shape, partition};
-use raft_api::units::DurationRange;
+use raft_console::units::DurationRange;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};

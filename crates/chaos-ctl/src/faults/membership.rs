@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::future::Future;
 use std::time::{Duration, Instant};
 
-use raft_client::{ChangeError, Client, Member, MemberRole, Options, Refused};
+use raft_sdk::{ChangeError, Client, Member, MemberRole, Options, Refused};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -179,7 +179,7 @@ async fn change_members(client: &Client, target: &[Member]) -> Result<(), String
     loop {
         let current = client.settled_configuration(CHANGE_MAX).await;
         let current = current.map_err(|error| error.to_string())?;
-        let change = raft_client::MembershipChange::new(current, target.to_vec())
+        let change = raft_sdk::MembershipChange::new(current, target.to_vec())
             .map_err(|error| error.to_string())?;
         match client.change_membership(&change, CHANGE_MAX).await {
             Err(ChangeError::Refused { why: Refused::Behind | Refused::Unreachable, .. }) => {

@@ -2,7 +2,7 @@
 
 use hyper_util::rt::TokioIo;
 use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_client::ClientCertificate;
+use raft_sdk::ClientCertificate;
 use tokio::net::TcpStream;
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};

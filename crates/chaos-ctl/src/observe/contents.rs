@@ -7,7 +7,7 @@ use std::time::Duration;
 use raft_api::cluster::ClusterConfig;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::{Consistency, RangeRequest};
-use raft_client::ClientCertificate;
+use raft_sdk::ClientCertificate;
 use tokio::time::timeout;
 use tonic::transport::Endpoint;
 

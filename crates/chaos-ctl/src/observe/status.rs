@@ -7,8 +7,8 @@ use futures_util::future::join_all;
 use raft_api::cluster::{ClusterConfig, NodeConfig};
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::pb::{GetConfigurationRequest, Role, StatusRequest, StatusResponse};
-use raft_api::trouble;
-use raft_client::{ClientCertificate, health};
+use raft_api::status_warnings;
+use raft_sdk::{ClientCertificate, health};
 use tonic::transport::{Channel, Endpoint};
 
 use super::channel;
@@ -277,7 +277,7 @@ impl View {
         let short = self.nodes.iter().filter_map(|(id, answer)| match answer {
             Ok(status) => {
                 let behind = health::behind(status, index)?;
-                Some(trouble::full_disk(status).unwrap_or_else(|| behind.to_string()))
+                Some(status_warnings::full_disk(status).unwrap_or_else(|| behind.to_string()))
             }
             Err(reason) => Some(format!("{id} does not answer: {reason}")),
         });

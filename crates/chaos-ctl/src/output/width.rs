@@ -3,7 +3,7 @@
 use std::io;
 use std::os::fd::AsFd;
 
-use raft_api::fold::fold;
+use raft_console::fold::fold;
 use textwrap::core::display_width;
 
 /// The width of text for people.

@@ -1,7 +1,7 @@
 //! Checks that a scenario makes sense, and names the place of an error in its file.
 
-use raft_api::yaml;
-use raft_api::yaml::Step::{Item, Key};
+use raft_console::yaml;
+use raft_console::yaml::Step::{Item, Key};
 
 use super::fault::Fault;
 use super::scenario::{LoadPlan, MaxDown, Scenario};

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use raft_api::units::DurationRange;
+use raft_console::units::DurationRange;
 use rand::Rng as _;
 use rand::SeedableRng as _;
 use rand::rngs::ChaCha8Rng;

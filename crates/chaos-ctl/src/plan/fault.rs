@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use raft_api::units::{ByteSize, DurationRange};
+use raft_console::units::{ByteSize, DurationRange};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::target::{Aim, Target};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use raft_api::units::{ByteSize, Count, DurationRange, HumanDuration};
-use raft_api::yaml::{ConfigError, Source};
+use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
+use raft_console::yaml::{ConfigError, Source};
 use serde::{Deserialize, Serialize};
 
 use super::check::ScenarioError;

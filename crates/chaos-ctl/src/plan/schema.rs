@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use raft_api::schema::assert_published;
+use raft_console::schema::assert_published;
 use schemars::generate::Contract;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_api::units::HumanDuration;
+use raft_console::units::HumanDuration;
 use serde::{Deserialize, Serialize};
 
 use super::fault::{

@@ -88,7 +88,7 @@ impl RunDir {
 
     /// Writes the state file atomically: a reader sees either the old or the new content.
     pub(crate) fn write_state(&self, state: &RunState) -> io::Result<()> {
-        raft_api::local::replace_file(&self.state_path(), &serde_json::to_string_pretty(state)?)
+        raft_api::discovery::replace_file(&self.state_path(), &serde_json::to_string_pretty(state)?)
     }
 
     /// Removes the state file, because no process runs any more.

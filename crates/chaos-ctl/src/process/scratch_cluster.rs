@@ -5,9 +5,9 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use raft_api::cluster::ClusterConfig;
-pub(crate) use raft_api::local::ports::IDS_MAX;
-use raft_api::local::ports::{NONE_FREE, free_base};
-use raft_api::local::replace_file;
+pub(crate) use raft_api::discovery::ports::IDS_MAX;
+use raft_api::discovery::ports::{NONE_FREE, free_base};
+use raft_api::discovery::replace_file;
 
 use super::new_files::is_unused;
 use super::run_dir::RunDir;

@@ -3,7 +3,7 @@
 use std::io;
 
 use futures_util::FutureExt as _;
-use raft_api::signals::{StopRequests, ignores_hangup};
+use raft_console::signals::{StopRequests, ignores_hangup};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Receives SIGINT (Ctrl-C), SIGTERM, and SIGHUP, which the kernel sends when the terminal is

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
-use raft_client::health::StateHashes;
+use raft_sdk::health::StateHashes;
 use tokio::time::sleep_until;
 
 use super::{PATIENCE, Phase, Supervisor};

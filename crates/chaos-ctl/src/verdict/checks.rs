@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-use raft_api::units::HumanDuration;
+use raft_console::units::HumanDuration;
 use serde::{Deserialize, Serialize};
 
 use super::findings::{BusyMachine, Evidence};

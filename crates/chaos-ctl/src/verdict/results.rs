@@ -232,6 +232,6 @@ pub(crate) fn environment() -> BTreeMap<&'static str, String> {
 
 /// Writes a file of a run.
 pub(crate) fn write(path: &Path, text: &str) -> Result<(), Failure> {
-    raft_api::local::replace_file(path, text)
+    raft_api::discovery::replace_file(path, text)
         .map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
 }

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use super::raw;
 use crate::address::{Address, check_host};
-use crate::yaml::Step::Key;
-use crate::yaml::{ConfigError, Source};
+use raft_console::yaml::Step::Key;
+use raft_console::yaml::{ConfigError, Source};
 
 /// Returns `cluster.listen` as it stands before a port: an IPv6 address is in brackets.
 pub(super) fn host(source: &Source, cluster: &raw::Cluster) -> Result<Option<String>, ConfigError> {

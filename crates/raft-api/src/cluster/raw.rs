@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use self::security::{Rights, Tls};
-use crate::units::{ByteSize, Count, DurationRange, HumanDuration};
+use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 
 /// A cluster: its nodes and their settings. Servers, clients and chaos-ctl read this file.
 #[derive(Debug, Deserialize)]
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn the_published_schema_is_that_of_the_file() {
-        crate::schema::assert_published::<super::File>(
+        raft_console::schema::assert_published::<super::File>(
             "cluster.schema.json",
             Contract::Deserialize,
         );

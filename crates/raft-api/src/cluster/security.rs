@@ -9,8 +9,8 @@ use super::raw::security::{KeyRights, Rights, Tls};
 use super::validate::{base_directory, directory};
 use super::{ClusterConfig, listen, raw};
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
-use crate::yaml::Step::Key;
-use crate::yaml::{ConfigError, Part, Source};
+use raft_console::yaml::Step::Key;
+use raft_console::yaml::{ConfigError, Part, Source};
 
 /// Whether the nodes and clients of a cluster use TLS.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

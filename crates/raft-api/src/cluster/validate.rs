@@ -12,9 +12,9 @@ use raft_core::{MEMBERS_MAX, NodeId};
 use super::{ClusterConfig, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
 use super::{listen, raw, security};
 use crate::address::{Address, check_host};
-use crate::units::{ByteSize, Count, DurationRange, HumanDuration};
-use crate::yaml::Step::{self, Item, Key};
-use crate::yaml::{ConfigError, Source};
+use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
+use raft_console::yaml::Step::{self, Item, Key};
+use raft_console::yaml::{ConfigError, Source};
 
 /// The values of missing settings.
 mod default {

@@ -5,7 +5,9 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use proptest::prelude::*;
-use raft_api::units::{ByteSize, Count, DurationRange, HumanDuration, UnitError, parse_duration};
+use raft_console::units::{
+    ByteSize, Count, DurationRange, HumanDuration, UnitError, parse_duration,
+};
 
 const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)

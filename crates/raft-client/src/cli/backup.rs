@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use raft_client::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKind};
+use raft_sdk::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKind};
 use serde_json::json;
 use tokio::time::timeout;
 

@@ -14,9 +14,9 @@ use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use raft_api::Verdict;
-use raft_api::signals::{StopRequests, ignores_hangup};
-use raft_client::bench::{self, Bench, Comparison, Ending, Plan, StopHandle, Summary};
+use raft_bench::{Bench, Comparison, Ending, Plan, StopHandle, Summary};
+use raft_console::exit::Verdict;
+use raft_console::signals::{StopRequests, ignores_hangup};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -96,7 +96,8 @@ impl BenchArguments {
         let (data, note) = if format == Format::Json {
             json_report(&summary, &after, missed)?
         } else {
-            let report = if baselines.has_details { bench::detailed } else { bench::brief };
+            let report =
+                if baselines.has_details { raft_bench::detailed } else { raft_bench::brief };
             (report(&summary, &(after.text.clone() + &missed.unwrap_or_default())), None)
         };
         let verdict = summary.verdict().max(after.verdict);

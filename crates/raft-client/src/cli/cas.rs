@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use raft_client::CasOutcome;
+use raft_sdk::CasOutcome;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, written};

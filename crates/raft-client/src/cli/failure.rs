@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
 use raft_api::ConfigError;
-use raft_api::trouble::{DENIED, OVER_QUOTA, PEER_PORT};
-use raft_client::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
+use raft_api::status_warnings::{DENIED, OVER_QUOTA, PEER_PORT};
+use raft_sdk::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
 use serde_json::{Value, json};
 
 /// The error of a command.

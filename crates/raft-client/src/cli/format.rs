@@ -220,8 +220,8 @@ pub(crate) fn object(schema: &str, fields: Value, more: Value) -> Value {
 }
 
 /// The node, term and index of an operation.
-pub(crate) fn receipt_json(receipt: &raft_client::Receipt) -> Value {
-    let raft_client::Receipt { term, index, node, leader, duplicate, attempts, .. } = receipt;
+pub(crate) fn receipt_json(receipt: &raft_sdk::Receipt) -> Value {
+    let raft_sdk::Receipt { term, index, node, leader, duplicate, attempts, .. } = receipt;
     json!({
         "index": index,
         "term": term,
@@ -236,7 +236,7 @@ pub(crate) fn receipt_json(receipt: &raft_client::Receipt) -> Value {
 pub(crate) fn written(
     format: Format,
     what: &str,
-    receipt: &raft_client::Receipt,
+    receipt: &raft_sdk::Receipt,
     text: String,
     fields: Value,
 ) -> Vec<u8> {

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use raft_client::Consistency;
+use raft_sdk::Consistency;
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, receipt_json};

@@ -1,6 +1,6 @@
 //! The command `get-config`.
 
-use raft_client::{Configuration, Member, MemberRole};
+use raft_sdk::{Configuration, Member, MemberRole};
 use serde_json::{Value, json};
 
 use super::format::{Format, line};

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use raft_api::units::HumanDuration;
-use raft_client::{Client, ClientError, LeaderInfo, Options};
+use raft_console::units::HumanDuration;
+use raft_sdk::{Client, ClientError, LeaderInfo, Options};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 

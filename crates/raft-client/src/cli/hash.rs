@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_api::pb::StatusResponse;
-use raft_client::NodeStatus;
-use raft_client::health::StateHashes;
+use raft_sdk::NodeStatus;
+use raft_sdk::health::StateHashes;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 

@@ -40,7 +40,7 @@ fn judged(
     survey: &Survey,
     verdict: &ClusterVerdict,
 ) -> Vec<(Option<u64>, String, &'static str, String)> {
-    let judge = |node: &raft_client::NodeStatus| {
+    let judge = |node: &raft_sdk::NodeStatus| {
         let id = survey.id(node);
         let (word, why) = match &node.status {
             Err(fault) => ("DOWN", fault.to_string()),

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
-use raft_client::numbers::binary_size;
-use raft_client::{Client, NodeMemory, NodeStatus};
+use raft_console::numbers::binary_size;
+use raft_sdk::{Client, NodeMemory, NodeStatus};
 use serde_json::{Value, json};
 
 use super::format::{Format, line};

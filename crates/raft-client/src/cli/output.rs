@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use raft_api::outlet::Outlet;
+use raft_console::queued_writer::Outlet;
 use serde_json::json;
 
 use super::Failure;

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use raft_client::Consistency;
+use raft_sdk::Consistency;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, cell};

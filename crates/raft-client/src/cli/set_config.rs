@@ -10,7 +10,7 @@ use std::time::Duration;
 use clap::ArgGroup;
 use raft_api::cluster::NodeConfig;
 use raft_api::{ClusterConfig, ConfigError, NodeId};
-use raft_client::{
+use raft_sdk::{
     ChangeError, Client, ClientError, Configuration, Difference, Edit, Failed, FaultKind, Member,
     MemberRole, MembershipChange, Refused, Safeguards, edited,
 };

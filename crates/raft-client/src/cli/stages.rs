@@ -8,8 +8,8 @@ use futures_util::future::join_all;
 use hdrhistogram::Histogram;
 use hdrhistogram::serialization::Deserializer;
 use raft_api::pb::{Role, Stage, StatusResponse};
-use raft_client::numbers::tenths_of_micros;
-use raft_client::{Client, NodeStatus};
+use raft_console::numbers::tenths_of_micros;
+use raft_sdk::{Client, NodeStatus};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, SystemTime};
 
-use raft_api::units::HumanDuration;
-use raft_client::NodeStatus;
-use raft_client::numbers::micros;
+use raft_console::numbers::micros;
+use raft_console::units::HumanDuration;
+use raft_sdk::NodeStatus;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 

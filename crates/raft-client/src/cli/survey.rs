@@ -15,7 +15,7 @@ use std::time::{Duration, SystemTime};
 
 use futures_util::future::join_all;
 use raft_api::pb::{self, StatusResponse};
-use raft_client::{NodeStatus, health};
+use raft_sdk::{NodeStatus, health};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::memory::Memory;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use raft_api::address;
 use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::local::{self, Found};
-use raft_client::{CertificateError, Client, ClientCertificate, Options, Tracer};
+use raft_api::discovery::{self, Found};
+use raft_sdk::{CertificateError, Client, ClientCertificate, Options, Tracer};
 
 use super::failure::Failure;
 
@@ -73,7 +73,7 @@ impl ClusterTarget {
                 certificate: None,
             });
         }
-        let config = match local::find(config)? {
+        let config = match discovery::find(config)? {
             Found::One(config) => *config,
             Found::Nothing => {
                 let nodes =
@@ -99,7 +99,7 @@ impl ClusterTarget {
         };
         let nodes = config.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
         let nodes = nodes.collect();
-        let events = Some(local::home(&config).join("events.jsonl"));
+        let events = Some(discovery::home(&config).join("events.jsonl"));
         let cluster = Some(config.name);
         Ok(Self {
             nodes,

@@ -3,7 +3,7 @@
 use std::io::IsTerminal;
 use std::os::fd::AsFd;
 
-use raft_api::fold::fold;
+use raft_console::fold::fold;
 use rustix::termios::tcgetwinsize;
 
 /// Width of a terminal that does not report its size.

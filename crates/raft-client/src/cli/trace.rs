@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use raft_client::numbers::{micros, tenths_of_millis};
-use raft_client::{Outcome, Step, Tracer};
+use raft_console::numbers::{micros, tenths_of_millis};
+use raft_sdk::{Outcome, Step, Tracer};
 use serde_json::json;
 use tokio::time::Instant;
 

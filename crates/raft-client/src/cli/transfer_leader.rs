@@ -1,7 +1,7 @@
 //! The command `transfer-leader`.
 
-use raft_client::numbers::{micros, tenths_of_millis};
-use raft_client::{Client, LeaderInfo, TransferError};
+use raft_console::numbers::{micros, tenths_of_millis};
+use raft_sdk::{Client, LeaderInfo, TransferError};
 use serde_json::json;
 
 use super::address::node_id;

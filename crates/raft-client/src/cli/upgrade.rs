@@ -1,7 +1,7 @@
 //! `upgrade`
 
 use futures_util::future::join_all;
-use raft_client::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
+use raft_sdk::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
 use serde_json::json;
 
 use super::failure::{DEADLINE, REFUSED};

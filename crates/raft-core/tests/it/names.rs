@@ -7,16 +7,19 @@ use super::tidy::{root, sources};
 
 /// The crates in which every type has its own name. In raft-rpc, `client::Options` and
 /// `server::Options` are public.
-const UNIQUE: [&str; 11] = [
+const UNIQUE: [&str; 14] = [
     "chaos-ctl",
     "chaos-net",
     "chaos-report",
     "lin-check",
     "raft-api",
+    "raft-bench",
     "raft-client",
+    "raft-console",
     "raft-core",
     "raft-kv",
     "raft-replica",
+    "raft-sdk",
     "raft-server",
     "raft-sim",
 ];

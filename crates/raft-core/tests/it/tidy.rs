@@ -6,26 +6,24 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
-const IMPORTS: [(&str, &[&str]); 13] = [
+#[rustfmt::skip]
+const IMPORTS: [(&str, &[&str]); 16] = [
     ("raft-core", &[]),
+    ("raft-console", &[]),
+    ("raft-kv", &[]),
+    ("raft-rpc", &[]),
     ("lin-check", &[]),
     ("chaos-net", &[]),
     ("chaos-report", &[]),
-    ("raft-kv", &[]),
     ("raft-replica", &["raft-core", "raft-kv"]),
-    ("raft-api", &["raft-core"]),
-    ("raft-rpc", &[]),
-    ("raft-features", &["raft-api", "raft-kv"]),
-    (
-        "raft-server",
-        &["raft-api", "raft-core", "raft-features", "raft-kv", "raft-replica", "raft-rpc"],
-    ),
-    ("raft-client", &["lin-check", "raft-api", "raft-features", "raft-kv", "raft-rpc"]),
+    ("raft-api", &["raft-console", "raft-core"]),
+    ("raft-features", &["raft-api", "raft-console", "raft-kv"]),
+    ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc"]),
+    ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-features", "raft-kv", "raft-replica", "raft-rpc"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
-    (
-        "chaos-ctl",
-        &["chaos-net", "chaos-report", "lin-check", "raft-api", "raft-client", "raft-kv"],
-    ),
+    ("raft-bench", &["lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
+    ("raft-client", &["raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
+    ("chaos-ctl", &["chaos-net", "chaos-report", "lin-check", "raft-api", "raft-console", "raft-features", "raft-sdk"]),
 ];
 
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.
@@ -112,20 +110,10 @@ fn each_program_alone_gets_the_features_of_the_whole_build() {
     }
 }
 
-/// An application that sets `default-features = false` compiles only the client library.
+/// An application that needs only the client library compiles little else.
 #[test]
 fn the_client_library_stands_alone() {
-    let src = root().join("crates/raft-client/src");
-    let is_above = |path: &Path| {
-        let part = path.strip_prefix(&src).expect("it is below src").iter().next();
-        let part = part.and_then(|name| name.to_str()).unwrap_or_default();
-        ["bench", "bench.rs", "cli", "cli.rs", "main.rs"].contains(&part)
-    };
-    for path in sources(&src).iter().filter(|path| !is_above(path)) {
-        let text = std::fs::read_to_string(path).expect("readable");
-        assert!(!text.contains("crate::bench"), "{} imports the load generator", path.display());
-    }
-    let packages = tree(&["--package=raft-client", "--no-default-features", "--edges=normal"]);
+    let packages = tree(&["--package=raft-sdk", "--edges=normal"]);
     assert!(packages.len() <= CLIENT_PACKAGES_MAX, "{} packages: {packages:#?}", packages.len());
 }
 

@@ -214,7 +214,8 @@ fn switch_on(config: &ClusterConfig) -> Result<String, Failure> {
     let line_end = if before.ends_with('\n') { "" } else { "\n" };
     let addition = format!("{line_end}{setting}\n");
     // A file in another style, such as JSON, cannot be extended by a line.
-    let source = raft_api::yaml::Source::of_bytes(&config.path, (before + &addition).as_bytes());
+    let source =
+        raft_console::yaml::Source::of_bytes(&config.path, (before + &addition).as_bytes());
     let parsed = source.and_then(|source| source.parse::<serde_json::Value>());
     if !parsed.is_ok_and(|file| file["tls"]["dir"] == DIR) {
         return Err(failure("the file has an unusual structure".to_owned()));

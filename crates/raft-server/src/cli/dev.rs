@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use raft_api::cluster::ClusterConfig;
-use raft_api::local::{self, MADE_BY_DEV, ports};
+use raft_api::discovery::{self, MADE_BY_DEV, ports};
 
 use super::Failure;
 use crate::StartError;
@@ -30,10 +30,10 @@ pub(super) fn cluster() -> Result<(ClusterConfig, File), Failure> {
     }
     let config = ClusterConfig::load(&file)?;
     // `chaos-ctl up` can run the same cluster file.
-    if local::is_run(&config) {
+    if discovery::is_run(&config) {
         return Err(already_running());
     }
-    local::record_run(&config).map_err(|error| unwritable(&error))?;
+    discovery::record_run(&config).map_err(|error| unwritable(&error))?;
     if let Ok(Some(unused)) = ClusterConfig::locate(None) {
         tracing::info!("--dev does not use the cluster file {}", unused.display());
     }
@@ -63,7 +63,7 @@ fn create(file: &Path) -> Result<(), Failure> {
          storage: {{dir: 'n{{id}}'}}\n\
          runner: {{logs: {{dir: logs}}}}\n"
     );
-    local::replace_file(file, &yaml).map_err(|error| unwritable(&error))
+    discovery::replace_file(file, &yaml).map_err(|error| unwritable(&error))
 }
 
 fn unwritable(error: &io::Error) -> Failure {

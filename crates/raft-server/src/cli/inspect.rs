@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use raft_api::command_line::JsonFlag;
+use raft_console::command_line::JsonFlag;
 use raft_core::{Incarnation, NodeId};
 use raft_replica::disk::DirUser;
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, StorageError, inspect};

@@ -7,8 +7,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_api::command_line::JsonFlag;
-use raft_api::units::{ByteSize, Count, UnitError};
+use raft_console::command_line::JsonFlag;
+use raft_console::units::{ByteSize, Count, UnitError};
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 

@@ -9,7 +9,7 @@ use std::io::{self, Write, stderr};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use raft_api::outlet::Outlet;
+use raft_console::queued_writer::Outlet;
 
 /// How long the process waits at its end until the last lines are read.
 const LAST_LINES_MAX: Duration = Duration::from_secs(1);

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use prost::Message;
 use raft_api::cluster::{AccessRules, ClientRights};
 use raft_api::pb;
-use raft_api::trouble::DENIED;
+use raft_api::status_warnings::DENIED;
 use raft_kv::{Command, Query};
 use raft_rpc::server::MessageCheck;
 use serde_json::json;
@@ -304,7 +304,7 @@ mod tests {
         };
         assert_eq!(of(&["a", "b"], &[]), of(&["b", "a"], &[]));
         assert_ne!(of(&["a", "b"], &[]), of(&["a"], &["b"]));
-        assert_eq!(checksum_of(None), raft_api::trouble::UNRESTRICTED_CHECKSUM);
+        assert_eq!(checksum_of(None), raft_api::status_warnings::UNRESTRICTED_CHECKSUM);
         assert_ne!(checksum_of(None), checksum_of(Some(&AccessRules::new())));
     }
 

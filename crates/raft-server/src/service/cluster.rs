@@ -63,7 +63,7 @@ impl ClusterRpc for Management {
             unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
         });
         if let Some(file) = expiring.and_then(|(expiry, _)| expiry.file.parse().ok()) {
-            response.metadata_mut().insert(raft_api::trouble::EXPIRING_FILE, file);
+            response.metadata_mut().insert(raft_api::status_warnings::EXPIRING_FILE, file);
         }
         Ok(response)
     }

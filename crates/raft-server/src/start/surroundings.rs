@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use raft_api::NodeAddresses;
 use raft_api::cluster::{ClusterConfig, NodeConfig, Protection, TlsMode};
-use raft_api::trouble::{REQUIRE_TLS, USE_TLS};
+use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
 use raft_core::{Membership, NodeId};
 use raft_replica::{LockError, OpenError, ReadOnlyDisk};
 use tokio::net::lookup_host;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
 use raft_api::cluster::{AccessRules, ClusterConfig, TlsFiles, TlsMode};
-use raft_api::trouble::{DENIED, PEER_PORT};
+use raft_api::status_warnings::{DENIED, PEER_PORT};
 use raft_core::NodeId;
 use raft_rpc::tls::{Credentials, TlsError, few_days_until};
 use tokio::net::TcpStream;

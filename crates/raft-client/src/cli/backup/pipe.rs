@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use raft_client::BackupStream;
+use raft_sdk::BackupStream;
 use rustix::process::geteuid;
 use tokio::task::spawn_blocking;
 

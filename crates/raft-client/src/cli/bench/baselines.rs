@@ -6,11 +6,9 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use raft_api::Verdict;
-use raft_api::fold::fold;
-use raft_client::bench::{
-    self, CompareError, Comparison, Ending, Expectation, Kept, Plan, Run, Summary,
-};
+use raft_bench::{CompareError, Comparison, Ending, Expectation, Kept, Plan, Run, Summary};
+use raft_console::exit::Verdict;
+use raft_console::fold::fold;
 
 use super::super::Failure;
 
@@ -281,7 +279,7 @@ fn save(path: &Path, summary: &Summary) -> std::io::Result<()> {
     if let Some(parent) = path.parent() {
         std::fs::create_dir_all(parent)?;
     }
-    bench::write_whole(path, &serde_json::to_vec_pretty(summary)?)
+    raft_bench::write_whole(path, &serde_json::to_vec_pretty(summary)?)
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "as map_err hands it over")]

@@ -7,8 +7,8 @@ use std::fmt::Write as _;
 use std::io;
 use std::time::Duration;
 
-use raft_client::bench::{Progress, sparkline};
-use raft_client::numbers::{micros, short_millis};
+use raft_bench::{Progress, sparkline};
+use raft_console::numbers::{micros, short_millis};
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
 

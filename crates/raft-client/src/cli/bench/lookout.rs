@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use raft_api::pb;
-use raft_client::Client;
-use raft_client::bench::Progress;
+use raft_bench::Progress;
+use raft_sdk::Client;
 use tokio::task::JoinSet;
 
 use super::super::leadership::Leadership;

@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
-use raft_api::units::HumanDuration;
-use raft_client::bench::{Plan, Summary};
+use raft_bench::{Plan, Summary};
+use raft_console::units::HumanDuration;
 
 /// The remark for a run that missed the faults. `None` if it had a fault, or if none is planned.
 pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
     let home = plan.events.as_ref().filter(|_| summary.events.is_empty())?.parent()?;
-    let period = raft_api::local::fault_period_max(home)?;
+    let period = raft_api::discovery::fault_period_max(home)?;
     Some(text(period, summary.elapsed, plan.requests))
 }
 

@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use raft_api::units::{Count, HumanDuration};
-use raft_client::bench::{
+use raft_bench::{
     ArrivalRate, Arrivals, Expectation, KeyChoice, Kind, Mix, Plan, Reads, Shape, Sizes, System,
 };
-use raft_client::{ClientError, Consistency, Options, ReadFrom};
+use raft_console::units::{Count, HumanDuration};
+use raft_sdk::{ClientError, Consistency, Options, ReadFrom};
 
 use super::super::target::ClusterTarget;
 use super::super::{Failure, time_to_wait};

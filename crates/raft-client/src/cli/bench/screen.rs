@@ -10,8 +10,8 @@ use std::io::{self, BufWriter};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use raft_client::bench::{FaultEvent, Progress};
-use raft_client::numbers::short_millis;
+use raft_bench::{FaultEvent, Progress};
+use raft_console::numbers::short_millis;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::cursor::{Hide, Show};
 use ratatui::crossterm::execute;

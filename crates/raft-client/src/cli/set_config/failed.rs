@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_client::{
+use raft_sdk::{
     ChangeError, Client, Configuration, Difference, Member, MemberRole, PlanError, Reasons, Refused,
 };
 

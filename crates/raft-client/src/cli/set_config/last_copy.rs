@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
-use raft_client::{Client, Difference, Member};
+use raft_sdk::{Client, Difference, Member};
 use tokio::time::sleep;
 
 use super::super::failure::REFUSED;

@@ -1,7 +1,7 @@
 //! Prints a change of the members and its result.
 
-use raft_client::numbers::micros;
-use raft_client::{Changed, Configuration, Difference, Member, MemberRole, MembershipChange};
+use raft_console::numbers::micros;
+use raft_sdk::{Changed, Configuration, Difference, Member, MemberRole, MembershipChange};
 use serde_json::json;
 
 use super::super::Done;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
-use raft_client::numbers::tenths_of_millis;
-use raft_client::{FaultKind, NodeStatus};
+use raft_console::numbers::tenths_of_millis;
+use raft_sdk::{FaultKind, NodeStatus};
 
 use super::super::survey::name;
 use super::super::terminal::{Colour, Terminal};
@@ -159,7 +159,7 @@ fn uptime(report: &StatusResponse) -> String {
 
 #[cfg(test)]
 mod tests {
-    use raft_client::{Fault, FaultKind};
+    use raft_sdk::{Fault, FaultKind};
 
     use super::*;
 

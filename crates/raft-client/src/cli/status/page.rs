@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_client::NodeStatus;
+use raft_sdk::NodeStatus;
 
 use super::super::leadership::Leadership;
 use super::super::terminal::{Colour, Terminal};
@@ -50,7 +50,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use raft_api::pb::{Role, StatusResponse};
-    use raft_client::{Fault, FaultKind};
+    use raft_sdk::{Fault, FaultKind};
 
     use super::super::super::golden;
     use super::*;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use raft_api::pb::{Role, StatusResponse};
-use raft_client::health::Problem;
-use raft_client::{NodeIdentity, NodeStatus};
+use raft_sdk::health::Problem;
+use raft_sdk::{NodeIdentity, NodeStatus};
 
 use super::rows::{Identities, last_index};
 use super::verdict::ProblemText;

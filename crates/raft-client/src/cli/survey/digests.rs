@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use raft_api::pb::StatusResponse;
-use raft_client::{Client, NodeStatus};
+use raft_sdk::{Client, NodeStatus};
 
 /// A new report of each of these nodes that has answered and has a digest. It contains only the node, its
 /// applied index, and a hash that includes the digest. So it can be compared only with other such reports.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_api::pb::MemberRole;
-use raft_client::FaultKind;
+use raft_sdk::FaultKind;
 
 use super::Survey;
 use super::rows::names;

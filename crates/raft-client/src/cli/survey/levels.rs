@@ -1,7 +1,7 @@
 //! Says what a cluster lacks until `raft-client upgrade`.
 
-use raft_api::trouble::UNRESTRICTED_CHECKSUM;
-use raft_client::NodeIdentity;
+use raft_api::status_warnings::UNRESTRICTED_CHECKSUM;
+use raft_sdk::NodeIdentity;
 
 use super::Survey;
 
@@ -67,7 +67,7 @@ fn level_with_access(survey: &Survey) -> Option<u32> {
 /// know the level.
 fn leader(survey: &Survey) -> Option<&NodeIdentity> {
     let reports = survey.reports();
-    let leader = raft_client::health::leader(&reports).filter(|it| 0 < it.applied_index)?;
+    let leader = raft_sdk::health::leader(&reports).filter(|it| 0 < it.applied_index)?;
     let node =
         survey.nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it == leader))?;
     survey.identities.at(&node.addr)

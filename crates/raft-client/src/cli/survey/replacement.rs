@@ -1,7 +1,7 @@
 //! Tells how a node gets back into a healthy cluster after it lost its data directory.
 
 use raft_api::pb::{MemberRole, StatusResponse};
-use raft_client::health::{Cause, Problem};
+use raft_sdk::health::{Cause, Problem};
 
 use super::super::address::Newcomer;
 use super::Survey;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
 use raft_api::pb::{self, StatusResponse};
-use raft_api::trouble::{REQUIRE_TLS, USE_TLS};
-use raft_client::{Client, ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
+use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
+use raft_sdk::{Client, ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
 
 /// Identifies a process by its node's id, its data directory's incarnation, and its own random
 /// number.

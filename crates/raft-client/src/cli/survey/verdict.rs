@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use raft_api::pb::StatusResponse;
-use raft_api::trouble;
-use raft_client::NodeStatus;
-use raft_client::health::{self, Cause, Problem, StateHashes};
+use raft_api::status_warnings;
+use raft_sdk::NodeStatus;
+use raft_sdk::health::{self, Cause, Problem, StateHashes};
 
 use super::super::failure::NO_CLUSTER;
 use super::super::leadership::Leadership;
@@ -135,7 +135,7 @@ impl ClusterVerdict {
         for report in members {
             let without_state = if is_lost { None } else { without_state(report, leader) };
             let [snapshots, memory] = space_problems(survey, nodes, report);
-            let found = [without_state, trouble::full_disk(report), snapshots, memory];
+            let found = [without_state, status_warnings::full_disk(report), snapshots, memory];
             let found = found.into_iter().flatten();
             problems.extend(found.map(|text| about(Some(report.node_id), text)));
         }

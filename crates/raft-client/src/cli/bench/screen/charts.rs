@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use raft_client::bench::Progress;
-use raft_client::numbers::as_float;
+use raft_bench::Progress;
+use raft_console::numbers::as_float;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Style};
@@ -71,7 +71,7 @@ impl<'a> Charts<'a> {
         self.outages(frame, outages);
         if 0 < all {
             self.latencies(frame, latency_title, latency);
-            let named = |fault: &raft_client::bench::FaultEvent| (fault.at, fault.label());
+            let named = |fault: &raft_bench::FaultEvent| (fault.at, fault.label());
             self.marks(frame, faults, "faults", self.view.faults.iter().map(named));
             let named =
                 |seen: &super::LeaderSeen| (seen.at, format!("n{} t{}", seen.node, seen.term));

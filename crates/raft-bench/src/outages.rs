@@ -1,0 +1,423 @@
+//! Detects the times in which operations were pending and none succeeded, and the changes of the
+//! leader during these times. Writes and reads are watched separately.
+
+use std::time::Duration;
+
+use hdrhistogram::Histogram;
+use tokio::time::Instant;
+
+/// Maximum number of recorded gaps. The longest gap is always known.
+const GAPS_MAX: usize = 50_000;
+
+/// Nanoseconds in an hour.
+const HOUR: u64 = 3_600_000_000_000;
+
+/// A time in which operations were pending and none succeeded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Gap {
+    /// Start of the gap, since the start of the run.
+    pub(crate) at: Duration,
+    pub(crate) length: Duration,
+    /// The leader before the gap.
+    pub(crate) before: Option<LeaderTerm>,
+    /// The leader that served the operation at the end of the gap. `None` if the run ended first.
+    pub(crate) after: Option<LeaderTerm>,
+    /// Time of the first failed attempt in the gap, since the start of the run.
+    pub(crate) first_fault: Option<Duration>,
+    /// Time of the first answer with a later term, since the start of the run.
+    pub(crate) first_new_term: Option<Duration>,
+    /// Number of failed attempts in the gap.
+    pub(crate) faults: u64,
+}
+
+/// A leader and its term.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LeaderTerm {
+    pub(crate) leader: u64,
+    pub(crate) term: u64,
+}
+
+/// The results since the last successful operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum SinceOk {
+    /// No operation has ended.
+    #[default]
+    Nothing,
+    /// The cluster answered all operations, and refused them.
+    OnlyRefusals,
+    /// At least one operation failed or has an unknown outcome.
+    Trouble,
+}
+
+/// Watches a class of operations: writes or reads.
+#[derive(Clone, Debug)]
+pub(crate) struct OutageTracker {
+    started: Instant,
+    /// Minimum length of a recorded gap.
+    gap_min: Duration,
+    pub(crate) ok: u64,
+    /// Number of operations in flight.
+    waiting: u64,
+    /// Start of the current wait. Since then, operations have been sent and none has succeeded.
+    /// `None` if no operation is wanted.
+    since: Option<Instant>,
+    since_ok: SinceOk,
+    first_fault: Option<Instant>,
+    first_new_term: Option<Instant>,
+    faults: u64,
+    /// Times between two successful operations while operations were pending, in nanoseconds.
+    between: Histogram<u64>,
+    /// Whether any operation was ever sent.
+    was_asked: bool,
+    /// Start of the current idle time, in which no operation is wanted. `None` if an operation is
+    /// wanted.
+    idle_since: Option<Instant>,
+    /// Lengths of all idle times, in nanoseconds.
+    idle: Histogram<u64>,
+    /// Start and length of the idle times that are at least as long as a recorded gap.
+    pub(crate) idles: Vec<(Duration, Duration)>,
+    pub(crate) leader_term: Option<LeaderTerm>,
+    pub(crate) longest: Duration,
+    pub(crate) gaps: Vec<Gap>,
+    /// Number of gaps that were not recorded because there were too many.
+    pub(crate) gaps_left_out: u64,
+    /// All waits, however short, after which another node was leader or the leader had a new term.
+    pub(crate) changes: Vec<Gap>,
+}
+
+impl OutageTracker {
+    /// `leader_term` is the leader at the start.
+    pub(crate) fn new(
+        started: Instant,
+        leader_term: Option<LeaderTerm>,
+        gap_min: Duration,
+    ) -> Self {
+        Self {
+            started,
+            gap_min,
+            ok: 0,
+            waiting: 0,
+            since: None,
+            since_ok: SinceOk::default(),
+            first_fault: None,
+            first_new_term: None,
+            faults: 0,
+            between: Histogram::new_with_max(HOUR, 2).expect("bounds and digits are allowed"),
+            was_asked: false,
+            idle_since: Some(started),
+            idle: Histogram::new_with_max(HOUR, 2).expect("bounds and digits are allowed"),
+            idles: Vec::new(),
+            leader_term,
+            longest: Duration::ZERO,
+            gaps: Vec::new(),
+            gaps_left_out: 0,
+            changes: Vec::new(),
+        }
+    }
+
+    /// Records that an operation is sent.
+    pub(crate) fn begin(&mut self, now: Instant) {
+        self.waiting += 1;
+        self.was_asked = true;
+        self.since.get_or_insert(now);
+        self.end_idle(now);
+    }
+
+    /// Ends the idle time, because an operation is sent or the run is over.
+    fn end_idle(&mut self, now: Instant) {
+        let Some(since) = self.idle_since.take() else { return };
+        let length = now.saturating_duration_since(since);
+        self.idle.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
+        if self.gap_min <= length && self.idles.len() < GAPS_MAX {
+            self.idles.push((since.saturating_duration_since(self.started), length));
+        }
+    }
+
+    /// Excludes a pause of this program from the current wait and the current idle time. The pause
+    /// ends now.
+    pub(crate) fn stood_still(&mut self, stall: Duration) {
+        self.since = self.since.map(|since| since + stall);
+        self.idle_since = self.idle_since.map(|since| since + stall);
+    }
+
+    /// Records a failed attempt. `term` is the term of the node that answered, or 0 without an
+    /// answer.
+    pub(crate) fn fault(&mut self, now: Instant, term: u64) {
+        self.faults += 1;
+        self.first_fault.get_or_insert(now);
+        if self.leader_term.is_some_and(|leader_term| leader_term.term < term) {
+            self.first_new_term.get_or_insert(now);
+        }
+    }
+
+    /// Records a successful operation. `leader_term` is the leader according to the answer, if the answer
+    /// names it.
+    pub(crate) fn done(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
+        let before = self.leader_term;
+        if let Some(leader_term) = leader_term
+            && before.is_none_or(|before| before.term < leader_term.term)
+        {
+            self.leader_term = Some(leader_term);
+            self.first_new_term.get_or_insert(now);
+        }
+        self.close(now, before, self.leader_term, true);
+        self.ok += 1;
+        self.waiting = self.waiting.saturating_sub(1);
+        self.since = (0 < self.waiting).then_some(now);
+        self.idle_since = self.since.is_none().then_some(now);
+        self.since_ok = SinceOk::Nothing;
+        (self.first_fault, self.first_new_term, self.faults) = (None, None, 0);
+    }
+
+    /// Records that the cluster refused an operation.
+    pub(crate) fn refused(&mut self) {
+        if self.since_ok == SinceOk::Nothing {
+            self.since_ok = SinceOk::OnlyRefusals;
+        }
+        self.waiting = self.waiting.saturating_sub(1);
+    }
+
+    /// Records an operation that failed or has an unknown outcome.
+    pub(crate) fn missed(&mut self) {
+        self.since_ok = SinceOk::Trouble;
+        self.waiting = self.waiting.saturating_sub(1);
+    }
+
+    /// Ends the run. A wait that lasts until the end of the run is a gap, too.
+    pub(crate) fn finish(&mut self, now: Instant) {
+        self.end_idle(now);
+        self.close(now, self.leader_term, None, false);
+    }
+
+    fn close(
+        &mut self,
+        now: Instant,
+        before: Option<LeaderTerm>,
+        after: Option<LeaderTerm>,
+        done: bool,
+    ) {
+        let Some(since) = self.since else { return };
+        let length = now.saturating_duration_since(since);
+        let between_two = 0 < self.ok && done;
+        if between_two {
+            self.between.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
+        } else if self.since_ok == SinceOk::OnlyRefusals {
+            return; // The cluster was available all the time.
+        }
+        self.longest = self.longest.max(length);
+        let offset = |at: Instant| at.saturating_duration_since(self.started);
+        let gap = Gap {
+            at: offset(since),
+            length,
+            before,
+            after: after.filter(|_| done),
+            first_fault: self.first_fault.map(offset),
+            first_new_term: self.first_new_term.map(offset),
+            faults: self.faults,
+        };
+        if done && before != after && self.changes.len() < GAPS_MAX {
+            self.changes.push(gap);
+        }
+        if length < self.gap_min {
+            return;
+        }
+        if self.gaps.len() < GAPS_MAX {
+            self.gaps.push(gap);
+        } else {
+            self.gaps_left_out += 1;
+        }
+    }
+
+    /// Number of times that another node became leader, according to the answers.
+    pub(crate) fn leader_changes(&self) -> u64 {
+        let leader =
+            |leader_term: Option<LeaderTerm>| leader_term.map(|leader_term| leader_term.leader);
+        let others = self.changes.iter().filter(|it| leader(it.before) != leader(it.after));
+        others.count() as u64
+    }
+
+    /// Minimum length of an outage. It is longer than the usual pauses between the operations of
+    /// this load.
+    pub(crate) fn outage_min(&self) -> Duration {
+        let usual = Duration::from_nanos(self.between.value_at_quantile(0.5));
+        (usual * OUTAGE_TIMES).max(self.gap_min)
+    }
+
+    /// The gaps that are outages.
+    pub(crate) fn outages(&self) -> impl Iterator<Item = &Gap> {
+        let min = self.outage_min();
+        self.gaps.iter().filter(move |gap| min <= gap.length)
+    }
+
+    /// Whether any operation was sent.
+    pub(crate) fn was_asked(&self) -> bool {
+        self.was_asked
+    }
+
+    /// The idle times that are longer than the usual pauses of this load. Whether the cluster was
+    /// available in them is unknown.
+    pub(crate) fn unasked(&self) -> impl Iterator<Item = Duration> {
+        let usual = Duration::from_nanos(self.idle.value_at_quantile(0.5));
+        let usual = if IDLES_MIN <= self.idle.len() { usual } else { Duration::ZERO };
+        let min = (usual * OUTAGE_TIMES).max(self.gap_min);
+        self.idles.iter().map(|(_, length)| *length).filter(move |length| min <= *length)
+    }
+
+    /// Length of the current wait.
+    pub(crate) fn lasts(&self, now: Instant) -> Duration {
+        self.since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
+    }
+}
+
+/// An outage is at least this many times longer than the median time between two successful
+/// operations.
+const OUTAGE_TIMES: u32 = 20;
+
+/// Minimum number of idle times from which the usual pause is calculated.
+const IDLES_MIN: u64 = 4;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GAP_MIN: Duration = Duration::from_millis(100);
+    const FIRST: LeaderTerm = LeaderTerm { leader: 1, term: 1 };
+    const SECOND: LeaderTerm = LeaderTerm { leader: 2, term: 4 };
+
+    fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    fn tracker() -> (Instant, OutageTracker) {
+        let start = Instant::now();
+        (start, OutageTracker::new(start, Some(FIRST), GAP_MIN))
+    }
+
+    /// A cluster that refuses all operations is available. A cluster is unavailable if it answers
+    /// nothing, or if it refuses a write and does not answer the next write.
+    #[test]
+    fn refusals_alone_are_no_outage() {
+        let gaps = |ends: &[bool]| {
+            let (start, mut tracker) = tracker();
+            for refused in ends {
+                tracker.begin(start);
+                if *refused { tracker.refused() } else { tracker.missed() }
+            }
+            tracker.finish(start + ms(400));
+            (tracker.gaps.len(), tracker.longest)
+        };
+        assert_eq!(gaps(&[true, true]), (0, Duration::ZERO));
+        assert_eq!(gaps(&[true, false]), (1, ms(400)));
+        assert_eq!(gaps(&[false, true]), (1, ms(400)));
+
+        let (start, mut tracker) = tracker();
+        tracker.begin(start);
+        tracker.begin(start);
+        tracker.done(start + ms(10), Some(FIRST));
+        tracker.refused();
+        tracker.begin(start + ms(20));
+        tracker.done(start + ms(210), Some(FIRST));
+        assert_eq!(tracker.longest, ms(200), "between two that were done it counts");
+    }
+
+    #[test]
+    fn a_gap_says_when_how_long_and_between_whom() {
+        let (start, mut tracker) = tracker();
+        tracker.begin(start);
+        tracker.begin(start);
+        tracker.done(start + ms(10), Some(FIRST));
+        tracker.fault(start + ms(30), 0);
+        tracker.fault(start + ms(200), 4);
+        tracker.done(start + ms(330), Some(SECOND));
+        tracker.begin(start + ms(330));
+        tracker.done(start + ms(340), Some(SECOND));
+        tracker.begin(start + ms(340));
+        tracker.missed();
+        tracker.finish(start + ms(500));
+        let gap = Gap {
+            at: ms(10),
+            length: ms(320),
+            before: Some(FIRST),
+            after: Some(SECOND),
+            first_fault: Some(ms(30)),
+            first_new_term: Some(ms(200)),
+            faults: 2,
+        };
+        let last = Gap {
+            at: ms(340),
+            length: ms(160),
+            before: Some(SECOND),
+            after: None,
+            first_fault: None,
+            first_new_term: None,
+            faults: 0,
+        };
+        assert_eq!(tracker.gaps, [gap, last]);
+        assert_eq!(tracker.changes, [gap]);
+        assert_eq!((tracker.leader_changes(), tracker.longest), (1, ms(320)));
+    }
+
+    /// A second without pending operations is no outage.
+    #[test]
+    fn what_nobody_asked_for_is_not_missed() {
+        let (start, mut tracker) = tracker();
+        for second in 0..3 {
+            let at = start + ms(1000 * second);
+            tracker.begin(at);
+            tracker.done(at + ms(2), Some(FIRST));
+        }
+        tracker.finish(start + ms(5000));
+        assert_eq!((tracker.gaps.len(), tracker.longest), (0, ms(2)));
+    }
+
+    /// While all workers wait for writes, they send no reads. The availability for reads is then
+    /// unknown.
+    #[test]
+    fn what_nobody_asked_for_is_known_as_such() {
+        let unasked = |lengths: &[u64]| {
+            let (start, mut tracker) = tracker();
+            let mut now = start;
+            for idle in lengths {
+                tracker.begin(now);
+                tracker.done(now + ms(2), Some(FIRST));
+                now += ms(2 + idle);
+            }
+            tracker.stood_still(ms(50));
+            tracker.finish(now + ms(50));
+            tracker.unasked().collect::<Vec<_>>()
+        };
+        assert_eq!(unasked(&[1, 1, 1, 5000]), [ms(5000)]);
+        assert_eq!(unasked(&[1, 900, 1, 5000, 1, 1, 1]), [ms(900), ms(5000)]);
+        assert_eq!(unasked(&[300, 350, 300, 400]), [], "the load is so thin");
+        let (start, mut tracker) = tracker();
+        tracker.finish(start + ms(700));
+        assert_eq!(tracker.unasked().collect::<Vec<_>>(), [ms(700)], "nobody asked at all");
+    }
+
+    /// If an operation usually succeeds every 50 ms, a pause of 300 ms is not unusual.
+    #[test]
+    fn an_outage_is_longer_than_what_the_load_leaves() {
+        let (start, mut tracker) = tracker();
+        tracker.begin(start);
+        let mut now = start;
+        for length in [50, 50, 50, 300, 50, 1500, 50] {
+            tracker.begin(start);
+            now += ms(length);
+            tracker.done(now, Some(FIRST));
+        }
+        assert_eq!(tracker.gaps.len(), 2);
+        let lengths: Vec<Duration> = tracker.outages().map(|gap| gap.length).collect();
+        assert_eq!(lengths, [ms(1500)]);
+    }
+
+    /// A late answer of an old leader must not count as two changes of the leader.
+    #[test]
+    fn a_late_answer_of_an_older_term_is_no_leader_change() {
+        let (start, mut tracker) = tracker();
+        for (leader, term) in [(2, 2), (1, 1), (2, 2)] {
+            tracker.begin(start);
+            tracker.done(start, Some(LeaderTerm { leader, term }));
+        }
+        assert_eq!(tracker.leader_changes(), 1);
+    }
+}

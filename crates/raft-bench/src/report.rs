@@ -1,0 +1,470 @@
+//! The report for people. It has at most 80 columns and shows only measured values.
+
+mod answer;
+mod brief;
+mod chart;
+#[cfg(test)]
+pub(crate) mod example;
+#[cfg(test)]
+mod tests;
+
+use std::fmt::{self, Write as _};
+use std::time::Duration;
+
+use raft_console::fold::fold;
+
+use crate::cpu::NodeCpu;
+use crate::expect::carries;
+use crate::failover::Failover;
+use crate::latency::Latency;
+use crate::summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};
+use crate::verdict::show_lost_entries;
+use crate::verify::VerifyResult;
+use raft_console::numbers::{
+    as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
+};
+
+pub use brief::brief;
+pub use chart::sparkline;
+
+/// Minimum number of values above a percentile. With fewer values the report marks the percentile.
+const VALUES_ABOVE_MIN: f64 = 10.0;
+
+/// Maximum number of gaps and of failovers that the report lists.
+const LINES_MAX: usize = 10;
+
+/// The width of a terminal.
+const COLUMNS: usize = 80;
+
+/// Formats the whole report.
+pub fn text(summary: &Summary) -> String {
+    detailed(summary, "")
+}
+
+/// Internal to the program `raft-client`. Formats the whole report. `remarks` are lines that the
+/// report shows before its last figures.
+#[doc(hidden)]
+pub fn detailed(summary: &Summary, remarks: &str) -> String {
+    let mut out = String::new();
+    write_report(&mut out, summary, remarks).expect("a string takes all");
+    out
+}
+
+fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
+    folded(out, 12, |out| heading(out, summary).and_then(|()| load(out, &summary.load)))?;
+    counts(out, summary)?;
+    folded(out, 4, |out| problems(out, summary))?;
+    answers_without_effect(out, summary)?;
+    services(out, summary)?;
+    chart::availability(out, summary)?;
+    failovers(out, summary)?;
+    let (writes, reads) = (summary.writes, summary.reads);
+    gaps(out, "outages", &summary.gaps, writes.or(reads))?;
+    if writes.is_some() {
+        gaps(out, "outages of reads", &summary.read_gaps, reads)?;
+    }
+    latencies(out, summary)?;
+    chart::histogram(out, &summary.histogram, &summary.latency_us)?;
+    chart::throughput(out, summary)?;
+    cost(out, summary)?;
+    failed_attempts(out, summary)?;
+    ending(out, summary, remarks)
+}
+
+/// Writes a part of the report, and folds its long lines between words.
+fn folded(
+    out: &mut String,
+    indent: usize,
+    write: impl FnOnce(&mut String) -> fmt::Result,
+) -> fmt::Result {
+    let mut part = String::new();
+    write(&mut part)?;
+    part.lines().try_for_each(|line| writeln!(out, "{}", fold(line, COLUMNS, indent)))
+}
+
+/// The end of every report: the errors, the checks of the run, and the answer.
+fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
+    let mut checks = String::new();
+    folded(&mut checks, 4, |out| {
+        if !summary.messages.is_empty() {
+            writeln!(out, "the first operations that did not succeed")?;
+        }
+        for message in &summary.messages {
+            writeln!(out, "  {message}")?;
+        }
+        if let Some(verify) = &summary.verify {
+            verification(out, summary, verify)?;
+        }
+        if let Some(error) = &summary.history_error {
+            writeln!(out, "the history is incomplete: {error}")?;
+        }
+        Ok(())
+    })?;
+    checks.push_str(remarks);
+    if !checks.is_empty() {
+        write!(out, "\n{checks}")?;
+    }
+    answer::write(out, summary)
+}
+
+fn heading(out: &mut String, summary: &Summary) -> fmt::Result {
+    let Summary { load, cluster, .. } = summary;
+    let Load { mix, concurrency, seed, pipeline, .. } = load;
+    let workers = match pipeline {
+        0 | 1 => format!("c={concurrency}"),
+        _ => format!("c={concurrency} x {pipeline} on streams"),
+    };
+    let how = match (load.rate_per_s, &load.arrivals) {
+        (Some(rate), Some(arrivals)) => format!("open loop, {rate}/s {arrivals}"),
+        _ => "closed loop".to_owned(),
+    };
+    writeln!(out, "raft-bench  {mix}  {workers}  {how}  seed {seed}")?;
+    let Cluster { name, nodes, up, leader, term, .. } = cluster;
+    writeln!(
+        out,
+        "cluster     {name}  at the start: {up}/{nodes} up, leader n{leader}, term {term}"
+    )
+}
+
+/// The settings of the load that the heading leaves out.
+fn load(out: &mut String, load: &Load) -> fmt::Result {
+    let Load { key_bytes, value_bytes_min, value_bytes_max, key_choice, connections, .. } = load;
+    let sizes = if value_bytes_min == value_bytes_max {
+        format!("{value_bytes_min}")
+    } else {
+        format!("{value_bytes_min}-{value_bytes_max}")
+    };
+    let (keys, plural) = (grouped(load.keys), if *connections == 1 { "" } else { "s" });
+    write!(out, "load        {keys} keys of {key_bytes} B, {key_choice}  values {sizes} B")?;
+    writeln!(out, "  {connections} connection{plural}")?;
+    if load.consistency != "linearizable" || load.read_from != "leader" {
+        writeln!(out, "reads       {}, from {}", load.consistency, load.read_from)?;
+    }
+    Ok(())
+}
+
+/// Programs read the line that begins with `ok`, so its format must not change.
+fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
+    let Summary { ok, failed, unknown, retries, elapsed, ops_per_s, .. } = summary;
+    let counts = format!(
+        "ok {}   failed {}   unknown {}   retried {}",
+        grouped(*ok),
+        grouped(*failed),
+        grouped(*unknown),
+        grouped(*retries),
+    );
+    let took = match elapsed.as_secs() {
+        0 => milliseconds(*elapsed),
+        _ => seconds(*elapsed),
+    };
+    let rate = format!("{took}   {} op/s", grouped(rounded(*ops_per_s)));
+    writeln!(out, "{}\n  {counts:<50}{rate:>24}", "-".repeat(76))
+}
+
+/// The reasons not to trust the figures or the cluster.
+fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
+    if summary.interrupted {
+        writeln!(out, "  the run was interrupted")?;
+    }
+    if summary.gave_up {
+        writeln!(out, "  the run ended early: the cluster acknowledged nothing any more")?;
+    }
+    stalls(out, summary)?;
+    for sign in &summary.forgotten {
+        let has_lost_entries = show_lost_entries(std::slice::from_ref(sign));
+        let what = if has_lost_entries { "DATA LOSS" } else { "SESSION LOST" };
+        writeln!(out, "  {what}: {sign}")?;
+    }
+    if 0 < summary.dropped {
+        let dropped = grouped(summary.dropped);
+        writeln!(out, "  {dropped} dropped: no worker was free in time to send them")?;
+    }
+    if summary.ok == 0 {
+        writeln!(out, "  the cluster acknowledged nothing")?;
+    } else if let Some(last) = summary.gaps.last().filter(|gap| gap.leader_after == 0) {
+        let what = if summary.writes.is_some() { "write" } else { "read" };
+        writeln!(out, "  no {what} was completed in the last {} of the run", span(last.length))?;
+    }
+    Ok(())
+}
+
+/// The successful operations that changed nothing or found nothing.
+fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
+    if 0 < summary.duplicates {
+        let writes = if summary.duplicates == 1 { "write was" } else { "writes were" };
+        writeln!(
+            out,
+            "  {} repeated {writes} recognised by the session, not applied again",
+            grouped(summary.duplicates)
+        )?;
+    }
+    for OpSummary { op, in_vain, ok, .. } in summary.ops.iter().filter(|op| 0 < op.in_vain) {
+        let what = if *op == "get" { "found no value" } else { "found another value" };
+        writeln!(out, "  {} of {} {op}s {what}", grouped(*in_vain), grouped(*ok))?;
+    }
+    Ok(())
+}
+
+/// Reports the pauses of this program before all other results, because they may explain unusual
+/// values.
+fn stalls(out: &mut String, summary: &Summary) -> fmt::Result {
+    let Some(longest) = summary.stalls.iter().max_by_key(|stall| stall.length) else {
+        return Ok(());
+    };
+    let why = if longest.asleep {
+        "its machine was suspended"
+    } else {
+        "stopped, or without processor time (z)"
+    };
+    let (at, length) = (seconds(longest.at), span(longest.length));
+    let times = match summary.stalls.len() {
+        1 => format!("for {length} at {at}"),
+        times => format!("{times} times, longest {length} at {at}"),
+    };
+    writeln!(out, "  THE BENCH WAS PAUSED {times}")?;
+    writeln!(out, "    {why}; latencies and outages exclude it")
+}
+
+fn services(out: &mut String, summary: &Summary) -> fmt::Result {
+    if summary.ok == 0 {
+        return Ok(());
+    }
+    for (name, service) in [("writes", summary.writes), ("reads", summary.reads)] {
+        let Some(service) = service else { continue };
+        let Service { available, unasked, .. } = service;
+        let one = name.trim_end_matches('s');
+        let Some(available) = available else {
+            writeln!(out, "  {name:<7}no {one}s were sent, so their availability is unknown")?;
+            continue;
+        };
+        // The percentage is rounded down, so 100 % means no outage at all.
+        let percent = (available * 10_000.0).floor() / 100.0;
+        let what = outages_in_words(&service);
+        writeln!(out, "  {name:<7}available {percent:.2}%   {what}")?;
+        if !unasked.is_zero() {
+            let unasked = span(unasked);
+            writeln!(
+                out,
+                "    no {one} was open for {unasked}; the figure does not include this time"
+            )?;
+        }
+    }
+    let (gap, changes) = (milliseconds(summary.longest_gap), summary.leader_changes);
+    let what = if summary.writes.is_some() { "write" } else { "read" };
+    writeln!(out, "  longest time without a {what} {gap}   leader changes {changes}")
+}
+
+fn outages_in_words(service: &Service) -> String {
+    let (longest, total) = (span(service.longest), span(service.total));
+    match service.outages {
+        0 => "no outage".to_owned(),
+        1 => format!("1 outage of {longest}"),
+        outages => format!("{outages} outages, longest {longest}, together {total}"),
+    }
+}
+
+fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
+    if summary.failovers.is_empty() {
+        return Ok(());
+    }
+    writeln!(
+        out,
+        "\nfailovers   at  leader term   by         detect  elect redirect  outage retries"
+    )?;
+    writeln!(out, "                                             ms     ms       ms      ms")?;
+    for (number, failover) in summary.failovers.iter().take(LINES_MAX).enumerate() {
+        let Failover { leader_before, leader_after, term_before, term_after, .. } = *failover;
+        let leaders = format!("n{leader_before}>n{leader_after}");
+        let terms = format!("{term_before}>{term_after}");
+        let fault = failover.fault.as_deref().unwrap_or("?").replace('_', " ");
+        let part = |us: u64| three_digits(us);
+        let detect = failover.detect_us.map_or("-".to_owned(), part);
+        let (elect, redirect) = (part(failover.elect_us), part(failover.redirect_us));
+        let outage = part(micros(failover.outage));
+        let (number, at) = (number + 1, seconds(failover.at));
+        let retries = failover.retries;
+        writeln!(
+            out,
+            "  {number:>3} {at:>8}  {leaders:<6} {terms:<6} {fault:<10}\
+             {detect:>7}{elect:>7}{redirect:>9}{outage:>8}{retries:>8}",
+        )?;
+    }
+    let more = summary.failovers.len().saturating_sub(LINES_MAX);
+    if 0 < more { writeln!(out, "  and {more} more") } else { Ok(()) }
+}
+
+fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
+    if summary.latency_us.count == 0 {
+        return Ok(());
+    }
+    write!(out, "\nlatency ms  ")?;
+    for (name, ..) in Latency::default().quantiles() {
+        write!(out, "{name:>8}")?;
+    }
+    writeln!(out, "{:>8}{:>8}{:>11}", "max", "mean", "n")?;
+    let mut hidden = 0;
+    for op in summary.ops.iter().filter(|op| 0 < op.latency_us.count) {
+        let undone = summary.undone(op);
+        latency_row(out, op.op, &op.latency_us, undone)?;
+        let quantiles = op.latency_us.quantiles();
+        if quantiles.iter().any(|(_, _, above)| !carries(op.latency_us.count, undone, *above)) {
+            hidden += undone;
+        }
+        let views = [
+            (" corrected", op.corrected_us),
+            (" steady", op.steady_us),
+            (" service", op.service_us),
+        ];
+        for (name, latency) in views {
+            if let Some(latency) = latency.filter(|it| 0 < it.count && *it != op.latency_us) {
+                latency_row(out, name, &latency, 0)?;
+            }
+        }
+    }
+    if let Some(lag) = summary.schedule_lag_us {
+        writeln!(out, "  waited for a free worker, before the first attempt")?;
+        latency_row(out, "", &lag, 0)?;
+    }
+    if let Some(trip) = summary.empty_trip_us.filter(|trip| 0 < trip.count) {
+        latency_row(out, "round trip", &trip, 0)?;
+    }
+    if 0 < hidden {
+        let hidden = grouped(hidden);
+        writeln!(out, "  -  this value is among the {hidden} operations that did not succeed")?;
+    }
+    Ok(())
+}
+
+/// The processor time per operation, if any operation succeeded.
+fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
+    let Summary { cpu, ok, .. } = summary;
+    if *ok == 0 || cpu.client.is_zero() {
+        return Ok(());
+    }
+    let each = |time: Duration| three_digits(micros(time).saturating_mul(1000) / ok);
+    write!(out, "\ncpu us/op   client {}", each(cpu.client))?;
+    for NodeCpu { node, leads, cpu } in &cpu.nodes {
+        let role = if *leads { "leader " } else { "" };
+        write!(out, "   {role}n{node} {}", each(*cpu))?;
+    }
+    writeln!(out)
+}
+
+/// A row of latencies. `undone` more operations were wanted and never done.
+fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> fmt::Result {
+    write!(out, "{:<12}", format!("  {name}"))?;
+    for (_, value, above) in latency.quantiles() {
+        if !carries(latency.count, undone, above) {
+            write!(out, "{:>8}", "-")?;
+            continue;
+        }
+        let carried = VALUES_ABOVE_MIN <= as_float(latency.count) * above;
+        let mark = if carried { "" } else { "~" };
+        write!(out, "{:>8}", format!("{mark}{}", three_digits(value)))?;
+    }
+    let (max, mean) = (three_digits(latency.max), three_digits(latency.mean));
+    writeln!(out, "{max:>8}{mean:>8}{:>11}", grouped(latency.count))
+}
+
+/// The gaps that no failover explains: outages, and gaps that lasted until the end of the run.
+fn unexplained(gaps: &[GapSummary], service: Option<Service>) -> Vec<&GapSummary> {
+    let min = service.map_or(Duration::ZERO, |service| service.outage_min);
+    let same = |gap: &GapSummary| {
+        gap.leader_after == gap.leader_before && gap.term_after == gap.term_before
+    };
+    let wanted = |gap: &&GapSummary| gap.leader_after == 0 || same(gap) && min <= gap.length;
+    gaps.iter().filter(wanted).collect()
+}
+
+fn gaps(
+    out: &mut String,
+    title: &str,
+    gaps: &[GapSummary],
+    service: Option<Service>,
+) -> fmt::Result {
+    let mut gaps = unexplained(gaps, service);
+    let all = gaps.len();
+    if gaps.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "\n{title} without a failover")?;
+    writeln!(out, "            at       length     leader        term")?;
+    if LINES_MAX < gaps.len() {
+        gaps.sort_by_key(|gap| std::cmp::Reverse(gap.length));
+        gaps.truncate(LINES_MAX);
+        gaps.sort_by_key(|gap| gap.at);
+    }
+    for gap in &gaps {
+        let GapSummary { leader_before, leader_after, term_before, .. } = **gap;
+        let (leaders, terms) = if leader_after == 0 {
+            (format!("n{leader_before} > none"), format!("{term_before}, not ended"))
+        } else {
+            (format!("n{leader_before}"), term_before.to_string())
+        };
+        let (at, length) = (seconds(gap.at), milliseconds(gap.length));
+        writeln!(out, "  {at:>12}{length:>13}     {leaders:<12}  {terms}")?;
+    }
+    let left_out = all - gaps.len();
+    if 0 < left_out {
+        writeln!(out, "  the {LINES_MAX} longest; {left_out} shorter ones left out")?;
+    }
+    Ok(())
+}
+
+fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
+    if !summary.errors.is_empty() {
+        let recovered = summary.failed + summary.unknown == 0;
+        let how = if recovered { ", all repeated successfully" } else { "" };
+        writeln!(out, "\nfailed attempts{how}")?;
+        let mut line = String::new();
+        for (kind, count) in &summary.errors {
+            let what = match *kind {
+                "superseded" => "old leader silent, new one found".to_owned(),
+                kind => kind.replace('_', " "),
+            };
+            let item = format!("  {} {what}", grouped(*count));
+            if 76 < line.len() + item.len() {
+                writeln!(out, "{line}")?;
+                line.clear();
+            }
+            line.push_str(&item);
+        }
+        writeln!(out, "{line}")?;
+    }
+    Ok(())
+}
+
+fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> fmt::Result {
+    let verdict = match verify {
+        Verification::Done(verdict) => verdict,
+        Verification::Undone(why) => return writeln!(out, "verify      not possible: {why}"),
+    };
+    let VerifyResult { checked, lost, applied_twice, unexpected, unknown_applied, .. } = verdict;
+    if *checked + verdict.reads == 0 {
+        writeln!(out, "verify      no write was acknowledged, so there is nothing to verify")?;
+    }
+    let (checked, lost, twice) = (grouped(*checked), grouped(*lost), grouped(*applied_twice));
+    if summary.ops.iter().any(|op| op.op == "append") {
+        writeln!(out, "verify {checked} acknowledged writes: {lost} lost, {twice} applied twice")?;
+    } else {
+        // An overwritten value cannot be checked, and a repeated put leaves no trace.
+        writeln!(out, "verify the last acknowledged write to each of {checked} keys: {lost} lost")?;
+    }
+    if 0 < summary.warmup_writes {
+        writeln!(out, "  {} of these writes are from the warm-up", grouped(summary.warmup_writes))?;
+    }
+    if 0 < verdict.reads {
+        let (reads, wrong) = (grouped(verdict.reads), grouped(verdict.wrong_reads));
+        writeln!(out, "verify {reads} reads: {wrong} stale or wrong")?;
+    }
+    if 0 < *unknown_applied {
+        writeln!(out, "  applied writes with an unknown outcome: {}", grouped(*unknown_applied))?;
+    }
+    if 0 < *unexpected {
+        writeln!(out, "  unexpected writes or keys: {}", grouped(*unexpected))?;
+    }
+    for finding in &verdict.findings {
+        writeln!(out, "  {finding}")?;
+    }
+    Ok(())
+}

@@ -1,0 +1,142 @@
+//! The report that fits a screen: the counts, every sign of a problem, and the answer.
+
+use std::fmt::{self, Write as _};
+
+use super::super::summary::Summary;
+use super::{COLUMNS, chart, counts, ending, folded, heading, problems};
+use raft_console::numbers::milliseconds;
+
+/// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
+const ROWS_MAX: usize = 20;
+
+/// Internal to the program `raft-client`. Formats the report without details. `remarks` are lines
+/// that the report shows before its last figures.
+#[doc(hidden)]
+pub fn brief(summary: &Summary, remarks: &str) -> String {
+    report(summary, remarks).expect("a string takes all")
+}
+
+/// Problems are never left out. The map of the availability gets the rows that they leave.
+fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
+    let (mut top, mut end) = (String::new(), String::new());
+    folded(&mut top, 12, |out| heading(out, summary))?;
+    counts(&mut top, summary)?;
+    // A failover is often too short to count as an outage.
+    if let Some(longest) = summary.failovers.iter().map(|it| it.outage).max() {
+        let (count, longest) = (summary.failovers.len(), milliseconds(longest));
+        writeln!(top, "  failovers {count}   the longest took {longest}")?;
+    }
+    folded(&mut top, 4, |out| problems(out, summary))?;
+    ending(&mut end, summary, remarks)?;
+    for faults_max in (0..=chart::FAULTS_MAX).rev() {
+        let mut out = top.clone();
+        chart::availability_in_a_line(&mut out, summary, faults_max)?;
+        out.push_str(&end);
+        if rows(&out) <= ROWS_MAX {
+            return Ok(out);
+        }
+    }
+    Ok(top + &end)
+}
+
+/// The rows that a text takes on a terminal. A long path takes more than one.
+fn rows(text: &str) -> usize {
+    text.lines().map(|line| line.chars().count().div_ceil(COLUMNS).max(1)).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::super::super::failover::FaultEvent;
+    use super::super::super::summary::Verification;
+    use super::super::super::{Stall, VerifyResult};
+    use super::super::example::{self, MS};
+    use super::*;
+
+    /// A verified run with a kill in each second, in which nothing went wrong.
+    fn chaos() -> Summary {
+        let mut run = example::summary();
+        let kill = |second: u64| FaultEvent { at: MS(second * 1000 + 20), ..run.events[0].clone() };
+        run.events = (0..12).map(kill).collect();
+        run.gaps.pop();
+        let found = VerifyResult { checked: 9_644, reads: 2_000, ..VerifyResult::default() };
+        let (verify, messages) = (Some(Verification::Done(found)), Vec::new());
+        Summary { interrupted: false, unknown: 0, verify, messages, ..run }
+    }
+
+    fn fitting(summary: &Summary, remarks: &str) -> String {
+        let shown = brief(summary, remarks);
+        assert!(shown.lines().count() <= ROWS_MAX, "{shown}");
+        assert!(shown.lines().all(|line| line.chars().count() <= COLUMNS), "{shown}");
+        shown
+    }
+
+    #[test]
+    fn a_verified_run_with_many_kills_fits() {
+        let expected = "\
+raft-bench  put=80,get=20  c=10  closed loop  seed 7
+cluster     demo  at the start: 3/3 up, leader n2, term 1
+----------------------------------------------------------------------------
+  ok 11 644   failed 0   unknown 0   retried 61            12.0 s   970 op/s
+  failovers 1   the longest took 361 ms
+
+availability  1 cell = 500 ms   # ok  + below half  . part outage  X none
+     0s ######.#######.#########-                 < 0.02 s KILL n2 leader
+                                                    and 11 more
+
+verify the last acknowledged write to each of 9 644 keys: 0 lost
+  1 200 of these writes are from the warm-up
+verify 2 000 reads: 0 stale or wrong
+saved run
+
+successful requests  11 644 of 11 644
+requests per second  970
+average latency      10.3 ms
+p99 latency          34.4 ms
+outages              2 outages, longest 361 ms, together 511 ms
+";
+        let shown = fitting(&chaos(), "saved run\n");
+        assert_eq!(shown, expected, "{shown}");
+    }
+
+    #[test]
+    fn a_run_of_days_has_one_line_in_its_map() {
+        let run = Summary { elapsed: Duration::from_hours(100), ..chaos() };
+        assert!(fitting(&run, "").contains("\navailability  1 cell = 9000 s "));
+    }
+
+    /// A terminal would break a longer line inside a word.
+    #[test]
+    fn a_long_heading_is_folded_between_words() {
+        let mut run = chaos();
+        (run.load.rate_per_s, run.load.arrivals) = (Some(300.0), Some("constant".into()));
+        assert!(fitting(&run, "").contains("  open loop, 300/s constant  seed 7\n"));
+        (run.load.pipeline, run.cluster.name) = (100, "a-long-name".repeat(4));
+        fitting(&run, "");
+    }
+
+    #[test]
+    fn problems_take_the_place_of_the_map() {
+        let mut run = example::summary();
+        run.stalls = vec![Stall { at: MS(3_050), length: MS(310), asleep: false }];
+        run.forgotten = vec!["at 3.0 s the log was at index 4, after index 10".into()];
+        (run.dropped, run.history_error) = (5, Some("no space left".into()));
+        let shown = brief(&run, "expect  p99<1ms  NOT MET: 34.4 ms\n");
+        for part in [
+            "the run was interrupted",
+            "THE BENCH WAS PAUSED",
+            "DATA LOSS: at 3.0 s",
+            "5 dropped",
+            "no write was completed in the last 110 ms of the run",
+            "the write may or may not be done",
+            "9 644 keys: 1 lost",
+            "acknowledged write 17 is lost",
+            "the history is incomplete",
+            "NOT MET",
+        ] {
+            assert!(shown.contains(part), "{part}: {shown}");
+        }
+        assert!(!shown.contains("availability"), "{shown}");
+    }
+}

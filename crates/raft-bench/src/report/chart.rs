@@ -1,0 +1,335 @@
+//! Charts made of characters: the histogram, the throughput, and the availability.
+
+use std::fmt::{self, Write as _};
+use std::time::Duration;
+
+use super::super::failover::FaultEvent;
+use super::super::latency::{Bin, Latency};
+use super::super::recorder::SLOT;
+use super::super::summary::{GapSummary, Service, Slices, Summary};
+use raft_console::numbers::{as_float, grouped, rounded, seconds};
+
+/// Length of the longest bar in columns.
+const BAR: u64 = 32;
+
+/// If a bin has a smaller percentage of the values, the chart only shows that it is below this
+/// limit.
+const PERCENT_MIN: f64 = 0.1;
+
+/// Maximum number of percentiles that fit beside a bar.
+const MARKS_MAX: usize = 4;
+
+/// Draws the latencies in bins of increasing width, and names the percentiles in each bin.
+pub(super) fn histogram(out: &mut String, bins: &[Bin], latency: &Latency) -> fmt::Result {
+    let all: u64 = bins.iter().map(|bin| bin.count).sum();
+    let most = bins.iter().map(|bin| bin.count).max().unwrap_or(0);
+    if all < 100 {
+        return Ok(()); // So few values do not show a distribution.
+    }
+    writeln!(out)?;
+    for (row, bin) in bins.iter().enumerate() {
+        let title = if row == 0 { "up to ms" } else { "" };
+        let bar = "#".repeat(usize::try_from(bin.count * BAR / most).unwrap_or(0));
+        let percent = as_float(bin.count) * 100.0 / as_float(all);
+        let part = match bin.count {
+            0 => String::new(),
+            _ if percent < PERCENT_MIN => format!("<{PERCENT_MIN}%"),
+            _ => format!("{percent:.1}%"),
+        };
+        let holds = |value: u64| bin.from_us <= value && value < bin.to_us;
+        let marks = latency.quantiles().into_iter().filter(|(_, value, _)| holds(*value));
+        let mut marks: Vec<&str> = marks.map(|(name, ..)| name).collect();
+        if holds(latency.max) {
+            marks.push("max");
+        }
+        if MARKS_MAX < marks.len() {
+            marks = vec![marks[0], "to", marks[marks.len() - 1]];
+        }
+        let to = bound(bin.to_us);
+        let line = format!("  {title:<8}{to:>6} |{bar:<32}{part:>7}  {}", marks.join(" "));
+        writeln!(out, "{}", line.trim_end())?;
+    }
+    Ok(())
+}
+
+/// Formats a bound of a bin in milliseconds.
+fn bound(micros: u64) -> String {
+    let millis = as_float(micros) / 1000.0;
+    if millis < 10.0 { format!("{millis}") } else { grouped(rounded(millis)) }
+}
+
+/// The characters for the eight heights of a bar.
+const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
+
+/// Draws a bar for each value. A zero is drawn as a blank.
+pub fn sparkline(values: &[u64]) -> String {
+    let most = values.iter().copied().max().unwrap_or(0).max(1);
+    let bar = |value: &u64| match value {
+        0 => ' ',
+        value => BARS[usize::try_from((value * 8).div_ceil(most) - 1).unwrap_or(0).min(7)],
+    };
+    values.iter().map(bar).collect()
+}
+
+/// Number of successful operations in each cell. A cell has `width` slots, and the last cell may
+/// have fewer.
+fn cells(slots: &[u32], width: usize) -> Vec<u64> {
+    slots.chunks(width).map(|cell| cell.iter().map(|count| u64::from(*count)).sum()).collect()
+}
+
+/// Draws the throughput over time in a single line.
+pub(super) fn throughput(out: &mut String, summary: &Summary) -> fmt::Result {
+    let slots = &summary.slices.slots;
+    let width = cell_slots(summary.elapsed, 50);
+    let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
+    // The last cell is incomplete and left out. Cells after the last successful operation are added
+    // with a value of 0.
+    let whole = summary.elapsed.as_millis() / cell.as_millis();
+    let whole = usize::try_from(whole).unwrap_or(usize::MAX);
+    let mut cells = cells(slots, width);
+    cells.resize(whole, 0);
+    if cells.len() < 4 {
+        return Ok(());
+    }
+    let whole = &cells[..];
+    let rate = |count: u64| as_float(count) / (SLOT.as_secs_f64() * as_float(width as u64));
+    let (min, max) = (whole.iter().min().copied(), whole.iter().max().copied());
+    let [min, max] = [min, max].map(|it| grouped(rounded(rate(it.unwrap_or(0)))));
+    let every = seconds_short(SLOT * u32::try_from(width).unwrap_or(u32::MAX));
+    writeln!(out, "\n  op/s, {every} a bar  {}  min {min}  max {max}", sparkline(whole))
+}
+
+fn seconds_short(span: Duration) -> String {
+    if span < Duration::from_secs(1) {
+        format!("{} ms", span.as_millis())
+    } else {
+        format!("{} s", span.as_secs())
+    }
+}
+
+/// The possible widths of a cell, in slots of a tenth of a second.
+const WIDTHS: [usize; 9] = [1, 2, 5, 10, 20, 50, 100, 300, 600];
+
+/// The smallest width of a cell with which the run has at most `cells_max` cells. The cells of a
+/// very long run have whole minutes.
+fn cell_slots(elapsed: Duration, cells_max: usize) -> usize {
+    let slots = elapsed.as_millis().div_ceil(SLOT.as_millis());
+    let slots = usize::try_from(slots).unwrap_or(usize::MAX);
+    let fits = |width: &&usize| slots.div_ceil(**width) <= cells_max;
+    WIDTHS.iter().find(fits).copied().unwrap_or_else(|| slots.div_ceil(cells_max * 600) * 600)
+}
+
+/// Number of cells in a line of the map.
+const LINE: usize = 40;
+
+/// Maximum number of lines of the map.
+const LINES: usize = 6;
+
+/// Maximum number of faults that are named beside a line of the map.
+pub(super) const FAULTS_MAX: usize = 4;
+
+/// Number of columns beside a line of the map.
+const BESIDE: usize = 30;
+
+/// The limits of a map.
+#[derive(Clone, Copy)]
+struct MapSize {
+    lines_max: usize,
+    /// Maximum number of faults that are named beside a line.
+    faults_max: usize,
+}
+
+/// Draws a map of the times with and without successful operations, and names the faults beside it.
+/// Only runs with an outage or a fault have this map. If a run has writes and reads, the reads get
+/// their own map if they had an outage.
+pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
+    let size = MapSize { lines_max: LINES, faults_max: FAULTS_MAX };
+    first_map(out, summary, size)?;
+    let reads = outages(&summary.read_gaps, summary.reads.filter(|_| summary.writes.is_some()));
+    if reads.is_empty() {
+        return Ok(());
+    }
+    let slots = &summary.slices.read_slots;
+    map(out, summary, &MappedOperations { title: "reads        ", slots, outages: &reads }, size)
+}
+
+/// Draws the first map of [`availability`] in a single line.
+pub(super) fn availability_in_a_line(
+    out: &mut String,
+    summary: &Summary,
+    faults_max: usize,
+) -> fmt::Result {
+    first_map(out, summary, MapSize { lines_max: 1, faults_max })
+}
+
+/// Draws the map of the writes, or of the reads in a run without writes.
+fn first_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result {
+    let all = outages(&summary.gaps, summary.writes.or(summary.reads));
+    if all.is_empty() && summary.events.is_empty() {
+        return Ok(());
+    }
+    let Slices { slots, read_slots, .. } = &*summary.slices;
+    let mut slots = slots.clone();
+    if summary.writes.is_some() {
+        for (all, reads) in slots.iter_mut().zip(read_slots) {
+            *all = all.saturating_sub(*reads);
+        }
+    }
+    map(
+        out,
+        summary,
+        &MappedOperations { title: "availability ", slots: &slots, outages: &all },
+        size,
+    )
+}
+
+/// The operations that one map shows.
+struct MappedOperations<'a> {
+    title: &'a str,
+    /// The number of successful operations in each slot.
+    slots: &'a [u32],
+    /// The start and the length of each outage.
+    outages: &'a [(Duration, Duration)],
+}
+
+/// Draws the map of a class of operations.
+fn map(
+    out: &mut String,
+    summary: &Summary,
+    of: &MappedOperations<'_>,
+    size: MapSize,
+) -> fmt::Result {
+    let MappedOperations { title, slots, outages } = *of;
+    let width = cell_slots(summary.elapsed, LINE * size.lines_max);
+    let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
+    let mut counts = cells(slots, width);
+    // Adds the cells after the last successful operation.
+    let cells = usize::try_from(summary.elapsed.as_millis().div_ceil(cell.as_millis()));
+    counts.resize(cells.unwrap_or(counts.len()).max(counts.len()), 0);
+    let mut sorted = counts.clone();
+    sorted.sort_unstable();
+    let usual = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
+    let each = seconds_short(cell);
+    writeln!(out, "\n{title} 1 cell = {each}   # ok  + below half  . part outage  X none")?;
+    for (row, line) in counts.chunks(LINE).enumerate() {
+        let start = cell * u32::try_from(row * LINE).unwrap_or(u32::MAX);
+        let mut marks = String::new();
+        for (place, count) in line.iter().enumerate() {
+            let from = start + cell * u32::try_from(place).unwrap_or(u32::MAX);
+            let hit = outages.iter().any(|(at, length)| *at < from + cell && from < *at + *length);
+            let still = summary.stalls.iter().filter(|it| !it.asleep);
+            let mut still = still.map(|it| (it.at, it.at + it.length));
+            marks.push(match (count, hit) {
+                (0, _) if still.any(|(at, end)| at < from + cell && from < end) => 'z',
+                (0, true) => 'X',
+                (0, false) => '-',
+                (_, true) => '.',
+                // The last cell can be shorter than the others.
+                (count, false) if count * 2 < usual && from + cell <= summary.elapsed => '+',
+                _ => '#',
+            });
+        }
+        let end = start + cell * u32::try_from(LINE).unwrap_or(u32::MAX);
+        let events = summary.events.iter().filter(|it| start <= it.at && it.at < end);
+        let mut aside = aside(events, size.faults_max).into_iter();
+        let first = aside.next().unwrap_or_default();
+        let line = format!("  {:>4.0}s {marks:<40}  {first}", start.as_secs_f64());
+        writeln!(out, "{}", line.trim_end())?;
+        for more in aside {
+            writeln!(out, "{:50}{more}", "")?;
+        }
+    }
+    Ok(())
+}
+
+/// The lines beside a line of the map. They name its faults.
+fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    for fault in faults.by_ref().take(faults_max) {
+        let mut line = format!("< {}", seconds(fault.at));
+        for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
+            if BESIDE <= line.len() + word.len() {
+                lines.push(std::mem::replace(&mut line, " ".to_owned()));
+            }
+            line.extend([" ", word]);
+        }
+        lines.push(line);
+    }
+    match faults.count() {
+        0 => (),
+        all if lines.is_empty() => lines.push(format!("faults: {all}")),
+        more => lines.push(format!("  and {more} more")),
+    }
+    lines
+}
+
+/// Start and length of the outages of a class.
+fn outages(gaps: &[GapSummary], service: Option<Service>) -> Vec<(Duration, Duration)> {
+    let min = service.map_or(Duration::MAX, |service| service.outage_min);
+    let outages = gaps.iter().filter(|gap| min <= gap.length);
+    outages.map(|gap| (gap.at, gap.length)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sparkline_has_a_bar_for_each_value() {
+        assert_eq!(sparkline(&[0, 1, 4, 8]), " ▁▄█");
+        assert_eq!(sparkline(&[]), "");
+        assert_eq!(sparkline(&[0, 0]), "  ");
+    }
+
+    /// A row fits into 80 columns even if its bin contains all percentiles.
+    #[test]
+    fn a_row_with_all_percentiles_in_it_fits() {
+        let bins = [Bin { from_us: 100, to_us: 250, count: 1000 }];
+        let latency = Latency {
+            count: 1000,
+            p50: 101,
+            p90: 102,
+            p99: 103,
+            p99_9: 104,
+            p99_99: 105,
+            max: 106,
+            mean: 101,
+        };
+        let mut out = String::new();
+        histogram(&mut out, &bins, &latency).unwrap();
+        assert!(out.ends_with(" 100.0%  p50 to max\n"), "{out}");
+        assert!(out.lines().all(|line| line.chars().count() <= 80), "{out}");
+    }
+
+    /// Each fault has its own line, and a long name continues on the next line.
+    #[test]
+    fn many_faults_fit_beside_the_map() {
+        let mut summary = super::super::example::summary();
+        let faults = [(1_100, "partition", 0), (1_200, "power_loss", 12), (1_300, "kill", 1)];
+        let faults = faults.into_iter().chain((4..7).map(|tenth| (1_000 + tenth * 100, "fds", 3)));
+        let event = |(at, kind, node): (u64, &str, u64)| {
+            let (at, role) = (Duration::from_millis(at), "follower".to_owned());
+            FaultEvent { at, kind: kind.to_owned(), node, role }
+        };
+        summary.events = faults.map(event).collect();
+        let mut out = String::new();
+        availability(&mut out, &summary).unwrap();
+        let expected = "
+     0s ##############################.XXX######  < 1.10 s PARTITION follower
+                                                  < 1.20 s POWER LOSS n12
+                                                    follower
+                                                  < 1.30 s KILL n1 follower
+                                                  < 1.40 s FDS n3 follower
+                                                    and 2 more
+     4s ##############################...#######
+";
+        assert!(out.contains(expected), "{out}");
+        assert!(out.lines().all(|line| line.chars().count() <= 80), "{out}");
+    }
+
+    #[test]
+    fn cells_are_as_fine_as_fits() {
+        let slots = |seconds| cell_slots(Duration::from_secs(seconds), 50);
+        assert_eq!([slots(1), slots(5), slots(6), slots(60), slots(3600)], [1, 1, 2, 20, 1200]);
+    }
+}

@@ -1,0 +1,202 @@
+//! The cluster under load. It runs an operation and returns the result.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use raft_kv::{Answer, Command, Query, Reply};
+use tokio_util::sync::CancellationToken;
+
+use crate::etcd::Etcd;
+use crate::operation::{OpResult, Operation};
+use crate::outages::LeaderTerm;
+use crate::recorder::OpError;
+use crate::summary::Cluster;
+use raft_sdk::{Applied, Client, ClientError, Consistency, Counters, Found, ReadFrom, Receipt};
+
+/// Settings for gets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Reads {
+    /// Consistency of the answers.
+    pub consistency: Consistency,
+    /// The nodes that receive the gets.
+    pub from: ReadFrom,
+}
+
+/// The answer to a successful operation.
+#[derive(Clone, Debug)]
+pub(crate) struct Answered {
+    pub(crate) outcome: OpResult,
+    pub(crate) leader_term: Option<LeaderTerm>,
+    pub(crate) attempts: u32,
+    /// The log index of the operation.
+    pub(crate) index: Option<u64>,
+    /// The node that answered, if the answer names it.
+    pub(crate) node: Option<u64>,
+}
+
+/// The cluster under load.
+#[derive(Debug)]
+pub(crate) enum Target {
+    /// A cluster of this project.
+    Raft(Raft),
+    /// An etcd cluster, for comparison.
+    Etcd(Box<Etcd>),
+}
+
+/// A cluster of this project.
+#[derive(Debug)]
+pub(crate) struct Raft {
+    pub(crate) client: Client,
+    pub(crate) reads: Reads,
+}
+
+impl Target {
+    /// Finds the cluster and its leader within this time, and opens the connections.
+    pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
+        match self {
+            Self::Raft(Raft { client, .. }) => {
+                let leader = client.ready(within).await?;
+                Ok(Cluster::look(client, &leader).await)
+            }
+            Self::Etcd(etcd) => etcd.ready(within).await,
+        }
+    }
+
+    /// Creates a target for the same cluster with other settings for gets.
+    pub(crate) fn reading(&self, reads: Reads) -> Self {
+        match self {
+            Self::Raft(raft) => Self::Raft(Raft { client: raft.client.clone(), reads }),
+            Self::Etcd(etcd) => Self::Etcd(Box::new(etcd.reading(reads))),
+        }
+    }
+
+    /// Runs an operation until it has a result, its time is over, or `abandoned` is cancelled.
+    pub(crate) async fn carry_out(
+        &self,
+        operation: &Operation,
+        within: Duration,
+        abandoned: &CancellationToken,
+    ) -> Result<Answered, OpError> {
+        match self {
+            Self::Raft(raft) => raft.carry_out(operation, within, abandoned).await,
+            Self::Etcd(etcd) => {
+                let doing = etcd.carry_out(operation, within);
+                tokio::select! {
+                    biased;
+                    done = doing => done,
+                    () = abandoned.cancelled() => {
+                        let is_read = operation.kind().is_read();
+                        let to_error = if is_read { OpError::Failed } else { OpError::Unknown };
+                        Err(to_error("the run ended before an answer came".to_owned()))
+                    }
+                }
+            }
+        }
+    }
+
+    /// Sends a request that the leader answers without asking other nodes. This measures the
+    /// round-trip time.
+    pub(crate) async fn round_trip(&self) -> Result<(), String> {
+        match self {
+            Self::Raft(raft) => raft.round_trip().await,
+            Self::Etcd(etcd) => etcd.round_trip().await,
+        }
+    }
+
+    /// Numbers of retries and failed attempts so far.
+    pub(crate) fn counters(&self) -> Counters {
+        match self {
+            Self::Raft(raft) => raft.client.counters(),
+            Self::Etcd(etcd) => etcd.counters(),
+        }
+    }
+
+    /// Number of connections to each node.
+    pub(crate) fn connections(&self) -> usize {
+        match self {
+            Self::Raft(raft) => raft.client.options().connections,
+            Self::Etcd(etcd) => etcd.connections(),
+        }
+    }
+}
+
+impl Raft {
+    async fn round_trip(&self) -> Result<(), String> {
+        let answer = self.client.ping_leader().await.ok_or("no leader is known")?;
+        answer.map_err(|fault| fault.to_string())
+    }
+
+    async fn carry_out(
+        &self,
+        operation: &Operation,
+        within: Duration,
+        abandoned: &CancellationToken,
+    ) -> Result<Answered, OpError> {
+        let command = match operation.clone() {
+            Operation::Get { key } => return self.get(Query::Get { key }, within, abandoned).await,
+            Operation::Put { key, value } => Command::Put { key, value },
+            Operation::Cas { key, expected, value } => {
+                Command::Cas { key, expected, value: Some(value) }
+            }
+            Operation::Append { key, data } => Command::Append { key, data },
+            Operation::Propose { data } => Command::Propose { data },
+        };
+        let client = &self.client;
+        let done = client.propose_until(command.encode(), within, abandoned.cancelled()).await;
+        let Applied { result, receipt } = done.map_err(|error| op_error(&error))?;
+        let outcome = match Reply::decode(&result) {
+            Ok(Reply::Invalid(why)) => {
+                return Err(OpError::Refused(format!("the store refused the write: {why}")));
+            }
+            Ok(Reply::Cas { swapped: true, .. }) => OpResult::Swapped,
+            Ok(Reply::Cas { swapped: false, actual }) => OpResult::Mismatch(actual),
+            Ok(_) => OpResult::Written,
+            Err(why) => return Err(OpError::Unknown(senseless(&why))),
+        };
+        Ok(answered(outcome, &receipt))
+    }
+
+    async fn get(
+        &self,
+        query: Query,
+        within: Duration,
+        abandoned: &CancellationToken,
+    ) -> Result<Answered, OpError> {
+        let Reads { consistency, from } = self.reads;
+        let asking = self.client.query_from(query.encode(), consistency, from, within);
+        let found = tokio::select! {
+            biased;
+            found = asking => found,
+            () = abandoned.cancelled() => {
+                return Err(OpError::Failed("the run ended before an answer came".to_owned()));
+            }
+        };
+        let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
+        match Answer::decode(&value) {
+            Ok(Answer::Value(value)) => Ok(answered(OpResult::Value(value), &receipt)),
+            Ok(Answer::Pairs { .. }) => Err(OpError::Failed(senseless(&"pairs"))),
+            Err(why) => Err(OpError::Failed(senseless(&why))),
+        }
+    }
+}
+
+fn answered(outcome: OpResult, receipt: &Receipt) -> Answered {
+    let Receipt { leader, term, attempts, index, .. } = *receipt;
+    // A node that answers from its own state may not know the leader.
+    let leader_term = (leader != 0).then_some(LeaderTerm { leader, term });
+    Answered { outcome, leader_term, attempts, index: Some(index), node: Some(receipt.node) }
+}
+
+fn op_error(error: &ClientError) -> OpError {
+    match error {
+        ClientError::Failed(failed) if failed.kind.is_refusal() => {
+            OpError::Refused(error.to_string())
+        }
+        ClientError::Failed(_) => OpError::Failed(error.to_string()),
+        ClientError::Unknown(_) => OpError::Unknown(error.to_string()),
+    }
+}
+
+fn senseless(why: &dyn Display) -> String {
+    format!("invalid answer from the store: {why}")
+}

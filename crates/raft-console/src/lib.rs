@@ -1,0 +1,19 @@
+//! What people type and read: YAML files, units, numbers, command lines, exit codes and signals.
+//!
+//! This crate is internal to the project. It knows nothing of Raft or of the store.
+
+#[cfg(feature = "command-line")]
+pub mod command_line;
+pub mod exit;
+#[cfg(feature = "fold")]
+pub mod fold;
+pub mod numbers;
+pub mod queued_writer;
+#[cfg(feature = "schema")]
+pub mod schema;
+pub mod signals;
+pub mod static_nss;
+#[cfg(feature = "config")]
+pub mod units;
+#[cfg(feature = "config")]
+pub mod yaml;

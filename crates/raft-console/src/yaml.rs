@@ -1,0 +1,212 @@
+//! Reads YAML files that people write: `cluster.yaml` and the scenarios of chaos runs.
+//!
+//! A file may have any usual encoding and any line endings. Every error names the line, the cause
+//! and, if possible, the remedy. The parser reports the position of an error, but does not store
+//! the positions of values. To find the position of a value, this module reads the text again with
+//! a visitor that returns an error on purpose when it reaches the value.
+
+mod common_mistakes;
+mod error;
+mod links;
+mod messages;
+mod nesting;
+mod pipe;
+mod text;
+mod visitors;
+
+use std::cell::{Cell, RefCell};
+use std::path::{Path, PathBuf};
+
+use serde::de::{DeserializeOwned, DeserializeSeed as _};
+
+use common_mistakes::Slip;
+pub use error::ConfigError;
+use error::Place;
+use nesting::NESTING_MAX;
+use text::Unreadable;
+use visitors::{Complaint, PlaceFinder, Reviewer};
+
+/// The text of a YAML file.
+#[derive(Clone, Debug)]
+pub struct Source {
+    path: PathBuf,
+    text: String,
+}
+
+/// A step on the path to a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// The value of this key.
+    Key(&'static str),
+    /// The element at this position, from 0.
+    Item(usize),
+}
+
+/// Like [`Step`], but the key may come from the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Part<'a> {
+    Key(&'a str),
+    Item(usize),
+}
+
+fn parts(steps: &[Step]) -> Vec<Part<'static>> {
+    let part = |step: &Step| match *step {
+        Step::Key(key) => Part::Key(key),
+        Step::Item(position) => Part::Item(position),
+    };
+    steps.iter().map(part).collect()
+}
+
+impl Source {
+    /// Reads a file.
+    pub fn read(path: &Path) -> Result<Self, ConfigError> {
+        let bytes = pipe::read(path).map_err(|error| ConfigError::unreadable(path, error))?;
+        Self::of_bytes(path, &bytes)
+    }
+
+    /// Uses the content of a file that was read in another way. Errors contain this path.
+    pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
+        let text = text::decode(bytes).map_err(|Unreadable { before, what, hint }| {
+            let shown = before.rsplit('\n').next().unwrap_or_default();
+            let place = Place {
+                line: before.matches('\n').count() + 1,
+                column: shown.chars().count() + 1,
+                text: shown.to_owned(),
+            };
+            let place = Some(place).filter(|_| !before.is_empty());
+            ConfigError::new(path, place, &what).with_hint(hint)
+        })?;
+        Ok(Self { path: path.to_owned(), text })
+    }
+
+    /// Deserializes the text.
+    pub fn parse<T: DeserializeOwned>(&self) -> Result<T, ConfigError> {
+        if self.lines().all(|line| line.trim().is_empty() || line.trim().starts_with('#')) {
+            return Err(ConfigError::new(&self.path, None, "the file is empty"));
+        }
+        if let Some((line, column)) = nesting::find_excess(&self.text) {
+            let what = format!("lists and maps are nested more than {NESTING_MAX} levels deep");
+            let text = self.lines().nth(line - 1).unwrap_or_default().to_owned();
+            return Err(ConfigError::new(&self.path, Some(Place { line, column, text }), &what));
+        }
+        // This check comes first, because the actual parser reports a duplicate key at the wrong
+        // position.
+        let complaint = RefCell::new(None);
+        let review = Reviewer(&complaint);
+        if let Err(error) = review.deserialize(serde_yaml::Deserializer::from_str(&self.text)) {
+            return Err(match complaint.take() {
+                Some(Complaint { what, hint }) => {
+                    ConfigError::new(&self.path, self.place(&error), &what).with_hint(hint)
+                }
+                None => self.explain_syntax(&error),
+            });
+        }
+        serde_yaml::from_str(&self.text).map_err(|error| self.explain_value(&error))
+    }
+
+    /// Returns an error at a value. If there is no such value, the error has the position of its
+    /// closest existing parent.
+    pub fn error(&self, at: &[Step], what: impl Into<String>) -> ConfigError {
+        self.error_at(&parts(at), what)
+    }
+
+    /// Like [`Source::error`], for a path with keys from the file.
+    #[doc(hidden)]
+    pub fn error_at(&self, at: &[Part<'_>], what: impl Into<String>) -> ConfigError {
+        let place = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
+        let mut what = what.into();
+        let begins = place.as_ref().and_then(|place| place.text.chars().nth(place.column - 1));
+        if let Some(quote) = begins.filter(|symbol| common_mistakes::QUOTES.contains(symbol)) {
+            what = format!("{what}; `{quote}` is no quotation mark in YAML, but `\"` is");
+        }
+        ConfigError::new(&self.path, place, &what)
+    }
+
+    /// Returns the line of a value, from 1.
+    pub fn line(&self, at: &[Step]) -> Option<usize> {
+        self.find(&parts(at)).map(|place| place.line)
+    }
+
+    /// Whether a value begins with a quotation mark.
+    #[doc(hidden)]
+    pub fn is_quoted(&self, at: &[Part<'_>]) -> bool {
+        let first = self.find(at).and_then(|place| place.text.chars().nth(place.column - 1));
+        matches!(first, Some('"' | '\''))
+    }
+
+    fn find(&self, at: &[Part<'_>]) -> Option<Place> {
+        let arrived = Cell::new(false);
+        let finder = PlaceFinder { path: at, arrived: &arrived };
+        let error = finder.deserialize(serde_yaml::Deserializer::from_str(&self.text)).err()?;
+        if arrived.get() { self.place(&error) } else { None }
+    }
+
+    /// Returns the lines as the parser counts them.
+    fn lines(&self) -> impl Iterator<Item = &str> {
+        self.text.split(['\n', '\u{85}', '\u{2028}', '\u{2029}'])
+    }
+
+    fn place(&self, error: &serde_yaml::Error) -> Option<Place> {
+        let location = error.location()?;
+        let (line, column) = (location.line().max(1), location.column().max(1));
+        let is_there = |text: &&str| column <= text.chars().count() + 1;
+        if let Some(text) = self.lines().nth(line - 1).filter(is_there).filter(|it| !it.is_empty())
+        {
+            return Some(Place { line, column, text: text.to_owned() });
+        }
+        // Something is missing at the end of the file, so the error shows the last non-empty line.
+        let lines = self.lines().enumerate().take(line);
+        let (last, text) = lines.filter(|(_, text)| !text.is_empty()).last()?;
+        let (line, column) = (last + 1, text.chars().count() + 1);
+        Some(Place { line, column, text: text.to_owned() })
+    }
+
+    /// Explains why the text is not valid YAML.
+    fn explain_syntax(&self, error: &serde_yaml::Error) -> ConfigError {
+        let place = self.place(error);
+        let lines: Vec<&str> = self.lines().collect();
+        if let Some(slip) =
+            place.as_ref().and_then(|place| common_mistakes::before(&lines, place.line))
+        {
+            return self.slip(&lines, slip);
+        }
+        let what = messages::without_place(error);
+        let begun = messages::where_it_began(&what).and_then(|(line, column)| {
+            let text = (*lines.get(line.checked_sub(1)?)?).to_owned();
+            Some(Place { line, column, text })
+        });
+        let place = begun.or(place);
+        match messages::syntax(&what, place.as_ref()) {
+            Some((what, hint)) => ConfigError::new(&self.path, place, &what).with_hint(hint),
+            None => ConfigError::new(&self.path, place, &what),
+        }
+    }
+
+    /// Explains why a value does not have the expected type.
+    fn explain_value(&self, error: &serde_yaml::Error) -> ConfigError {
+        let place = self.place(error);
+        let what = messages::without_place(error);
+        if let Some((what, hint)) = messages::unknown_key(&what) {
+            return ConfigError::new(&self.path, place, &what).with_hint(hint);
+        }
+        let lines: Vec<&str> = self.lines().collect();
+        if let Some(slip) =
+            place.as_ref().and_then(|place| common_mistakes::within(&lines, place.line))
+        {
+            return self.slip(&lines, slip);
+        }
+        let what = messages::plain(&what);
+        let error = ConfigError::new(&self.path, place, &what);
+        match messages::value_hint(&what).as_deref() {
+            Some(hint) => error.with_hint(hint),
+            None => error,
+        }
+    }
+
+    fn slip(&self, lines: &[&str], slip: Slip) -> ConfigError {
+        let Slip { line, column, what, hint } = slip;
+        let text = lines.get(line - 1).copied().unwrap_or_default().to_owned();
+        ConfigError::new(&self.path, Some(Place { line, column, text }), &what).with_hint(hint)
+    }
+}

@@ -1,0 +1,150 @@
+//! An error in a file, with its position, its cause and a hint.
+
+use std::error::Error;
+use std::fmt;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::{links, pipe};
+
+/// A file that cannot be used. The message has a line such as `cluster.yaml:4:14: the cause`. If
+/// the position is known, the lines below it show that part of the file. [`ConfigError::hint`] says
+/// what to do about the error.
+#[derive(Debug)]
+pub struct ConfigError {
+    /// The path of the file, as given by the user.
+    path: PathBuf,
+    place: Option<Place>,
+    what: String,
+    hint: Option<String>,
+    source: Option<io::Error>,
+}
+
+/// A position in a text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Place {
+    /// The line, from 1.
+    pub(crate) line: usize,
+    /// The column, from 1, in characters.
+    pub(crate) column: usize,
+    /// The text of the whole line.
+    pub(crate) text: String,
+}
+
+/// The maximum number of characters that the error shows of a line.
+const SHOWN_MAX: usize = 100;
+
+impl ConfigError {
+    pub(crate) fn new(path: &Path, place: Option<Place>, what: &str) -> Self {
+        // A quoted value may contain a line break, which must not break the line of the message.
+        let what = what.replace(char::is_control, "\u{fffd}");
+        Self { path: path.to_owned(), place, what, hint: None, source: None }
+    }
+
+    /// Adds a hint that says what to do about the error.
+    #[must_use]
+    pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
+        self.hint = Some(hint.into());
+        self
+    }
+
+    /// Returns the error for a file that could not be read.
+    #[doc(hidden)]
+    pub fn unreadable(path: &Path, source: io::Error) -> Self {
+        let what = match source.kind() {
+            io::ErrorKind::FileTooLarge => {
+                format!("is larger than {} MiB, so it is not the right file", pipe::MIB_MAX)
+            }
+            kind => match links::describe_broken(path) {
+                Some(what) => what,
+                None if kind == io::ErrorKind::NotFound => "no such file".to_owned(),
+                None => format!("could not be read: {source}"),
+            },
+        };
+        Self { source: Some(source), ..Self::new(path, None, &what) }
+    }
+
+    /// Returns the error for a file that was not found at any of the tried paths. `variable` is the
+    /// environment variable that contained the path, if it did not come from the command line.
+    #[doc(hidden)]
+    pub fn not_found(path: &Path, variable: Option<&str>, tried: &[PathBuf]) -> Self {
+        let link = tried.iter().find(|path| links::describe_broken(path).is_some());
+        let path = link.map_or(path, PathBuf::as_path);
+        let error = Self::unreadable(path, io::ErrorKind::NotFound.into());
+        let what = format!("{}{}", error.what, origin(variable));
+        let error = Self { what, ..error };
+        if link.is_some() {
+            return error;
+        }
+        let tried: Vec<_> = tried.iter().map(|path| path.display().to_string()).collect();
+        error.with_hint(format!("tried {}", tried.join(" and ")))
+    }
+
+    /// Returns the error for a directory at the path of the file. `variable` has the same meaning
+    /// as for [`ConfigError::not_found`].
+    #[doc(hidden)]
+    pub fn directory(path: &Path, variable: Option<&str>) -> Self {
+        let file = path.join("cluster.yaml");
+        Self::new(path, None, &format!("is a directory, not a file{}", origin(variable)))
+            .with_hint(format!("name the file itself, such as {}", file.display()))
+    }
+
+    /// Returns the cause without the file and the position, for values that do not come from the
+    /// file.
+    pub fn reason(&self) -> &str {
+        &self.what
+    }
+
+    /// Returns what to do about the error in one line, if that is known.
+    pub fn hint(&self) -> Option<&str> {
+        self.hint.as_deref()
+    }
+
+    /// Whether the file does not exist.
+    pub fn is_not_found(&self) -> bool {
+        self.source.as_ref().is_some_and(|source| source.kind() == io::ErrorKind::NotFound)
+    }
+
+    /// Returns the line and the column, both from 1.
+    pub fn position(&self) -> Option<(usize, usize)> {
+        self.place.as_ref().map(|place| (place.line, place.column))
+    }
+}
+
+/// Says that the path of the file comes from this environment variable.
+fn origin(variable: Option<&str>) -> String {
+    variable.map(|variable| format!(" (the name comes from {variable})")).unwrap_or_default()
+}
+
+impl fmt::Display for ConfigError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:", self.path.display())?;
+        match &self.place {
+            Some(place) => {
+                write!(f, "{}:{}: {}\n{place}", place.line, place.column, self.what)
+            }
+            None => write!(f, " {}", self.what),
+        }
+    }
+}
+
+impl fmt::Display for Place {
+    /// Prints the line, and a caret below the position.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let before = self.column.saturating_sub(1);
+        let skipped = before.saturating_sub(SHOWN_MAX / 2);
+        let shown: String = self.text.chars().skip(skipped).take(SHOWN_MAX).collect();
+        // Tabs are kept, so that the caret is at the right position.
+        let indent = shown.chars().map(|symbol| if symbol == '\t' { '\t' } else { ' ' });
+        let indent: String = indent.chain(std::iter::repeat(' ')).take(before - skipped).collect();
+        let number = self.line.to_string();
+        let margin = " ".repeat(number.len());
+        write!(f, " {margin} |\n {number} | {}\n {margin} | {indent}^", shown.trim_end())
+    }
+}
+
+impl Error for ConfigError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.source.as_ref().map(|source| source as _)
+    }
+}

@@ -1,0 +1,213 @@
+//! Visitors that find information which the YAML parser does not report: the position of a value,
+//! duplicate keys, and values that end with a character that only looks like a space.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
+
+use super::Part;
+use super::common_mistakes::{is_space, name_of_space};
+
+/// A problem that the parser would accept, although it is certainly a mistake.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Complaint {
+    pub(super) what: String,
+    pub(super) hint: &'static str,
+}
+
+/// Returns an error at the first problem, and stores the problem.
+#[derive(Clone, Copy)]
+pub(super) struct Reviewer<'a>(pub(super) &'a RefCell<Option<Complaint>>);
+
+/// Reads a key that must differ from all previous keys of its mapping.
+struct NewKey<'a> {
+    reviewer: Reviewer<'a>,
+    seen: &'a mut BTreeSet<String>,
+}
+
+/// Follows a path and returns an error at its end.
+pub(super) struct PlaceFinder<'a> {
+    pub(super) path: &'a [Part<'a>],
+    pub(super) arrived: &'a Cell<bool>,
+}
+
+/// Implements the methods for scalars. All of them do the same, except the method for texts.
+macro_rules! visit_scalars {
+    ($self:ident, $E:ident => $body:expr, $text:ident => $of_text:expr) => {
+        fn visit_bool<$E: serde::de::Error>($self, _: bool) -> Result<(), $E> {
+            $body
+        }
+
+        fn visit_i64<$E: serde::de::Error>($self, _: i64) -> Result<(), $E> {
+            $body
+        }
+
+        fn visit_u64<$E: serde::de::Error>($self, _: u64) -> Result<(), $E> {
+            $body
+        }
+
+        fn visit_i128<$E: serde::de::Error>($self, _: i128) -> Result<(), $E> {
+            $body
+        }
+
+        fn visit_u128<$E: serde::de::Error>($self, _: u128) -> Result<(), $E> {
+            $body
+        }
+
+        fn visit_f64<$E: serde::de::Error>($self, _: f64) -> Result<(), $E> {
+            $body
+        }
+
+        fn visit_str<$E: serde::de::Error>($self, $text: &str) -> Result<(), $E> {
+            $of_text
+        }
+
+        fn visit_unit<$E: serde::de::Error>($self) -> Result<(), $E> {
+            $body
+        }
+    };
+}
+
+impl Reviewer<'_> {
+    fn complain<E: serde::de::Error>(self, what: String, hint: &'static str) -> Result<(), E> {
+        let error = E::custom(&what);
+        self.0.replace(Some(Complaint { what, hint }));
+        Err(error)
+    }
+
+    /// Checks that a text does not begin or end with a character that only looks like a space.
+    fn check_ends<E: serde::de::Error>(self, text: &str) -> Result<(), E> {
+        let inner = text.trim_matches(is_space);
+        let (before, after) = text.split_once(inner).unwrap_or_default();
+        match before.chars().chain(after.chars()).find_map(name_of_space) {
+            Some(name) => {
+                let what = format!("`{inner}` has {name} beside it, which belongs to the text");
+                self.complain(what, "remove it")
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for Reviewer<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        deserializer.deserialize_any(self)
+    }
+}
+
+impl<'de> Visitor<'de> for Reviewer<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("plain YAML without tags")
+    }
+
+    visit_scalars!(self, E => Ok(()), text => self.check_ends(text));
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        while items.next_element_seed(self)?.is_some() {}
+        Ok(())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
+        let mut seen = BTreeSet::new();
+        while map.next_key_seed(NewKey { reviewer: self, seen: &mut seen })?.is_some() {
+            map.next_value_seed(self)?;
+        }
+        Ok(())
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for NewKey<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        deserializer.deserialize_str(self)
+    }
+}
+
+impl Visitor<'_> for NewKey<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a key")
+    }
+
+    fn visit_str<E: serde::de::Error>(self, key: &str) -> Result<(), E> {
+        if key == "<<" {
+            let what = "merge keys (`<<`) are not supported".to_owned();
+            let hint = "write out what it stands for; `key: *name` repeats a whole value";
+            return self.reviewer.complain(what, hint);
+        }
+        self.reviewer.check_ends(key)?;
+        if self.seen.insert(key.to_owned()) {
+            return Ok(());
+        }
+        self.reviewer.complain(format!("the key `{key}` is here twice"), "keep one of them")
+    }
+}
+
+impl PlaceFinder<'_> {
+    fn here<E: serde::de::Error>(&self) -> Result<(), E> {
+        if self.path.is_empty() {
+            self.arrived.set(true);
+            Err(E::custom("arrived"))
+        } else {
+            Ok(()) // The path leads through a scalar, which contains no values.
+        }
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for PlaceFinder<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        deserializer.deserialize_any(self)
+    }
+}
+
+impl<'de> Visitor<'de> for PlaceFinder<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("plain YAML without tags")
+    }
+
+    visit_scalars!(self, E => self.here(), _text => self.here());
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        self.here()?;
+        let mut position = 0;
+        loop {
+            let more = match self.path {
+                [Part::Item(wanted), path @ ..] if *wanted == position => {
+                    items.next_element_seed(PlaceFinder { path, ..self })?.is_some()
+                }
+                _ => items.next_element::<IgnoredAny>()?.is_some(),
+            };
+            if !more {
+                return Ok(());
+            }
+            position += 1;
+        }
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
+        self.here()?;
+        while let Some(key) = map.next_key::<String>()? {
+            match self.path {
+                [Part::Key(wanted), path @ ..] if *wanted == key => {
+                    map.next_value_seed(PlaceFinder { path, ..self })?;
+                }
+                _ => {
+                    map.next_value::<IgnoredAny>()?;
+                }
+            }
+        }
+        Ok(())
+    }
+}

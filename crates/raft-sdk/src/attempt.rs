@@ -1,0 +1,429 @@
+//! Sends a request to a node and interprets the answer or the error.
+
+use std::error::Error as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_api::pb;
+use raft_api::pb::{FORWARD, Refusal};
+use raft_rpc::client::{Broken, Channel};
+use tokio::time::error::Elapsed;
+use tokio::time::{Instant, timeout};
+use tonic::codegen::http::uri::PathAndQuery;
+use tonic::metadata::MetadataValue;
+use tonic::{Code, Request, Response, Status};
+
+use crate::connect::{Api, MESSAGE_BYTES_MAX};
+use crate::identity::NodeIdentity;
+use crate::link::{Connection, Link};
+use crate::pipe::Loss;
+use crate::session::Ticket;
+use crate::trace::Told;
+use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
+
+/// A request to the leader.
+#[derive(Clone, Copy)]
+pub(crate) enum Ask<'a> {
+    OpenSession,
+    Propose {
+        command: &'a Bytes,
+        ticket: &'a Ticket,
+    },
+    Query {
+        query: &'a Bytes,
+        consistency: Consistency,
+    },
+    SetConfiguration(&'a pb::SetConfigurationRequest),
+    /// The node that should lead. 0 means that the leader selects a node.
+    TransferLeadership(u64),
+    Upgrade,
+}
+
+/// The answer to an [`Ask`].
+pub(crate) struct Reply {
+    /// The result of the state machine. Empty for other requests.
+    pub(crate) result: Bytes,
+    /// The id of the new session. 0 for other requests.
+    pub(crate) session: u64,
+    /// The result of an upgrade. All zeros for other requests.
+    pub(crate) upgraded: Upgraded,
+    pub(crate) receipt: Receipt,
+}
+
+impl Reply {
+    fn bare(receipt: Receipt) -> Self {
+        Self { result: Bytes::new(), session: 0, upgraded: Upgraded::default(), receipt }
+    }
+}
+
+/// A failed attempt.
+#[derive(Clone, Debug)]
+pub(crate) struct AttemptError {
+    pub(crate) fault: Fault,
+    /// The leader's id and address, according to the node that refused.
+    pub(crate) hint: Option<(u64, String)>,
+    /// The term of the node that refused.
+    pub(crate) term: u64,
+    /// The reason for which the node refused. `Refusal::None` if it did not refuse.
+    pub(crate) refusal: Refusal,
+    /// Index of the entry that made the configuration, according to that node. 0 if the node did
+    /// not name it.
+    pub(crate) members_as_of: u64,
+}
+
+impl From<Fault> for AttemptError {
+    fn from(fault: Fault) -> Self {
+        Self { fault, hint: None, term: 0, refusal: Refusal::None, members_as_of: 0 }
+    }
+}
+
+impl Ask<'_> {
+    /// Whether the request changes the replicated state, so that an attempt without an answer has
+    /// an unknown outcome.
+    pub(crate) fn is_write(&self) -> bool {
+        matches!(self, Self::Propose { .. } | Self::Upgrade)
+    }
+
+    /// Whether no other node than the leader serves or forwards the request.
+    pub(crate) fn needs_leader_itself(&self) -> bool {
+        !matches!(self, Self::OpenSession | Self::Propose { .. } | Self::Query { .. })
+    }
+
+    /// Sends the request to a node and waits for the answer. The caller limits the wait. `meant` is the
+    /// leader that should get the request, and the end of the attempt.
+    pub(crate) async fn send(
+        self,
+        link: &Link,
+        meant: Option<(u64, Instant)>,
+    ) -> Result<Reply, AttemptError> {
+        let span = link.span(self.name());
+        let answer = self.send_on(link, meant).await;
+        let fault = answer.as_ref().map_err(|error| &error.fault);
+        span.end(fault, |reply| {
+            let Receipt { index, term, node, .. } = reply.receipt;
+            format!("n{node} at index {index}, term {term}")
+        });
+        answer
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::OpenSession => "session",
+            Self::Propose { .. } => "write",
+            Self::Query { .. } => "read",
+            Self::SetConfiguration(_) => "change members",
+            Self::TransferLeadership(_) => "transfer leadership",
+            Self::Upgrade => "upgrade",
+        }
+    }
+
+    /// The size of the request, or the expected size of its result if that is larger.
+    fn bytes(self, link: &Link) -> usize {
+        match self {
+            Self::Propose { command, .. } => command.len(),
+            Self::Query { query, .. } => query.len().max(link.choice.expected_read_bytes()),
+            _ => 0,
+        }
+    }
+
+    async fn send_on(
+        self,
+        link: &Link,
+        meant: Option<(u64, Instant)>,
+    ) -> Result<Reply, AttemptError> {
+        let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
+        // The connection decides, because each connection to a load balancer can lead to another node.
+        let relayed = meant.filter(|(leader, _)| *leader != connection.identity.node);
+        let forward_until = relayed.map(|(_, until)| until);
+        let answer = match self {
+            // Rare calls are boxed. Their futures would make that of every write several times larger.
+            Self::OpenSession => Box::pin(open_session(connection.api(), forward_until)).await,
+            Self::Propose { command, ticket } => {
+                let request =
+                    pb::ProposeRequest { data: command.clone(), session: Some(ticket.header()) };
+                if forward_until.is_some() {
+                    Box::pin(propose_forwarded(connection.api(), request, forward_until)).await
+                } else if link.pipelined {
+                    propose_piped(link, &connection, request).await
+                } else {
+                    propose(&connection.channel, request).await
+                }
+            }
+            Self::Query { query, consistency } => {
+                let answer = read(&connection.channel, query, consistency).await;
+                if let Ok(Ok(reply)) = &answer {
+                    link.choice.note_read(reply.result.len());
+                }
+                answer
+            }
+            Self::SetConfiguration(request) => {
+                Box::pin(set_configuration(connection.api(), request)).await
+            }
+            Self::TransferLeadership(to) => Box::pin(transfer(connection.api(), to)).await,
+            Self::Upgrade => Box::pin(upgrade(&connection.channel)).await,
+        };
+        let mut answer = answer.unwrap_or_else(|status| {
+            // Do not blame the service at this address for a lost write: another connection may
+            // have carried the write to a node.
+            let fault = if self.is_write() { fault_of(&status) } else { fault_at(link, &status) };
+            if !fault.kind.is_answer() {
+                link.discard(&connection);
+            }
+            Err(fault.into())
+        });
+        if let (Some(_), Err(error)) = (relayed, &mut answer)
+            && error.refusal == Refusal::NotLeader
+        {
+            // The node does not reach the leader either, or its program is older and forwards nothing.
+            link.redial(Duration::ZERO);
+            if let Some((leader, _)) = error.hint {
+                error.fault = Fault::of_failed_leader(leader).because(&error.fault.detail);
+            }
+        }
+        answer
+    }
+}
+
+/// Creates a request. With `forward_until`, a follower passes it to the leader, and answers before this
+/// time.
+fn request<T>(message: T, forward_until: Option<Instant>) -> Request<T> {
+    let mut request = Request::new(message);
+    if let Some(until) = forward_until {
+        request.metadata_mut().insert(FORWARD, MetadataValue::from_static("1"));
+        request.set_timeout(until.saturating_duration_since(Instant::now()));
+    }
+    request
+}
+
+/// Converts a fault that occurred before the client could send the request. The request had no
+/// effect, so the result is never a fault after which it may have happened.
+fn before_request(fault: Fault) -> Fault {
+    match fault.kind {
+        FaultKind::TimedOut => Fault::new(FaultKind::Unreachable, fault.kind.to_string()),
+        kind if kind.may_have_happened() => Fault { kind: FaultKind::ConnectionClosed, ..fault },
+        _ => fault,
+    }
+}
+
+async fn open_session(
+    mut api: Api,
+    forward_until: Option<Instant>,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    let request = request(pb::OpenSessionRequest {}, forward_until);
+    let answer = api.open_session(request).await?.into_inner();
+    let header = answer.header.unwrap_or_default();
+    Ok(judge(header).map(|receipt| Reply { session: answer.session_id, ..Reply::bare(receipt) }))
+}
+
+async fn set_configuration(
+    mut api: Api,
+    request: &pb::SetConfigurationRequest,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    let answer = api.set_configuration(request.clone()).await?.into_inner();
+    let header = answer.header.unwrap_or_default();
+    Ok(judge(header).map(Reply::bare))
+}
+
+async fn transfer(mut api: Api, to: u64) -> Result<Result<Reply, AttemptError>, Status> {
+    let answer = api.transfer_leadership(pb::TransferLeadershipRequest { to }).await?;
+    let header = answer.into_inner().header.unwrap_or_default();
+    Ok(judge(header).map(Reply::bare))
+}
+
+async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Status> {
+    const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ClusterRpc/Upgrade");
+    let answer: pb::UpgradeResponse =
+        channel.unary(PATH, &pb::UpgradeRequest {}, MESSAGE_BYTES_MAX).await?;
+    let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = answer;
+    let upgraded = Upgraded { level, level_before, rules, rules_before };
+    Ok(judge(header.unwrap_or_default()).map(|receipt| Reply { upgraded, ..Reply::bare(receipt) }))
+}
+
+async fn propose(
+    channel: &Channel,
+    request: pb::ProposeRequest,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose");
+    Ok(proposed(channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?))
+}
+
+async fn propose_forwarded(
+    mut api: Api,
+    write: pb::ProposeRequest,
+    until: Option<Instant>,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    Ok(proposed(api.propose(request(write, until)).await?.into_inner()))
+}
+
+/// Sends the write over the connection's stream.
+async fn propose_piped(
+    link: &Link,
+    connection: &Connection,
+    request: pb::ProposeRequest,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    match link.pipe(connection).propose(request).await {
+        Ok(answer) => Ok(proposed(answer)),
+        Err(Loss::NotTakenUp) => Ok(Err(Fault::new(FaultKind::NotTakenUp, "").into())),
+        Err(Loss::Broken(status)) => Err(status),
+    }
+}
+
+fn proposed(answer: pb::ProposeResponse) -> Result<Reply, AttemptError> {
+    let header = pb::Header {
+        success: answer.success,
+        refusal: answer.refusal,
+        message: answer.message,
+        leader_id: answer.leader_id,
+        leader_addr: answer.leader_addr,
+        term: answer.term,
+        index: answer.index,
+        node_id: answer.node_id,
+        members_as_of: answer.members_as_of,
+    };
+    judge(header).map(|receipt| Reply {
+        result: answer.result,
+        ..Reply::bare(Receipt { duplicate: answer.duplicate, ..receipt })
+    })
+}
+
+async fn read(
+    channel: &Channel,
+    query: &Bytes,
+    consistency: Consistency,
+) -> Result<Result<Reply, AttemptError>, Status> {
+    const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/Query");
+    let consistency = match consistency {
+        Consistency::Linearizable => pb::Consistency::Linearizable,
+        Consistency::Stale => pb::Consistency::Stale,
+    };
+    let request = pb::QueryRequest { data: query.clone(), consistency: consistency.into() };
+    let answer: pb::QueryResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
+    let header = answer.header.unwrap_or_default();
+    Ok(judge(header).map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
+}
+
+pub(crate) fn judge(header: pb::Header) -> Result<Receipt, AttemptError> {
+    let refusal = header.refusal();
+    if header.success {
+        return Ok(Receipt {
+            term: header.term,
+            index: header.index,
+            node: header.node_id,
+            leader: header.leader_id,
+            duplicate: false,
+            attempts: 1,
+            members_as_of: header.members_as_of,
+        });
+    }
+    let hint = (!header.leader_addr.is_empty()).then_some((header.leader_id, header.leader_addr));
+    let fault = Fault::new(FaultKind::of_refusal(refusal, &header.message), header.message);
+    let members_as_of = header.members_as_of;
+    Err(AttemptError { fault, hint, term: header.term, refusal, members_as_of })
+}
+
+/// Measures the time in which a node refuses an invalid write. The write has sequence number 0, and
+/// a session's numbers begin at 1.
+pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, Fault> {
+    let connection = timeout(within, link.connection(0)).await.unwrap_or_else(silent)?;
+    let request = pb::ProposeRequest { data: Bytes::new(), session: Some(pb::Session::default()) };
+    let began = Instant::now();
+    match timeout(within, propose(&connection.channel, request)).await {
+        Ok(Ok(_answer)) => Ok(began.elapsed()),
+        Ok(Err(status)) => {
+            link.discard(&connection);
+            Err(fault_at(link, &status))
+        }
+        Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "")),
+    }
+}
+
+fn silent<T>(_elapsed: Elapsed) -> Result<T, Fault> {
+    Err(Fault::new(FaultKind::TimedOut, ""))
+}
+
+/// Asks a node for information about itself, even if the node belongs to another cluster.
+pub(crate) async fn ask_node<T: Told>(
+    link: &Link,
+    within: Duration,
+    call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
+) -> Result<T, Fault> {
+    ask_whom(link, within, call).await.map(|(answer, _)| answer)
+}
+
+/// Like [`ask_node`], but also returns the identity of the node that answered.
+pub(crate) async fn ask_whom<T: Told>(
+    link: &Link,
+    within: Duration,
+    call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
+) -> Result<(T, Arc<NodeIdentity>), Fault> {
+    let began = Instant::now();
+    let span = link.span(T::WHAT);
+    let asking = async {
+        let connection = link.any_connection().await?;
+        let answer = call(connection.api()).await.map(Response::into_inner);
+        let answer = answer.map_err(|status| {
+            link.discard(&connection);
+            fault_at(link, &status)
+        });
+        Ok((answer?, connection))
+    };
+    let answer = timeout(within, asking).await.unwrap_or_else(silent);
+    span.end(answer.as_ref().map(|(answer, _)| answer), T::words);
+    let (answer, connection) = answer?;
+    let left = within.saturating_sub(began.elapsed());
+    let identity = timeout(left, link.identity_since(began, &connection)).await;
+    Ok((answer, identity.unwrap_or_else(silent)?))
+}
+
+/// Converts a gRPC status of this node. If the service at this address does not speak HTTP/2, the
+/// fault names this cause and not the broken connection.
+pub(crate) fn fault_at(link: &Link, status: &Status) -> Fault {
+    let fault = fault_of(status);
+    let strangeness = link.strangeness().filter(|_| !fault.kind.is_answer());
+    strangeness.unwrap_or(fault)
+}
+
+/// Converts a gRPC status.
+pub fn fault_of(status: &Status) -> Fault {
+    let kind = match status.code() {
+        // The server has checked and refused the request.
+        Code::InvalidArgument
+        | Code::NotFound
+        | Code::AlreadyExists
+        | Code::PermissionDenied
+        | Code::FailedPrecondition
+        | Code::Unauthenticated => FaultKind::Rejected,
+        Code::Unimplemented => FaultKind::OtherService,
+        Code::OutOfRange => FaultKind::TooLarge, // From tonic: a message beyond the size limit.
+        _ if was_not_sent(status) => return Fault::new(FaultKind::ConnectionClosed, ""),
+        _ if kept_silent(status) => return Fault::new(FaultKind::TimedOut, ""),
+        // In all other cases the outcome is unknown: a broken connection and a failed server have
+        // the same status.
+        _ => FaultKind::ConnectionLost,
+    };
+    let said = status.message();
+    let noise = said.is_empty() || said == "transport error";
+    Fault::new(kind, if noise { String::new() } else { said.to_owned() })
+}
+
+/// Whether the client closed the connection because no data arrived, not even the answer to a ping.
+fn kept_silent(status: &Status) -> bool {
+    matches!(broken(status), Some(Broken::Silent))
+}
+
+/// Whether the connection had been closed before the client could send the request.
+fn was_not_sent(status: &Status) -> bool {
+    matches!(broken(status), Some(Broken::NotSent(_)))
+}
+
+fn broken(status: &Status) -> Option<&Broken> {
+    let mut source = status.source();
+    while let Some(error) = source {
+        if let Some(broken) = error.downcast_ref() {
+            return Some(broken);
+        }
+        source = error.source();
+    }
+    None
+}

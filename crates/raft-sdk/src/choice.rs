@@ -1,0 +1,54 @@
+//! Selects one of the connections to a node for each request.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// Selects one of the connections to a node for each request.
+///
+/// All small requests share the first connection. Requests that are sent at the same time then need
+/// a single system call at each end, and the node writes them to its log together. Large requests
+/// use the other connections in turn, so that no small request waits behind them.
+#[derive(Debug, Default)]
+pub struct ConnectionChoice {
+    /// The number of large requests so far.
+    large: AtomicUsize,
+    /// The size of the last result of a read.
+    read_bytes: AtomicUsize,
+}
+
+/// The maximum size of a small request and of its result, in bytes.
+const SMALL_MAX: usize = 16 << 10;
+
+impl ConnectionChoice {
+    /// Selects one of `count` connections for a request of this size.
+    pub fn choose(&self, bytes: usize, count: usize) -> usize {
+        let others = count.saturating_sub(1);
+        if bytes <= SMALL_MAX || others == 0 {
+            return 0;
+        }
+        1 + self.large.fetch_add(1, Ordering::Relaxed) % others
+    }
+
+    /// The expected size of the next read's result: that of the last one.
+    pub fn expected_read_bytes(&self) -> usize {
+        self.read_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Notes the size of a read's result.
+    pub fn note_read(&self, bytes: usize) {
+        self.read_bytes.store(bytes, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Small requests share a connection, which large requests avoid.
+    #[test]
+    fn large_requests_keep_away_from_small_requests() {
+        let choice = ConnectionChoice::default();
+        let chosen = [1, SMALL_MAX, SMALL_MAX + 1, 1, 1 << 20, 1 << 20];
+        assert_eq!(chosen.map(|bytes| choice.choose(bytes, 3)), [0, 0, 1, 0, 2, 1]);
+        assert_eq!(choice.choose(1 << 20, 1), 0, "there is only one connection");
+    }
+}

@@ -1,0 +1,332 @@
+//! The client, its session, and its reads and writes.
+
+mod backup;
+mod digest;
+mod follower_reads;
+mod leader;
+mod memory;
+mod nodes;
+mod relay;
+mod results;
+mod upgrade;
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::time::timeout_at;
+
+pub use self::backup::BackupStream;
+pub use self::memory::NodeMemory;
+use self::relay::LeaderProbe;
+pub use self::results::{Applied, Consistency, Found, LeaderInfo, NodeStatus, ReadFrom, Receipt};
+pub use self::upgrade::{UpgradeError, Upgraded};
+use crate::attempt::{Ask, Reply};
+use crate::connect::COMMAND_BYTES_MAX;
+use crate::counters::{Counters, Tally};
+use crate::discover::Directory;
+use crate::retry::{RequestError, RetryState};
+use crate::session::{Session, SessionState, Ticket};
+use crate::{ClientCertificate, ClientError, FailedKind, Options};
+
+/// If the leader has not answered a linearizable read for this time, the client asks the other
+/// members too. They may reach a leader that this client cannot reach.
+const LEADER_ALONE: Duration = Duration::from_secs(1);
+
+/// Minimum time limit for an attempt to find the cluster, even if the limit for writes is shorter.
+const FINDING: Duration = Duration::from_secs(1);
+
+/// A handle on a cluster. Clones share the connections, the session and the known leader.
+///
+/// The client sends its requests to the leader. If it cannot connect to the leader's address, any other
+/// node that it reaches forwards its writes and serves its reads, with the same guarantees.
+///
+/// ```no_run
+/// use std::time::Duration;
+///
+/// use raft_sdk::{Client, ClientError, Consistency, Options};
+///
+/// # async fn example() -> Result<(), ClientError> {
+/// // Some of the nodes are enough; the others are learnt.
+/// let client = Client::new(Options {
+///     operation_timeout: Duration::from_secs(2),
+///     ..Options::new(["127.0.0.1:7101", "127.0.0.1:7102"])
+/// });
+/// let written = client.put("greeting".into(), "hello".into()).await?;
+/// println!("at index {} in term {}", written.receipt.index, written.receipt.term);
+///
+/// let found = client.get("greeting".into(), Consistency::Linearizable).await?;
+/// assert_eq!(found.value.as_deref(), Some(&b"hello"[..]));
+/// # Ok(())
+/// # }
+/// ```
+///
+/// A write has one of three outcomes, which the application must distinguish:
+///
+/// ```no_run
+/// # use raft_sdk::{Client, ClientError};
+/// # async fn example(client: &Client) {
+/// match client.append("log".into(), "entry".into()).await {
+///     Ok(done) if done.receipt.duplicate => println!("an earlier attempt had done it"),
+///     Ok(done) => println!("the value has {} bytes now", done.value),
+///     // No attempt of it will ever take effect: it may be repeated.
+///     Err(ClientError::Failed(failed)) => {
+///         for (addr, fault) in failed.reasons.iter() {
+///             println!("{addr}: {fault}");
+///         }
+///     }
+///     // It may be there, or come later. To repeat it could do it twice: read first.
+///     Err(ClientError::Unknown(unknown)) => println!("unknown after {:?}", unknown.after),
+/// }
+/// # }
+/// ```
+#[derive(Clone, Debug)]
+pub struct Client(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    options: Options,
+    directory: Directory,
+    session: Mutex<Option<Arc<Session>>>,
+    /// Held by the task that opens a session.
+    opening: tokio::sync::Mutex<()>,
+    probe: Mutex<LeaderProbe>,
+    tally: Tally,
+}
+
+impl Client {
+    /// Creates a client for the cluster at these addresses. The client does not send anything yet.
+    pub fn new(options: Options) -> Self {
+        Self::with_certificate(options, None)
+    }
+
+    /// Like [`Client::new`], for a cluster that uses TLS. Without a certificate, the client does not
+    /// use TLS.
+    pub fn with_certificate(options: Options, certificate: Option<ClientCertificate>) -> Self {
+        let directory = Directory::new(options.clone(), certificate);
+        Self::with(directory, options)
+    }
+
+    fn with(directory: Directory, options: Options) -> Self {
+        Self(Arc::new(Shared {
+            directory,
+            session: Mutex::new(None),
+            opening: tokio::sync::Mutex::new(()),
+            probe: Mutex::default(),
+            tally: Tally::default(),
+            options,
+        }))
+    }
+
+    /// The options of this client.
+    pub fn options(&self) -> &Options {
+        &self.0.options
+    }
+
+    /// The number of failed attempts so far, by their reason.
+    pub fn counters(&self) -> Counters {
+        self.0.tally.read()
+    }
+
+    /// Finds the leader, opens the session and all connections to the leader. So the first write
+    /// has no such delay.
+    pub async fn ready(&self, within: Duration) -> Result<LeaderInfo, ClientError> {
+        let mut tries = RetryState::new(&self.0.options, within);
+        tries.attempt_timeout = tries.attempt_timeout.max(FINDING);
+        self.session(&mut tries).await?;
+        let leader = self.route(&mut tries).await?;
+        // If a connection breaks, the client opens it again when it needs it.
+        if let Ok(Err(fault)) = timeout_at(tries.deadline, leader.link.connect_all()).await {
+            tracing::debug!(addr = &**leader.link.addr(), %fault, "not all connections were made");
+        }
+        Ok(leader.info())
+    }
+
+    /// The state of this client's session. Opens a session if there is none.
+    ///
+    /// Save this state before a write that must not be done twice, even if this process ends before
+    /// it knows the outcome. [`Client::resume`] shows how to continue.
+    pub async fn session_state(&self) -> Result<SessionState, ClientError> {
+        let mut tries = RetryState::new(&self.0.options, self.0.options.operation_timeout);
+        Ok(self.session(&mut tries).await?.state())
+    }
+
+    /// Continues the session of another process instead of opening a new session.
+    ///
+    /// The first write must be the one that the other process wanted to make. If the cluster has
+    /// applied it already, it returns the earlier answer and does not apply it again. If the
+    /// session has expired meanwhile, the outcome of that write is unknown, and the write ends with
+    /// [`ClientError::Unknown`]. The next write opens a new session.
+    ///
+    /// ```no_run
+    /// # use raft_sdk::{Client, ClientError, Options, SessionState};
+    /// # fn written_down() -> Option<SessionState> { None }
+    /// # fn write_down(state: SessionState) {}
+    /// # async fn pay(client: &Client) -> Result<(), ClientError> {
+    /// if let Some(state) = written_down() {
+    ///     client.resume(state); // An earlier process came so far, and perhaps further.
+    /// } else {
+    ///     write_down(client.session_state().await?);
+    /// }
+    /// let paid = client.append("payments".into(), "42;".into()).await?;
+    /// if paid.receipt.duplicate {
+    ///     println!("it had been paid already");
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn resume(&self, state: SessionState) {
+        *self.current_session() = Some(Session::resumed(state));
+    }
+
+    /// Appends a command to the log, once, and waits until it has been applied.
+    pub async fn propose(&self, command: Bytes) -> Result<Applied, ClientError> {
+        self.propose_within(command, self.0.options.operation_timeout).await
+    }
+
+    /// Like [`Client::propose`], with another time limit.
+    pub async fn propose_within(
+        &self,
+        command: Bytes,
+        within: Duration,
+    ) -> Result<Applied, ClientError> {
+        self.propose_until(command, within, std::future::pending()).await
+    }
+
+    /// Like [`Client::propose_within`], but ends early when `abandoned` completes.
+    #[doc(hidden)]
+    pub async fn propose_until(
+        &self,
+        command: Bytes,
+        within: Duration,
+        abandoned: impl Future<Output = ()>,
+    ) -> Result<Applied, ClientError> {
+        if COMMAND_BYTES_MAX < command.len() {
+            let why =
+                format!("the command has {} bytes, more than a server accepts", command.len());
+            return Err(ClientError::out_of_bounds(why));
+        }
+        let mut tries = RetryState::new(&self.0.options, within);
+        let ended = tokio::select! {
+            biased;
+            ended = self.propose_with(&command, &mut tries) => Some(ended),
+            () = abandoned => None,
+        };
+        ended.unwrap_or_else(|| Err(tries.abandon()))
+    }
+
+    async fn propose_with(
+        &self,
+        command: &Bytes,
+        tries: &mut RetryState,
+    ) -> Result<Applied, ClientError> {
+        loop {
+            let session = self.session(tries).await?;
+            let Ok(ticket) = timeout_at(tries.deadline, session.ticket()).await else {
+                return Err(tries.end(FailedKind::Unserved));
+            };
+            tries.doubt |= ticket.may_be_a_repeat();
+            let ask = Ask::Propose { command, ticket: &ticket };
+            match self.ask_leader(ask, tries).await {
+                Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
+                Err(RequestError::Over(error)) => return Err(error),
+                // No log contains this write, so the client may send it again in a new session.
+                Err(RequestError::SessionGone) => self.forget_session(&ticket),
+            }
+        }
+    }
+
+    /// Reads the state machine. The leader answers linearizable reads, and any node answers stale
+    /// reads.
+    pub async fn query(
+        &self,
+        query: Bytes,
+        consistency: Consistency,
+    ) -> Result<Found<Bytes>, ClientError> {
+        let from = match consistency {
+            Consistency::Linearizable => ReadFrom::Leader,
+            Consistency::Stale => ReadFrom::Any,
+        };
+        self.query_from(query, consistency, from, self.0.options.operation_timeout).await
+    }
+
+    /// Reads the state machine from the selected nodes, with another time limit.
+    pub async fn query_from(
+        &self,
+        query: Bytes,
+        consistency: Consistency,
+        from: ReadFrom,
+        within: Duration,
+    ) -> Result<Found<Bytes>, ClientError> {
+        let ask = Ask::Query { query: &query, consistency };
+        let mut tries = RetryState::new(&self.0.options, within);
+        let reply = match from {
+            ReadFrom::Leader => self.read_from_leader(ask, &mut tries).await,
+            ReadFrom::Any | ReadFrom::Followers => self.ask_any_member(ask, from, &mut tries).await,
+        };
+        match reply {
+            Ok(Reply { result, receipt, .. }) => Ok(Found { value: result, receipt }),
+            Err(RequestError::Over(error)) => Err(error),
+            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
+        }
+    }
+
+    /// Creates a client for the same nodes with its own connections, for operations that may take
+    /// longer than those of this client.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_timeout(&self, operation_timeout: Duration) -> Self {
+        let links = self.0.directory.links();
+        let options = Options {
+            endpoints: links.iter().map(|link| link.addr().to_string()).collect(),
+            operation_timeout,
+            attempt_timeout: self.0.options.attempt_timeout.max(FINDING),
+            observer: None,
+            ..self.0.options.clone()
+        };
+        Self::with(self.0.directory.sibling(options.clone()), options)
+    }
+
+    pub(crate) fn directory(&self) -> &Directory {
+        &self.0.directory
+    }
+
+    pub(crate) fn tally(&self) -> &Tally {
+        &self.0.tally
+    }
+
+    /// The session. Opens a session if there is none.
+    async fn session(&self, tries: &mut RetryState) -> Result<Arc<Session>, ClientError> {
+        if let Some(session) = self.current_session().clone() {
+            return Ok(session);
+        }
+        let Ok(_alone) = timeout_at(tries.deadline, self.0.opening.lock()).await else {
+            return Err(tries.end(FailedKind::Unserved));
+        };
+        if let Some(session) = self.current_session().clone() {
+            return Ok(session);
+        }
+        // A repeated request may open a second session, which expires unused.
+        match Box::pin(self.ask_leader(Ask::OpenSession, tries)).await {
+            Ok(reply) => {
+                let session = Session::new(reply.session);
+                *self.current_session() = Some(Arc::clone(&session));
+                tries.attempts = 0;
+                Ok(session)
+            }
+            Err(RequestError::Over(error)) => Err(error),
+            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
+        }
+    }
+
+    fn forget_session(&self, ticket: &Ticket) {
+        let mut current = self.current_session();
+        if current.as_ref().is_some_and(|session| ticket.is_of(session)) {
+            *current = None;
+        }
+    }
+
+    fn current_session(&self) -> std::sync::MutexGuard<'_, Option<Arc<Session>>> {
+        self.0.session.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

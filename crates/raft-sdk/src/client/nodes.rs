@@ -1,0 +1,135 @@
+//! Asks nodes about themselves and about the cluster.
+
+use std::time::Duration;
+
+use futures_util::future::{join, join_all};
+use raft_api::pb;
+use tokio::time::{Instant, timeout};
+
+use super::{Client, FINDING, LeaderInfo, NodeStatus};
+use crate::attempt::{ask_node, knock};
+use crate::connect::Api;
+use crate::identity::NodeIdentity;
+use crate::link::Link;
+use crate::retry::RetryState;
+use crate::{ClientError, FailedKind, Fault, FaultKind};
+
+impl Client {
+    /// Finds the leader.
+    pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
+        let mut tries = RetryState::new(&self.0.options, self.0.options.operation_timeout);
+        Ok(self.route(&mut tries).await?.info())
+    }
+
+    /// Reads the members and their addresses, even if there is no leader. If several nodes answer
+    /// immediately, the client uses the answer with the latest term. It uses the answer of a
+    /// removed node only if no other node answers, including the members that the removed node
+    /// knew.
+    pub async fn get_configuration(&self) -> Result<pb::GetConfigurationResponse, ClientError> {
+        self.get_configuration_within(self.0.options.operation_timeout).await
+    }
+
+    /// Like [`Client::get_configuration`], with another time limit.
+    pub async fn get_configuration_within(
+        &self,
+        within: Duration,
+    ) -> Result<pb::GetConfigurationResponse, ClientError> {
+        let mut tries = RetryState::new(&self.0.options, within);
+        loop {
+            let within = tries.attempt_ends().saturating_duration_since(Instant::now());
+            match self.0.directory.configuration(within).await {
+                Ok(answer) => return Ok(answer),
+                Err(reasons) => tries.reasons = reasons,
+            }
+            if tries.reasons.are_final() {
+                return Err(tries.end(FailedKind::Rejected));
+            }
+            tries.pause(FailedKind::NoCluster).await?;
+        }
+    }
+
+    /// The endpoints that lead to no member, if a leader has named the members. The client
+    /// reads only from members.
+    pub fn strange_endpoints(&self) -> Vec<String> {
+        self.0.directory.strangers()
+    }
+
+    /// The endpoints whose nodes reported that they have been removed.
+    pub fn removed_endpoints(&self) -> Vec<String> {
+        self.0.directory.removed_endpoints()
+    }
+
+    /// The status of the node at this address.
+    pub async fn status(&self, addr: &str) -> NodeStatus {
+        let within = self.0.options.attempt_timeout;
+        status_of(&self.0.directory.link(addr), within, pb::StatusRequest::default()).await
+    }
+
+    /// The status of the node, including histograms of the durations of its writes' steps.
+    pub async fn status_with_stages(&self, addr: &str) -> NodeStatus {
+        let within = self.0.options.attempt_timeout;
+        let request = pb::StatusRequest { stages: true };
+        status_of(&self.0.directory.link(addr), within, request).await
+    }
+
+    /// The identity of the node at this address: its process and its cluster.
+    pub async fn identity(&self, addr: &str) -> Result<NodeIdentity, Fault> {
+        let link = self.0.directory.link(addr);
+        let since = Instant::now();
+        let asking = async {
+            let connection = link.any_connection().await?;
+            let identity = link.identity_since(since, &connection).await?;
+            Ok(NodeIdentity::clone(&identity))
+        };
+        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
+        timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)
+    }
+
+    /// Measures the round-trip time of a request to the node at this address. The request is an
+    /// invalid write, which the node refuses immediately.
+    pub async fn knock(&self, addr: &str) -> Result<Duration, Fault> {
+        knock(&self.0.directory.link(addr), self.0.options.attempt_timeout).await
+    }
+
+    /// Sends the cheapest request to the leader or its relay. `None` if the client knows neither. Internal.
+    #[doc(hidden)]
+    pub async fn ping_leader(&self) -> Option<Result<(), Fault>> {
+        let leader = self.0.directory.route()?;
+        let ask = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
+        Some(ask_node(&leader.link, self.0.options.attempt_timeout, ask).await.map(drop))
+    }
+
+    /// The status of all known nodes, in the order in which the client found them. When the client
+    /// has found the leader, the list contains all members, and no endpoints of former members. A
+    /// member that answers only at an endpoint, such as a load balancer, has the address of the endpoint.
+    pub async fn status_all(&self) -> Vec<NodeStatus> {
+        let within = self.0.options.attempt_timeout.max(FINDING);
+        let status = |link| status_of(link, within, pb::StatusRequest::default());
+        let (mut members, mut stand_ins) =
+            (self.0.directory.members(), self.0.directory.stand_ins());
+        stand_ins.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
+        members.retain(|member| stand_ins.iter().all(|(link, _)| link.addr() != member.addr()));
+        let (mut nodes, others) = join(
+            join_all(members.iter().map(|link| status(link))),
+            join_all(stand_ins.iter().map(|(link, _)| status(link))),
+        )
+        .await;
+        for (other, (link, _)) in others.into_iter().zip(&stand_ins) {
+            // A new connection may have led to another node than before.
+            let own = link.stands_in_for().filter(|_| other.status.is_ok());
+            let is_missed =
+                |node: &&mut NodeStatus| node.status.is_err() && Some(&node.addr) == own.as_ref();
+            if let Some(node) = nodes.iter_mut().find(is_missed) {
+                *node = other;
+            }
+        }
+        nodes
+    }
+}
+
+async fn status_of(link: &Link, within: Duration, request: pb::StatusRequest) -> NodeStatus {
+    let started = Instant::now();
+    let call = async |mut api: Api| api.status(request).await;
+    let status = ask_node(link, within, call).await;
+    NodeStatus { addr: link.addr().to_string(), status, round_trip: started.elapsed() }
+}

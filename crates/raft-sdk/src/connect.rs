@@ -1,0 +1,174 @@
+//! Connections to a node, and the limits for messages on them.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_rpc::KeepAlive;
+use raft_rpc::client::Channel;
+use raft_rpc::tls::TlsError;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tonic::codegen::http::uri::Authority;
+
+use crate::dial::dial;
+use crate::{ClientCertificate, Fault, FaultKind};
+
+/// Largest command, in bytes. No server can be configured to accept more.
+pub(crate) const COMMAND_BYTES_MAX: usize = 16 << 20;
+
+/// Largest message, in bytes: a command with its metadata, or the answer to a read.
+pub const MESSAGE_BYTES_MAX: usize = COMMAND_BYTES_MAX + (64 << 10);
+
+/// HTTP/2 windows of a stream and of a connection. A large message fits without a further round
+/// trip.
+const STREAM_WINDOW: u32 = 4 << 20;
+const CONNECTION_WINDOW: u32 = 8 << 20;
+
+/// Largest HTTP/2 frame, in bytes. A message that arrives in a single frame needs no reassembly.
+const PIECE_BYTES_MAX: u32 = 1 << 20;
+
+/// On an idle connection, the client notices after at most twice this time that a node is gone
+/// without closing the connection (power loss, cut cable, stopped process).
+pub(crate) const KEEPALIVE: KeepAlive =
+    KeepAlive { interval: Duration::from_secs(1), patience: Duration::from_secs(1) };
+
+/// The generated client of the management service.
+pub(crate) type Api = ManagementRpcClient<Channel>;
+
+/// Opens a connection that can carry the calls of any service.
+pub async fn channel(
+    addr: &str,
+    within: Duration,
+    (greeting, certificate): (&Arc<Greeting>, Option<&ClientCertificate>),
+    keepalive: KeepAlive,
+) -> Result<Channel, Fault> {
+    let unreachable =
+        |error: &dyn std::fmt::Display| Fault::new(FaultKind::Unreachable, error.to_string());
+    let authority = Authority::try_from(addr)
+        .map_err(|error| unreachable(&format_args!("not an address: {error}")))?;
+    let mut stream = dial(&authority, within).await?;
+    let options = raft_rpc::client::Options {
+        stream_window: STREAM_WINDOW,
+        connection_window: CONNECTION_WINDOW,
+        frame_bytes_max: PIECE_BYTES_MAX,
+        keepalive,
+    };
+    if let Some(certificate) = certificate {
+        let ClientCertificate { node_name, is_optional, .. } = certificate;
+        let credentials = certificate.credentials();
+        // On the heap, because a handshake needs much more memory than any request.
+        let connecting = Box::pin(credentials.connect(stream, node_name));
+        let connecting = timeout(within, connecting).await;
+        match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake took too long"))? {
+            Ok(stream) => {
+                let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
+                return channel.map_err(|error| unreachable(&error));
+            }
+            Err(TlsError::Plain | TlsError::Lost(_)) if *is_optional => {
+                stream = dial(&authority, within).await?;
+            }
+            Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
+            Err(error) => return Err(Fault::of_handshake(&error)),
+        }
+    }
+    let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
+    timeout(within, Channel::open(stream, authority, options))
+        .await
+        .map_err(|_elapsed| unreachable(&"the HTTP/2 connection was not ready in time"))?
+        .map_err(|error| unreachable(&error))
+}
+
+/// The protocol of the service at an address, according to its first frame.
+#[derive(Debug, Default)]
+pub struct Greeting(AtomicU8);
+
+const NO_HTTP2: u8 = 1;
+const TLS: u8 = 2;
+
+impl Greeting {
+    /// The fault if the service does not speak HTTP/2.
+    pub fn fault(&self) -> Option<Fault> {
+        match self.0.load(Ordering::Relaxed) {
+            0 => None,
+            TLS => {
+                let why = "it requires TLS: name your certificate with --cert or RAFT_CERT";
+                Some(Fault::new(FaultKind::Rejected, why))
+            }
+            _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2")),
+        }
+    }
+
+    fn note(&self, frame: [u8; 4]) {
+        let protocol = match frame {
+            [_, _, _, SETTINGS] => 0,
+            [TLS_ALERT, TLS_VERSION, ..] => TLS,
+            _ => NO_HTTP2,
+        };
+        self.0.store(protocol, Ordering::Relaxed);
+    }
+}
+
+/// A TCP stream that does not offer vectored writes. With vectored writes, h2 flushes every data
+/// frame of 256 bytes or more separately. Without them, h2 collects small frames first, and the
+/// connection carries up to 1.6 times as many requests.
+struct PlainStream {
+    stream: TcpStream,
+    /// Learns the protocol of the peer. `None` once its first frame has arrived.
+    greeting: Option<Arc<Greeting>>,
+}
+
+/// A server's first frame is `SETTINGS` (RFC 9113 §3.4). The fourth byte contains the frame's type.
+const SETTINGS: u8 = 4;
+
+/// The first bytes of the answer of a TLS server to a client that does not use TLS.
+const TLS_ALERT: u8 = 0x15;
+const TLS_VERSION: u8 = 3;
+
+impl AsyncRead for PlainStream {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
+        let read = Pin::new(&mut self.stream).poll_read(context, buffer);
+        if let Some(frame) = buffer.filled()[before..].first_chunk()
+            && let Some(greeting) = self.greeting.take()
+        {
+            greeting.note(*frame);
+        }
+        read
+    }
+}
+
+impl AsyncWrite for PlainStream {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let written = Pin::new(&mut self.stream).poll_write(context, buffer);
+        if matches!(written, Poll::Ready(Err(_))) && self.greeting.is_some() {
+            // A peer that closed the connection may have sent a first frame. The next read returns
+            // this frame or the end of the stream.
+            return Poll::Ready(Ok(buffer.len()));
+        }
+        written
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+
+    // `is_write_vectored` keeps its default, false.
+}

@@ -1,0 +1,395 @@
+//! Finds the leader and the members of the cluster.
+//!
+//! The directory keeps the leader until a request to it fails. Then it asks all known nodes at
+//! once. It believes a node that leads itself, and a node that names another leader, unless that
+//! leader has just failed in the same term. Operations that fail at the same time share one search.
+
+mod relay;
+mod search;
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use raft_api::pb;
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout};
+
+use crate::identity::Allegiance;
+use crate::link::Link;
+use crate::{ClientCertificate, Fault, LeaderInfo, Options, Reasons};
+
+/// After the first node has answered a search, the client waits this much longer for the other
+/// nodes.
+const STRAGGLERS: Duration = Duration::from_millis(20);
+
+/// Time limit for reading the members' addresses. The client can do without them for now.
+const LEARNING: Duration = Duration::from_millis(300);
+
+/// Interval at which the client reads the members again while it uses a leader.
+const RELEARNING: Duration = Duration::from_secs(1);
+
+/// The same interval while no leader is known. It is short, because all known nodes may have been
+/// replaced and may soon be gone.
+const RELEARNING_LEADERLESS: Duration = Duration::from_millis(100);
+
+/// A node that is believed to lead.
+#[derive(Clone, Debug)]
+pub(crate) struct Leader {
+    /// Leads to this node, or to a relay.
+    pub(crate) link: Arc<Link>,
+    pub(crate) node: u64,
+    pub(crate) term: u64,
+    /// The leader's own address, if `link` leads to a relay.
+    unreached: Option<Arc<str>>,
+}
+
+impl Leader {
+    pub(crate) fn at(link: Arc<Link>, node: u64, term: u64) -> Self {
+        Self { link, node, term, unreached: None }
+    }
+
+    /// The leader that a relay has named.
+    fn behind(relay: &Arc<Link>, told: &pb::GetLeaderResponse) -> Self {
+        let unreached = Some(told.leader_addr.as_str().into());
+        Self { link: Arc::clone(relay), node: told.leader_id, term: told.term, unreached }
+    }
+
+    pub(crate) fn is_behind_relay(&self) -> bool {
+        self.unreached.is_some()
+    }
+
+    pub(crate) fn info(&self) -> LeaderInfo {
+        let addr = self.unreached.as_ref().unwrap_or(self.link.addr()).to_string();
+        LeaderInfo { node: self.node, addr, term: self.term }
+    }
+}
+
+/// The nodes and the leader of a cluster, as far as the client knows them.
+#[derive(Debug)]
+pub(crate) struct Directory {
+    options: Options,
+    /// The cluster that the client works with.
+    allegiance: Arc<Allegiance>,
+    links: RwLock<Vec<Arc<Link>>>,
+    known: watch::Sender<Known>,
+    /// Held during a search. Contains the time at which the last search ended, and why it failed.
+    searching: tokio::sync::Mutex<Option<(Instant, Reasons)>>,
+    born: Instant,
+    /// When the client last read the members: milliseconds since `born`, plus 1. 0 means never.
+    learnt_at_ms: AtomicU64,
+    /// Index of the entry that made the current configuration, according to the last answer.
+    members_as_of: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Known {
+    leader: Option<Leader>,
+    /// The highest term that is known to have a leader.
+    term: u64,
+    /// Address and term of a leader that failed. If other nodes name it as the leader of this term,
+    /// the client ignores them.
+    suspect: Option<(Arc<str>, u64)>,
+    /// The way through a relay, while there is no `leader`.
+    relay: Option<Leader>,
+    /// The time from which the client may use a relay to the suspect.
+    relay_from: Option<Instant>,
+    /// Whether the client has read the members' addresses.
+    learnt: bool,
+    /// Client addresses of the members, according to a leader, and the term of that leader.
+    members: Vec<String>,
+    members_term: u64,
+    /// Nodes that reported that they have been removed.
+    removed: BTreeSet<Arc<str>>,
+    /// Name of the cluster whose leader the client found first. The client uses this cluster if its
+    /// options name none.
+    cluster: Option<String>,
+}
+
+impl Directory {
+    pub(crate) fn new(options: Options, certificate: Option<ClientCertificate>) -> Self {
+        let allegiance = Arc::new(Allegiance::to(options.cluster.clone(), certificate));
+        Self::of_cluster(options, allegiance)
+    }
+
+    /// Makes the directory of another client for the same cluster.
+    pub(crate) fn sibling(&self, options: Options) -> Self {
+        Self::of_cluster(options, Arc::clone(&self.allegiance))
+    }
+
+    fn of_cluster(options: Options, allegiance: Arc<Allegiance>) -> Self {
+        let link = |addr: &String| Arc::new(Link::new(addr, &options, &allegiance));
+        let links = options.endpoints.iter().map(link).collect();
+        Self {
+            links: RwLock::new(links),
+            allegiance,
+            known: watch::Sender::new(Known::default()),
+            searching: tokio::sync::Mutex::new(None),
+            born: Instant::now(),
+            learnt_at_ms: AtomicU64::new(0),
+            members_as_of: AtomicU64::new(0),
+            options,
+        }
+    }
+
+    /// Whether the client knows which cluster it works with.
+    pub(crate) fn knows_cluster(&self) -> bool {
+        self.allegiance.is_chosen()
+    }
+
+    /// The nodes known so far.
+    pub(crate) fn links(&self) -> Vec<Arc<Link>> {
+        self.links.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The nodes known to be members. Until a leader has named the members, these are all known
+    /// nodes.
+    pub(crate) fn members(&self) -> Vec<Arc<Link>> {
+        let mut links = self.links();
+        let known = self.known.borrow();
+        if !known.members.is_empty() {
+            links.retain(|link| known.members.iter().any(|addr| **addr == **link.addr()));
+        }
+        links
+    }
+
+    /// The link to this address. Creates the link if there is none.
+    pub(crate) fn link(&self, addr: &str) -> Arc<Link> {
+        let known = |links: &[Arc<Link>]| links.iter().find(|link| **link.addr() == *addr).cloned();
+        if let Some(link) = known(&self.links()) {
+            return link;
+        }
+        let mut links = self.links.write().unwrap_or_else(PoisonError::into_inner);
+        if let Some(link) = known(&links) {
+            return link; // Another task has created it meanwhile.
+        }
+        let link = Arc::new(Link::new(addr, &self.options, &self.allegiance));
+        links.push(Arc::clone(&link));
+        link
+    }
+
+    /// The leader, if it is known.
+    pub(crate) fn leader(&self) -> Option<Leader> {
+        self.known.borrow().leader.clone()
+    }
+
+    /// Notifies the receiver when the client finds another leader.
+    pub(crate) fn watch(&self) -> watch::Receiver<Known> {
+        self.known.subscribe()
+    }
+
+    /// Stores this leader, unless a leader of a later term is known. If no leader is known, an
+    /// earlier term is accepted too, because the cluster may have been created again.
+    pub(crate) fn adopt(&self, leader: Leader) {
+        self.known.send_if_modified(|known| {
+            if known.leader.is_some() && leader.term < known.term {
+                return false;
+            }
+            let news = known.leader.as_ref().is_none_or(|old| old.node != leader.node);
+            let changed = news || known.term < leader.term;
+            if changed {
+                self.learnt_at_ms.store(0, Ordering::Relaxed); // The members may have changed.
+            }
+            known.term = leader.term;
+            known.leader = Some(leader);
+            known.relay = None;
+            changed
+        });
+    }
+
+    /// Forgets this leader or relay because a request to it failed, unless another is known by now.
+    pub(crate) fn suspect(&self, failed: &Leader) {
+        self.known.send_if_modified(|known| {
+            let same = |leader: &Leader| Arc::ptr_eq(&leader.link, &failed.link);
+            if failed.is_behind_relay() {
+                known.relay.take_if(|relay| same(relay));
+            } else if known.leader.as_ref().is_some_and(same) {
+                let patience = failed.link.was_reached().then_some(relay::PATIENCE);
+                known.relay_from = Some(Instant::now() + patience.unwrap_or_default());
+                known.leader = None;
+                known.suspect = Some((Arc::clone(failed.link.addr()), failed.term));
+            }
+            false
+        });
+    }
+
+    /// Searches for a leader and stores it. If there is none, returns each node's reason. The
+    /// search takes little longer than `within`, unless it has to wait for the search of another
+    /// operation.
+    pub(crate) async fn search(&self, within: Duration) -> Result<(), Reasons> {
+        let since = Instant::now();
+        let mut last = self.searching.lock().await;
+        if self.known.borrow().leader.is_some() {
+            return Ok(());
+        }
+        if let Some((_, reasons)) = last.as_ref().filter(|(ended, _)| since <= *ended) {
+            return Err(reasons.clone());
+        }
+        match self.ask_everybody(within).await {
+            Ok(leader) => {
+                self.adopt(leader.clone());
+                if !self.known.borrow().learnt && self.is_to_relearn(RELEARNING) {
+                    drop(Box::pin(self.members_from(&leader, LEARNING)).await);
+                }
+                Ok(())
+            }
+            Err(reasons) => {
+                // Store the reasons first: the caller may drop this future during the next request.
+                *last = Some((Instant::now(), reasons.clone()));
+                // Former members may know the current members.
+                let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
+                if answered && self.is_to_relearn(RELEARNING_LEADERLESS) {
+                    // The next search waits for this, and the old leader may never answer.
+                    let within = since.elapsed().clamp(STRAGGLERS, LEARNING);
+                    drop(Box::pin(self.configuration(within)).await);
+                }
+                *last = Some((Instant::now(), reasons.clone()));
+                Err(reasons)
+            }
+        }
+    }
+
+    /// Each node's reason from the last search. Empty while a search is running.
+    pub(crate) fn last_reasons(&self) -> Reasons {
+        let last = self.searching.try_lock();
+        let last = last.ok().and_then(|last| last.as_ref().map(|(_, reasons)| reasons.clone()));
+        last.unwrap_or_default()
+    }
+
+    /// Searches for another leader while the known leader does not answer.
+    pub(crate) async fn look_around(&self) {
+        let Ok(_alone) = self.searching.try_lock() else { return };
+        if let Ok(leader) = self.ask_everybody(self.options.attempt_timeout).await {
+            self.adopt(leader);
+        }
+    }
+
+    /// Does the work, and reads the members at the same time if they were not read lately. So the
+    /// client knows new members before the old ones are gone.
+    pub(crate) async fn learning_beside<T>(
+        &self,
+        leader: &Leader,
+        mut work: impl Future<Output = T> + Unpin,
+    ) -> T {
+        if !self.is_to_relearn(RELEARNING) {
+            return work.await;
+        }
+        let mut reading = Box::pin(self.members_from(leader, LEARNING));
+        tokio::select! {
+            biased;
+            done = &mut work => {
+                if timeout(STRAGGLERS, reading).await.is_err() {
+                    // Read them again with the next operation: the old members may soon be gone.
+                    self.learnt_at_ms.store(0, Ordering::Relaxed);
+                }
+                done
+            }
+            _ = &mut reading => work.await,
+        }
+    }
+
+    /// Compares the configuration's index in an answer with the index in the previous answer. If it
+    /// is new, the next operation reads the members again, even if they were read lately.
+    pub(crate) fn note_members_as_of(&self, as_of: u64) {
+        if self.members_as_of.swap(as_of, Ordering::Relaxed) != as_of {
+            self.learnt_at_ms.store(0, Ordering::Relaxed);
+        }
+    }
+
+    fn note_removed(&self, link: &Link, removed: bool) {
+        if !self.options.endpoints.iter().any(|addr| **addr == **link.addr()) {
+            return;
+        }
+        self.known.send_if_modified(|known| {
+            if removed {
+                known.removed.insert(Arc::clone(link.addr()));
+            } else {
+                known.removed.remove(link.addr());
+            }
+            false
+        });
+    }
+
+    /// The endpoints whose nodes reported that they have been removed.
+    pub(crate) fn removed_endpoints(&self) -> Vec<String> {
+        let known = self.known.borrow();
+        let removed = |addr: &&String| known.removed.contains(addr.as_str());
+        self.options.endpoints.iter().filter(removed).cloned().collect()
+    }
+
+    /// Whether it is time to read the members again. Returns `true` to one caller only.
+    fn is_to_relearn(&self, every: Duration) -> bool {
+        let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let now = millis(self.born.elapsed()) + 1;
+        let at = self.learnt_at_ms.load(Ordering::Relaxed);
+        let order = Ordering::Relaxed;
+        let claim = || self.learnt_at_ms.compare_exchange(at, now, order, order).is_ok();
+        (at == 0 || at + millis(every) <= now) && claim()
+    }
+
+    /// Asks this leader for the members and stores them.
+    pub(crate) async fn members_from(
+        &self,
+        leader: &Leader,
+        within: Duration,
+    ) -> Result<pb::GetConfigurationResponse, Fault> {
+        let (_link, answer) = self.ask_members(Arc::clone(&leader.link), within).await;
+        answer.map(|(answer, _identity)| answer).inspect(|answer| self.note_members(answer))
+    }
+
+    /// The endpoints that lead to no member, if a leader has named the members.
+    pub(crate) fn strangers(&self) -> Vec<String> {
+        let stand_ins = self.stand_ins();
+        let stands_in = |addr: &str| stand_ins.iter().any(|(link, _)| **link.addr() == *addr);
+        let members = &self.known.borrow().members;
+        let strange =
+            |addr: &&String| !members.is_empty() && !members.contains(addr) && !stands_in(addr);
+        self.options.endpoints.iter().filter(strange).cloned().collect()
+    }
+
+    /// Stores the members' addresses. If a leader names them and its configuration is not joint,
+    /// the client forgets all other nodes, except its endpoints and the current leader.
+    fn note_members(&self, answer: &pb::GetConfigurationResponse) {
+        let addrs = answer.members.iter().map(|member| &member.client_addr);
+        let addrs: Vec<String> = addrs.filter(|addr| !addr.is_empty()).cloned().collect();
+        if addrs.is_empty() {
+            return;
+        }
+        for addr in &addrs {
+            self.link(addr);
+        }
+        let own_word = answer.leader_id == answer.node_id;
+        let mut keep: Option<Arc<Link>> = None;
+        let mut all = false;
+        self.known.send_if_modified(|known| {
+            known.learnt |= !answer.removed;
+            if own_word && known.members_term <= answer.term {
+                let members = answer.members.iter();
+                let members = members.map(|member| (member.id, member.client_addr.clone()));
+                self.allegiance.note_members(members.collect());
+                known.members_term = answer.term;
+                known.members.clone_from(&addrs);
+                keep = known.leader.as_ref().map(|leader| Arc::clone(&leader.link));
+                all = !answer.joint;
+            }
+            false
+        });
+        if all {
+            let mut links = self.links.write().unwrap_or_else(PoisonError::into_inner);
+            links.retain(|link| {
+                let is = |addr: &String| **addr == **link.addr();
+                addrs.iter().any(is)
+                    || self.options.endpoints.iter().any(is)
+                    || keep.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, link))
+            });
+        }
+    }
+}
+
+impl Known {
+    /// Whether the client knows a leader of a later term.
+    pub(crate) fn supersedes(&self, leader: &Leader) -> bool {
+        self.leader.as_ref().is_some_and(|known| leader.term < known.term)
+    }
+}

@@ -1,0 +1,476 @@
+//! Errors of operations, and their reasons.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft_api::pb::Refusal;
+use raft_api::status_warnings::{DENIED, OVER_QUOTA};
+use raft_rpc::tls::TlsError;
+
+/// An operation that failed, or whose outcome is unknown.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ClientError {
+    /// The operation was not done, and no attempt can still take effect.
+    #[error(transparent)]
+    Failed(#[from] Failed),
+    /// The operation may have been done, or may still take effect.
+    #[error(transparent)]
+    Unknown(#[from] Unknown),
+}
+
+impl ClientError {
+    /// The client refused the operation and sent nothing, because it could not succeed.
+    pub(crate) fn out_of_bounds(why: String) -> Self {
+        let mut reasons = Reasons::default();
+        reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, why));
+        Self::Failed(Failed { kind: FailedKind::OutOfBounds, after: Duration::ZERO, reasons })
+    }
+}
+
+/// An operation that was not done.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failed {
+    /// Why the operation failed.
+    pub kind: FailedKind,
+    /// How long the client tried.
+    pub after: Duration,
+    /// The last answer or error of each node, where it matters.
+    pub reasons: Reasons,
+}
+
+impl std::error::Error for Failed {}
+
+impl fmt::Display for Failed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { kind, after, reasons } = self;
+        if let Some(conflict) = reasons.conflict() {
+            return f.write_str(conflict);
+        }
+        match kind {
+            FailedKind::NoCluster if reasons.have(FaultKind::TimedOut) => {
+                write!(f, "no node answered in {}", Seconds(*after))?;
+            }
+            FailedKind::NoCluster => write!(f, "no node could be reached in {}", Seconds(*after))?,
+            FailedKind::NoLeader => write!(f, "no leader was found in {}", Seconds(*after))?,
+            FailedKind::Unserved => {
+                write!(f, "the leader did not serve the request within {}", Seconds(*after))?;
+            }
+            FailedKind::TooLarge => write!(f, "the command is too large")?,
+            FailedKind::Invalid => write!(f, "the store does not understand the command")?,
+            FailedKind::Rejected if reasons.are_untrusted_nodes() => {
+                write!(f, "the client trusts no node")?;
+            }
+            FailedKind::Rejected => write!(f, "the server refused the request")?,
+            // The client asked no node, so the message names no address.
+            FailedKind::OutOfBounds => return write!(f, "{}", reasons.details()),
+        }
+        write!(f, "{reasons}")
+    }
+}
+
+/// Why an operation failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailedKind {
+    /// No node answered.
+    NoCluster,
+    /// A node answered, but the cluster had no leader.
+    NoLeader,
+    /// The cluster had a leader, but the leader did not accept the request in time.
+    Unserved,
+    /// The command is larger than the server accepts.
+    TooLarge,
+    /// The state machine cannot understand the command or query.
+    Invalid,
+    /// The server does not accept requests of this kind.
+    Rejected,
+    /// The operation exceeds the limits of the store. The client knows these limits and sent
+    /// nothing.
+    OutOfBounds,
+}
+
+impl FailedKind {
+    /// A short name for scripts.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::NoCluster => "no_cluster",
+            Self::NoLeader => "no_leader",
+            Self::Unserved => "unserved",
+            Self::TooLarge => "too_large",
+            Self::Invalid => "invalid",
+            Self::Rejected => "rejected",
+            Self::OutOfBounds => "out_of_bounds",
+        }
+    }
+
+    /// Whether the client or the server refused the operation, so that a retry would be refused
+    /// too.
+    pub fn is_refusal(self) -> bool {
+        match self {
+            Self::TooLarge | Self::Invalid | Self::Rejected | Self::OutOfBounds => true,
+            Self::NoCluster | Self::NoLeader | Self::Unserved => false,
+        }
+    }
+}
+
+/// A write that may have been done.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unknown {
+    /// How long the client tried.
+    pub after: Duration,
+    /// Whether the client gave up because the session no longer exists. The session would have
+    /// shown whether the write was done.
+    pub session_lost: bool,
+    /// The last answer or error of each node.
+    pub reasons: Reasons,
+}
+
+impl std::error::Error for Unknown {}
+
+impl fmt::Display for Unknown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let why = if self.session_lost { "the session was lost" } else { "no answer in time" };
+        let Self { after, reasons, .. } = self;
+        write!(f, "the write may or may not be done: {why} after {}{reasons}", Seconds(*after))
+    }
+}
+
+/// The last answer or error of each node, by its address. Displayed as ` (address: reason; …)`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reasons {
+    pub(crate) by_addr: BTreeMap<Arc<str>, Fault>,
+    /// If the nodes belong to different clusters: a message that names the cluster of each node.
+    conflict: Option<Arc<str>>,
+}
+
+impl Reasons {
+    /// The addresses and their reasons, in the order of the addresses.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &Fault)> {
+        self.by_addr.iter().map(|(addr, fault)| (&**addr, fault))
+    }
+
+    /// The details of all reasons, without the addresses.
+    fn details(&self) -> String {
+        let details: Vec<&str> = self.by_addr.values().map(|fault| &*fault.detail).collect();
+        details.join("; ")
+    }
+
+    /// Whether no node that was asked will ever serve this client: each of them is another service, or
+    /// refuses the client, for example because of its certificate.
+    pub(crate) fn are_final(&self) -> bool {
+        let is_final =
+            |fault: &Fault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
+        !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
+    }
+
+    /// Whether the client has refused the certificate of each node.
+    fn are_untrusted_nodes(&self) -> bool {
+        !self.by_addr.is_empty() && self.by_addr.values().all(Fault::is_of_untrusted_node)
+    }
+
+    /// Adds that the client cannot tell which of several clusters it should use.
+    pub(crate) fn with_conflict(self, conflict: String) -> Self {
+        Self { conflict: Some(conflict.into()), ..self }
+    }
+
+    /// If the nodes belong to different clusters, a message that names the cluster of each node.
+    pub fn conflict(&self) -> Option<&str> {
+        self.conflict.as_deref()
+    }
+
+    /// Whether this is the reason of at least one node.
+    pub(crate) fn have(&self, kind: FaultKind) -> bool {
+        self.by_addr.values().any(|fault| fault.kind == kind)
+    }
+
+    /// Whether the reason of this node is known.
+    pub(crate) fn knows(&self, addr: &Arc<str>) -> bool {
+        self.by_addr.contains_key(addr)
+    }
+
+    /// Replaces the reasons by newer reasons. A node that had no time to answer keeps its older
+    /// reason.
+    pub(crate) fn renew(&mut self, newer: Self) {
+        self.conflict = newer.conflict;
+        for (addr, fault) in newer.by_addr {
+            if fault.kind != FaultKind::TimedOut || !self.knows(&addr) {
+                self.by_addr.insert(addr, fault);
+            }
+        }
+    }
+
+    /// Stores the reason of a node. Internal.
+    #[doc(hidden)]
+    pub fn add(&mut self, addr: &Arc<str>, fault: Fault) {
+        self.by_addr.insert(Arc::clone(addr), fault);
+    }
+}
+
+impl fmt::Display for Reasons {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (number, (addr, fault)) in self.iter().enumerate() {
+            write!(f, "{}{addr}: {fault}", if number == 0 { " (" } else { "; " })?;
+        }
+        if self.by_addr.is_empty() { Ok(()) } else { write!(f, ")") }
+    }
+}
+
+/// Why an attempt at a node failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fault {
+    /// The kind of the failure.
+    pub kind: FaultKind,
+    /// Details. May be empty.
+    pub detail: String,
+}
+
+/// The details of these faults begin with these words.
+const SERVES: &str = "it serves";
+const NAMES: &str = "it names";
+const DISTRUSTS: &str = "this client refuses the certificate of the node";
+
+impl Fault {
+    /// Internal.
+    #[doc(hidden)]
+    pub fn new(kind: FaultKind, detail: impl Into<String>) -> Self {
+        Self { kind, detail: detail.into() }
+    }
+
+    /// The node serves the cluster `found`, and the user named the cluster `meant`.
+    pub(crate) fn of_other_name(found: &str, meant: &str) -> Self {
+        Self::new(FaultKind::OtherCluster, format!("{SERVES} '{found}', not '{meant}'"))
+    }
+
+    /// The node named a leader that had just failed to serve the client.
+    pub(crate) fn of_failed_leader(leader: u64) -> Self {
+        Self::new(FaultKind::NotLeader, format!("{NAMES} n{leader}, which did not serve us"))
+    }
+
+    /// Adds the node's own words, if there are any.
+    pub(crate) fn because(self, words: &str) -> Self {
+        if words.is_empty() {
+            self
+        } else {
+            Self::new(self.kind, format!("{}: {words}", self.detail))
+        }
+    }
+
+    /// One end has refused the TLS handshake.
+    pub(crate) fn of_handshake(error: &TlsError) -> Self {
+        let detail = match error {
+            TlsError::Untrusted(why) => format!("{DISTRUSTS}: {why}"),
+            TlsError::Refused(why) => {
+                format!("the node refuses the certificate of this client: {why}")
+            }
+            other => other.to_string(),
+        };
+        Self::new(FaultKind::Rejected, detail)
+    }
+
+    /// Whether the client has refused the certificate of the node. Internal.
+    #[doc(hidden)]
+    pub fn is_of_untrusted_node(&self) -> bool {
+        self.kind == FaultKind::Rejected && self.detail.starts_with(DISTRUSTS)
+    }
+
+    /// Whether the node serves a cluster with another name than the user's cluster.
+    pub fn is_of_other_name(&self) -> bool {
+        self.kind == FaultKind::OtherCluster && self.detail.starts_with(SERVES)
+    }
+
+    /// Whether the node named a leader that did not serve the client.
+    pub fn names_failed_leader(&self) -> bool {
+        self.kind == FaultKind::NotLeader && self.detail.starts_with(NAMES)
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.detail.is_empty() {
+            write!(f, "{}", self.kind)
+        } else {
+            write!(f, "{}, {}", self.kind, self.detail)
+        }
+    }
+}
+
+macro_rules! fault_kinds {
+    ($($(#[doc = $doc:expr])+ $kind:ident = $name:literal, $words:literal;)+) => {
+        /// Kinds of failed attempts.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum FaultKind { $($(#[doc = $doc])+ $kind,)+ }
+
+        impl FaultKind {
+            /// All kinds.
+            pub const ALL: &[Self] = &[$(Self::$kind,)+];
+
+            /// A short name for tables and scripts.
+            pub fn name(self) -> &'static str {
+                match self { $(Self::$kind => $name,)+ }
+            }
+
+            fn words(self) -> &'static str {
+                match self { $(Self::$kind => $words,)+ }
+            }
+        }
+    };
+}
+
+fault_kinds! {
+    /// The node refused the connection, because no process listens at its address.
+    ConnectRefused = "connect_refused", "connection refused";
+    /// The connection could not be made for another reason.
+    Unreachable = "unreachable", "unreachable";
+    /// The connection had been closed before the request could be sent.
+    ConnectionClosed = "connection_closed", "connection closed";
+    /// The connection broke before an answer came.
+    ConnectionLost = "connection_lost", "connection lost";
+    /// No answer came in time.
+    TimedOut = "timed_out", "no answer in time";
+    /// This node did not answer, and meanwhile the client found a later leader.
+    Superseded = "superseded", "no answer, and another node is the leader now";
+    /// The node does not lead.
+    NotLeader = "not_leader", "not the leader";
+    /// The node is no member any more.
+    Removed = "removed", "removed from the cluster";
+    /// The node serves another cluster.
+    OtherCluster = "other_cluster", "member of another cluster";
+    /// The node has too many requests waiting.
+    Overloaded = "overloaded", "overloaded";
+    /// The node is shutting down.
+    Stopping = "stopping", "stopping";
+    /// The node's disk is full.
+    DiskFull = "disk_full", "no space";
+    /// The leader is transferring leadership.
+    Transferring = "transferring", "transferring leadership";
+    /// The leader refused this change of the members or of the leader, or refused it for now.
+    Reconfiguration = "reconfiguration", "change refused";
+    /// The node has not applied the required index yet.
+    Behind = "behind", "not up to date";
+    /// The node ended the stream of writes before it accepted this write.
+    NotTakenUp = "not_taken_up", "closed the stream before it accepted the write";
+    /// The node accepted the command and then lost leadership.
+    OutcomeUnknown = "outcome_unknown", "lost leadership after it had accepted the write";
+    /// The node does not know the session.
+    SessionUnknown = "session_unknown", "unknown session";
+    /// The node no longer has the answer for this sequence number.
+    SessionStale = "session_stale", "answer no longer available";
+    /// The command is larger than the server accepts.
+    TooLarge = "too_large", "too large";
+    /// The state machine cannot understand the command or query.
+    Invalid = "invalid", "invalid";
+    /// The node answered with a gRPC error that means that nothing was done.
+    Rejected = "rejected", "rejected";
+    /// The node speaks gRPC, but does not serve clients.
+    OtherService = "other_service", "answers, but does not serve clients";
+}
+
+impl FaultKind {
+    /// Whether the attempt may have taken effect, or still may.
+    pub fn may_have_happened(self) -> bool {
+        matches!(
+            self,
+            Self::ConnectionLost | Self::TimedOut | Self::Superseded | Self::OutcomeUnknown
+        )
+    }
+
+    /// Whether the node itself answered.
+    pub fn is_answer(self) -> bool {
+        !matches!(
+            self,
+            Self::ConnectRefused
+                | Self::Unreachable
+                | Self::ConnectionClosed
+                | Self::ConnectionLost
+                | Self::TimedOut
+        )
+    }
+
+    pub(crate) fn position(self) -> usize {
+        self as usize
+    }
+
+    pub(crate) fn of_refusal(refusal: Refusal, message: &str) -> Self {
+        match refusal {
+            Refusal::NotLeader => Self::NotLeader,
+            Refusal::Removed => Self::Removed,
+            Refusal::Overloaded => Self::Overloaded,
+            // The answer names neither success nor a known reason, so it comes from a newer server.
+            // The outcome is unknown.
+            Refusal::OutcomeUnknown | Refusal::None => Self::OutcomeUnknown,
+            Refusal::SessionUnknown => Self::SessionUnknown,
+            Refusal::SessionStale => Self::SessionStale,
+            Refusal::TooLarge => Self::TooLarge,
+            Refusal::Invalid if message.starts_with(DENIED) => Self::Rejected,
+            Refusal::Invalid => Self::Invalid,
+            Refusal::Stopping => Self::Stopping,
+            // Only deletions make space, so the client does not try again.
+            Refusal::DiskFull if message.contains(OVER_QUOTA) => Self::Rejected,
+            Refusal::DiskFull => Self::DiskFull,
+            Refusal::Transferring => Self::Transferring,
+            Refusal::MembershipSenseless
+            | Refusal::MembershipTooMany
+            | Refusal::MembershipTooEarly
+            | Refusal::MembershipInProgress
+            | Refusal::MembershipChanged
+            | Refusal::MembershipUnreachable
+            | Refusal::MembershipBehind
+            | Refusal::Transfer => Self::Reconfiguration,
+        }
+    }
+}
+
+impl fmt::Display for FaultKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.words())
+    }
+}
+
+/// A duration in seconds, as short as possible: `5s`, `0.3s`, `0.001s`, but never `0s`.
+struct Seconds(Duration);
+
+impl fmt::Display for Seconds {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let seconds = self.0.as_secs_f64();
+        if seconds < 0.1 {
+            let seconds = (seconds * 1000.0).ceil() / 1000.0;
+            return write!(f, "{seconds}s");
+        }
+        let seconds = (seconds * 10.0).round() / 10.0;
+        write!(f, "{seconds}s")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_names_every_node_and_its_reason() {
+        let mut reasons = Reasons::default();
+        reasons.add(&"n2:7102".into(), Fault::new(FaultKind::NotLeader, ""));
+        reasons.add(&"n1:7101".into(), Fault::new(FaultKind::Unreachable, "no route to host"));
+        let after = Duration::from_millis(4_980);
+        let failed = Failed { kind: FailedKind::NoLeader, after, reasons };
+        assert_eq!(
+            failed.to_string(),
+            "no leader was found in 5s \
+             (n1:7101: unreachable, no route to host; n2:7102: not the leader)"
+        );
+    }
+
+    #[test]
+    fn no_time_is_told_as_none() {
+        let shown = |micros| Seconds(Duration::from_micros(micros)).to_string();
+        let expected = ["0.001s", "0.002s", "0.099s", "0.1s", "1.3s", "60s"];
+        assert_eq!([700, 1_100, 98_200, 104_000, 1_260_000, 60_000_000].map(shown), expected);
+    }
+
+    #[test]
+    fn kinds_stand_at_their_position() {
+        for (position, kind) in FaultKind::ALL.iter().enumerate() {
+            assert_eq!(kind.position(), position);
+        }
+    }
+}

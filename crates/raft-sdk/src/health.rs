@@ -1,0 +1,473 @@
+//! Rules for the health of a cluster. They judge the status reports of its nodes.
+//!
+//! The functions take the reports of one cluster, with at most one report for each node. They
+//! report [`Problem`]s, whose [`Display`](fmt::Display) output is a message for people.
+//! [`StateHashes`] compares the states of the nodes.
+//!
+//! ```
+//! use raft_api::pb::{Role, StatusResponse};
+//! use raft_sdk::health;
+//!
+//! let leader = StatusResponse { node_id: 1, role: Role::Leader.into(), ..Default::default() };
+//! let follower = StatusResponse { node_id: 2, leader_id: 1, ..Default::default() };
+//! let reports = [&leader, &follower];
+//! let problems = health::replication_problems(&reports, &reports);
+//! assert_eq!(problems[0].to_string(), "n1 is the leader, but has committed no entry");
+//! ```
+
+mod states;
+
+use std::fmt;
+use std::time::Duration;
+
+use raft_api::pb::{Role, StatusResponse};
+
+pub use states::{Divergence, StateHashes};
+
+use crate::NodeIdentity;
+
+/// If the leader has not heard from a follower for longer than this, the follower is cut off. A
+/// healthy follower answers the leader many times a second.
+pub const SILENCE_MAX: Duration = Duration::from_secs(2);
+
+/// A problem of a cluster whose nodes answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Problem {
+    /// All nodes answer, but there is no leader.
+    NoLeader,
+    /// The leader has committed no entry.
+    NothingCommitted {
+        /// The leader.
+        leader: u64,
+    },
+    /// Some nodes have begun with new data directories, while others still have the earlier log.
+    NewDirectories {
+        /// The nodes with new data directories.
+        new: Vec<u64>,
+        /// The nodes with the earlier log.
+        old: Vec<u64>,
+        /// The last index of the earlier log.
+        last_index: u64,
+    },
+    /// The log of a node has become shorter than the part that the node had acknowledged.
+    LostEntries {
+        /// The node.
+        node: u64,
+        /// The last index of its log.
+        last_index: u64,
+        /// The index up to which the node had acknowledged the log.
+        acknowledged: u64,
+    },
+    /// The leader has not heard from a node for longer than [`SILENCE_MAX`].
+    Unheard {
+        /// The node.
+        node: u64,
+        /// The leader.
+        leader: u64,
+        /// The time since the leader last heard from the node.
+        silence: Duration,
+        /// The reason, as far as the reports show it.
+        cause: Cause,
+    },
+    /// A node applies no entries, although the leader does.
+    Stuck {
+        /// The node.
+        node: u64,
+        /// The last index that the node has applied.
+        applied: u64,
+        /// The last index that the leader has committed.
+        committed: u64,
+        /// The reason, as far as the reports show it.
+        cause: Cause,
+    },
+    /// A node has not applied a certain index yet.
+    Behind {
+        /// The node.
+        node: u64,
+        /// The last index that the node has applied.
+        applied: u64,
+        /// The index that the node should have applied.
+        goal: u64,
+        /// The reason, as far as the reports show it.
+        cause: Cause,
+    },
+}
+
+/// Why a node gets no entries from the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Cause {
+    /// The reports do not show the reason.
+    Unknown,
+    /// The node has an empty log, so its data directory may have been replaced.
+    DirectoryReplaced,
+    /// The node has a log, but the other nodes refuse it. They may have lost their logs.
+    DirectoryRefused,
+    /// The leader may be unable to connect to the node.
+    NoConnection,
+    /// The node is receiving a snapshot, and continues after it.
+    ReceivesSnapshot,
+}
+
+impl Problem {
+    /// The node that has the problem. `None` if the problem concerns the whole cluster.
+    pub fn node(&self) -> Option<u64> {
+        match self {
+            Self::NoLeader => None,
+            Self::NewDirectories { old, .. } => old.first().copied(),
+            Self::NothingCommitted { leader: node }
+            | Self::LostEntries { node, .. }
+            | Self::Unheard { node, .. }
+            | Self::Stuck { node, .. }
+            | Self::Behind { node, .. } => Some(*node),
+        }
+    }
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoLeader => f.write_str(
+                "all nodes answer, but there is no leader: an election is in progress, or too many \
+                 nodes refuse each other because their data directories were replaced",
+            ),
+            Self::NothingCommitted { leader } => {
+                write!(f, "n{leader} is the leader, but has committed no entry")
+            }
+            Self::NewDirectories { new, old, last_index } => {
+                let (new, old) = (names(new), names(old));
+                write!(
+                    f,
+                    "{new} have new data directories, and only {old} has the earlier log, up to \
+                     index {last_index}. Put the earlier directories of {new} back. If they are \
+                     lost, make a new cluster from the data of {old} with `raft-server recover`. \
+                     Until then, keep {old} and its data directory"
+                )
+            }
+            Self::LostEntries { node, last_index, acknowledged } => write!(
+                f,
+                "n{node} has lost entries: its log ends at index {last_index}, but n{node} had \
+                 acknowledged index {acknowledged}. Its data directory may be an older copy"
+            ),
+            Self::Unheard { node, leader, silence, cause } => {
+                let seconds = silence.as_secs();
+                write!(f, "n{node} answers, but the leader has not heard from it for {seconds} s")?;
+                match cause {
+                    Cause::NoConnection => write!(
+                        f,
+                        ": n{leader} may be unable to connect to n{node}; the log of n{leader} has \
+                         the reason"
+                    ),
+                    cause => write!(f, "{cause}"),
+                }
+            }
+            Self::Stuck { node, applied, committed, cause } => write!(
+                f,
+                "n{node} answers, but makes no progress at index {applied} of {committed}{cause}"
+            ),
+            Self::Behind { node, applied, goal, cause } => {
+                write!(f, "n{node} answers, but is at index {applied} of {goal}{cause}")
+            }
+        }
+    }
+}
+
+/// Continues the description of a problem. Empty if the cause is unknown.
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Unknown => "",
+            Self::DirectoryReplaced => ": its data directory may have been replaced",
+            Self::DirectoryRefused => {
+                ": the other nodes refuse it, but its log has entries, so keep its data directory"
+            }
+            Self::NoConnection => ": the leader may be unable to connect to it",
+            Self::ReceivesSnapshot => " yet, because it is receiving a snapshot from the leader",
+        })
+    }
+}
+
+/// For example `n1, n2`.
+fn names(nodes: &[u64]) -> String {
+    nodes.iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
+}
+
+/// The leader. If several nodes call themselves leader, it is the node with the highest term. The
+/// others have been replaced and do not know it yet.
+pub fn leader<'a>(reports: &[&'a StatusResponse]) -> Option<&'a StatusResponse> {
+    let leaders = reports.iter().filter(|report| report.role() == Role::Leader);
+    leaders.max_by_key(|report| report.term).copied()
+}
+
+/// Explains why a cluster has no leader, as far as its nodes show it. `None` if it has a leader, or if
+/// the nodes that do not answer may be the reason.
+///
+/// `nodes` has the report of each node that answers, and its identity if it is known. `all_answer`
+/// says whether these are all nodes of the cluster.
+pub fn why_no_leader(
+    nodes: &[(&StatusResponse, Option<&NodeIdentity>)],
+    all_answer: bool,
+) -> Option<Problem> {
+    if nodes.iter().any(|(report, _)| report.role() == Role::Leader) {
+        return None;
+    }
+    lost_majority(nodes).or_else(|| all_answer.then_some(Problem::NoLeader))
+}
+
+/// The problem if so many members have lost their data directories that the others cannot elect a
+/// leader. The others refuse the new directories, so there is no second cluster.
+fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Problem> {
+    let known = nodes.iter().filter(|(report, _)| !report.removed);
+    let known = known.filter_map(|(report, identity)| Some((*report, (*identity)?)));
+    let (old, empty): (Vec<_>, Vec<_>) = known.partition(|(report, _)| 0 < report.last_index);
+    // While a new cluster elects its first leader, some of its members have not taken part yet.
+    let took_part = |id: u64| {
+        old.iter().any(|(_, identity)| {
+            identity.members.contains_key(&id) && !identity.unmet_members.contains(&id)
+        })
+    };
+    let mut new: Vec<u64> = empty.iter().map(|(report, _)| report.node_id).collect();
+    new.retain(|id| took_part(*id));
+    new.sort_unstable();
+    let members = old.iter().map(|(_, identity)| identity.members.len()).max()?;
+    let last_index = old.iter().map(|(report, _)| report.last_index).max()?;
+    let mut old: Vec<u64> = old.iter().map(|(report, _)| report.node_id).collect();
+    old.sort_unstable();
+    (members <= 2 * new.len()).then_some(Problem::NewDirectories { new, old, last_index })
+}
+
+/// Whether newer reports could show more: a node is behind the leader, or the leader has not applied
+/// anything yet.
+pub fn is_uneven(reports: &[&StatusResponse]) -> bool {
+    leader(reports).is_some_and(|leader| {
+        let applied = leader.applied_index;
+        applied == 0 || reports.iter().any(|report| report.applied_index < applied)
+    })
+}
+
+/// The problems of nodes that answer, but get no entries from the leader.
+///
+/// `earlier` has reports of the same nodes from a moment before. They distinguish a busy node from a
+/// node that makes no progress. Without earlier reports, the function finds fewer problems.
+pub fn replication_problems(
+    reports: &[&StatusResponse],
+    earlier: &[&StatusResponse],
+) -> Vec<Problem> {
+    let Some(leader) = leader(reports) else {
+        return Vec::new();
+    };
+    let nothing_committed =
+        (leader.commit_index == 0).then_some(Problem::NothingCommitted { leader: leader.node_id });
+    let followers = reports.iter().filter(|it| it.node_id != leader.node_id && !it.removed);
+    let problems = followers.filter_map(|node| problem_of_follower(node, leader, reports, earlier));
+    nothing_committed.into_iter().chain(problems).collect()
+}
+
+fn problem_of_follower(
+    node: &StatusResponse,
+    leader: &StatusResponse,
+    reports: &[&StatusResponse],
+    earlier: &[&StatusResponse],
+) -> Option<Problem> {
+    let id = node.node_id;
+    let before = |id: u64| earlier.iter().copied().find(|report| report.node_id == id);
+    let (node_before, leader_before) = (before(id), before(leader.node_id));
+    if let (Some(node_before), Some(leader_before)) = (node_before, leader_before)
+        && has_earlier_log(node_before, leader_before)
+        && has_earlier_log(node, leader)
+    {
+        let followers = reports.iter().filter(|report| report.leader_id == leader.node_id);
+        let new = followers.map(|report| report.node_id).collect();
+        return Some(Problem::NewDirectories { new, old: vec![id], last_index: node.last_index });
+    }
+    let is_empty = node.last_index == 0 && 0 < leader.commit_index;
+    let cause = if is_empty { Cause::DirectoryReplaced } else { Cause::Unknown };
+    if !is_empty && let Some(acknowledged) = lost_entries(node, leader, leader_before) {
+        let last_index = node.last_index;
+        return Some(Problem::LostEntries { node: id, last_index, acknowledged });
+    }
+    let peer = leader.peers.iter().find(|peer| peer.id == id);
+    let silence = peer.map_or(Duration::ZERO, |peer| Duration::from_millis(peer.heard_ms));
+    if SILENCE_MAX < silence {
+        // If a node has another data directory, its messages reach the leader, and the leader drops
+        // them.
+        let cause = if leader.messages_dropped == 0 { Cause::NoConnection } else { cause };
+        return Some(Problem::Unheard { node: id, leader: leader.node_id, silence, cause });
+    }
+    let (node_before, leader_before) = (node_before?, leader_before?);
+    let has_committed_nothing = node_before.commit_index == 0 && node.commit_index == 0;
+    let makes_no_progress = node.applied_index == node_before.applied_index
+        && node.applied_index < leader_before.applied_index
+        && leader_before.applied_index < leader.applied_index;
+    let (applied, committed) = (node.applied_index, leader.commit_index);
+    let receives = node_before.snapshot_bytes_received < node.snapshot_bytes_received;
+    let cause = if receives { Cause::ReceivesSnapshot } else { cause };
+    (has_committed_nothing && 0 < leader_before.commit_index || makes_no_progress)
+        .then_some(Problem::Stuck { node: id, applied, committed, cause })
+}
+
+/// Whether a node has a longer log than the leader and does not follow it. The log then belongs to
+/// an earlier cluster, which the other nodes have lost.
+fn has_earlier_log(node: &StatusResponse, leader: &StatusResponse) -> bool {
+    leader.last_index < node.last_index && node.leader_id != leader.node_id
+}
+
+/// The index up to which a node had acknowledged the log, if its log is shorter now. Within a term,
+/// no follower removes entries that it has acknowledged. The leader's report must be older than the
+/// node's.
+fn lost_entries(
+    node: &StatusResponse,
+    leader: &StatusResponse,
+    leader_before: Option<&StatusResponse>,
+) -> Option<u64> {
+    let before = leader_before.filter(|before| before.role() == Role::Leader)?;
+    let is_same_term = before.term == leader.term && before.term == node.term;
+    let peer = before.peers.iter().find(|peer| peer.id == node.node_id)?;
+    (is_same_term && node.last_index < peer.match_index).then_some(peer.match_index)
+}
+
+/// The problem of a node that has not applied this index, if it is a member.
+pub fn behind(node: &StatusResponse, goal: u64) -> Option<Problem> {
+    if node.removed || goal <= node.applied_index {
+        return None;
+    }
+    // A node that answers but has committed nothing is refused by the others: either its data
+    // directory was replaced, or it has the old log and the others lost theirs.
+    let cause = match (node.commit_index, node.last_index) {
+        (0, 0) => Cause::DirectoryReplaced,
+        (0, _) => Cause::DirectoryRefused,
+        _ => Cause::Unknown,
+    };
+    Some(Problem::Behind { node: node.node_id, applied: node.applied_index, goal, cause })
+}
+
+#[cfg(test)]
+mod tests {
+    use raft_api::pb::PeerStatus;
+
+    use super::*;
+
+    /// The reports of the leader n1 and the follower n2, which have applied the log up to these
+    /// indexes.
+    fn pair(leader: u64, follower: u64) -> [StatusResponse; 2] {
+        let report = |node_id: u64, role: Role, index: u64| StatusResponse {
+            node_id,
+            role: role.into(),
+            term: 2,
+            leader_id: 1,
+            last_index: index,
+            commit_index: index,
+            applied_index: index,
+            // The leader also has this information about n2.
+            peers: vec![PeerStatus { id: 2, match_index: follower, ..Default::default() }],
+            messages_dropped: 1,
+            ..Default::default()
+        };
+        [report(1, Role::Leader, leader), report(2, Role::Follower, follower)]
+    }
+
+    fn told(now: &[StatusResponse; 2], earlier: &[StatusResponse; 2]) -> Vec<String> {
+        let problems = replication_problems(&now.each_ref(), &earlier.each_ref());
+        problems.iter().map(ToString::to_string).collect()
+    }
+
+    #[test]
+    fn the_leader_of_the_highest_term_counts() {
+        let [mut stale, mut fresh] = pair(9, 9);
+        fresh.role = Role::Leader.into();
+        (stale.term, fresh.term) = (4, 5);
+        assert_eq!(leader(&[&stale, &fresh]).map(|report| report.node_id), Some(2));
+        assert_eq!(leader(&[]), None);
+    }
+
+    #[test]
+    fn newer_reports_can_show_more_while_a_node_is_behind() {
+        let uneven = |leader, follower| is_uneven(&pair(leader, follower).each_ref());
+        assert!(uneven(9, 8) && uneven(0, 0));
+        assert!(!uneven(9, 9));
+    }
+
+    #[test]
+    fn a_busy_node_has_no_problem_and_a_stuck_node_has_one() {
+        assert!(told(&pair(30, 20), &pair(20, 10)).is_empty());
+        assert!(told(&pair(30, 20), &pair(20, 20)).is_empty(), "n2 was level a moment ago");
+        let stuck = "n2 answers, but makes no progress at index 10 of 30";
+        assert_eq!(told(&pair(30, 10), &pair(20, 10)), [stuck]);
+        let empty = "n2 answers, but makes no progress at index 0 of 30: its data directory may have \
+                     been replaced";
+        assert_eq!(told(&pair(30, 0), &pair(30, 0)), [empty]);
+        let mut receives = pair(30, 10);
+        receives[1].snapshot_bytes_received = 5;
+        let busy = format!("{stuck} yet, because it is receiving a snapshot from the leader");
+        assert_eq!(told(&receives, &pair(20, 10)), [busy]);
+        let mut removed = pair(30, 10);
+        removed[1].removed = true;
+        assert!(told(&removed, &pair(20, 10)).is_empty(), "a removed node gets no entries");
+    }
+
+    #[test]
+    fn the_leader_reports_nodes_that_it_does_not_hear() {
+        let mut unheard = pair(30, 0);
+        unheard[0].peers[0].heard_ms = 12_345;
+        let replaced = "n2 answers, but the leader has not heard from it for 12 s: its data \
+                        directory may have been replaced";
+        assert_eq!(told(&unheard, &unheard), [replaced]);
+        unheard[0].messages_dropped = 0;
+        let no_connection = "n2 answers, but the leader has not heard from it for 12 s: n1 may be \
+                             unable to connect to n2; the log of n1 has the reason";
+        assert_eq!(told(&unheard, &unheard), [no_connection]);
+        unheard[0].peers[0].heard_ms = 2_000;
+        assert!(!told(&unheard, &unheard).contains(&no_connection.to_owned()));
+    }
+
+    /// The node is reported even if the cluster is idle. It is not reported if its answer may be
+    /// older than the leader's, or if the terms differ: then the node may have received the entries
+    /// since, or a new leader may have removed them.
+    #[test]
+    fn a_node_on_an_older_copy_of_its_disk_has_lost_entries() {
+        let seen = |term, acknowledged, last| {
+            let [mut leader, mut follower] = pair(703, 402);
+            leader.peers[0].match_index = acknowledged;
+            (leader.term, follower.term, follower.last_index) = (term, term, last);
+            [leader, follower]
+        };
+        let line = "n2 has lost entries: its log ends at index 402, but n2 had acknowledged index \
+                    703. Its data directory may be an older copy";
+        assert_eq!(told(&seen(2, 703, 402), &seen(2, 703, 402)), [line]);
+        assert!(told(&seen(2, 703, 703), &seen(2, 703, 402)).is_empty(), "n2 has the entries");
+        assert!(told(&seen(2, 703, 402), &seen(2, 402, 402)).is_empty(), "n2 may have them by now");
+        assert!(
+            told(&seen(3, 703, 402), &seen(2, 703, 402)).is_empty(),
+            "n1 may have removed them"
+        );
+    }
+
+    #[test]
+    fn nodes_with_new_data_directories_do_not_hide_the_earlier_log() {
+        let mut seen = pair(7, 402);
+        seen[1].leader_id = 0;
+        let expected = Problem::NewDirectories { new: vec![1], old: vec![2], last_index: 402 };
+        assert_eq!(replication_problems(&seen.each_ref(), &seen.each_ref()), [expected]);
+        assert!(replication_problems(&seen.each_ref(), &[]).is_empty(), "n2 may follow by now");
+    }
+
+    #[test]
+    fn a_node_is_behind_until_it_has_applied_the_index() {
+        let told = |node: &StatusResponse| behind(node, 4006).map(|problem| problem.to_string());
+        let [leader, mut follower] = pair(4006, 0);
+        assert_eq!(told(&leader), None);
+        let replaced = "n2 answers, but is at index 0 of 4006: its data directory may have been \
+                        replaced";
+        assert_eq!(told(&follower).as_deref(), Some(replaced));
+        // The other nodes lost their directories, and this node has the remaining log.
+        follower.last_index = 22;
+        let refused = "n2 answers, but is at index 0 of 4006: the other nodes refuse it, but its log \
+                       has entries, so keep its data directory";
+        assert_eq!(told(&follower).as_deref(), Some(refused));
+        (follower.commit_index, follower.applied_index) = (22, 22);
+        assert_eq!(told(&follower).as_deref(), Some("n2 answers, but is at index 22 of 4006"));
+        follower.removed = true;
+        assert_eq!(told(&follower), None);
+    }
+}

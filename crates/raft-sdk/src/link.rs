@@ -1,0 +1,381 @@
+//! The address of a node and the connections to it.
+//!
+//! The client discards a broken connection, and the next attempt opens a new connection
+//! immediately. Only the retry loop makes pauses: a pause here would lengthen every failover. On
+//! each new connection, the client first asks for the node's identity.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use raft_api::pb;
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_rpc::client::Channel;
+use tokio::time::Instant;
+use tonic::Code;
+
+use crate::attempt::fault_at;
+use crate::choice::ConnectionChoice;
+use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
+use crate::identity::{Allegiance, NodeIdentity};
+use crate::pipe::Pipe;
+use crate::trace::Span;
+use crate::{Fault, FaultKind, Options, Tracer};
+
+/// After a node has not answered, the client asks other nodes first for this time.
+const AVOIDANCE: Duration = Duration::from_secs(2);
+
+/// The address of a node and the connections to it.
+#[derive(Debug)]
+pub(crate) struct Link {
+    addr: Arc<str>,
+    connect_timeout: Duration,
+    /// The cluster that the client works with.
+    allegiance: Arc<Allegiance>,
+    /// Whether writes share a stream.
+    pub(crate) pipelined: bool,
+    tracer: Option<Tracer>,
+    /// The protocol of the last peer at this address.
+    greeting: Arc<Greeting>,
+    /// Until this time, requests that any member can answer go to other nodes first, because this
+    /// node did not answer.
+    avoided_until: Mutex<Option<Instant>>,
+    slots: Vec<Slot>,
+    pub(crate) choice: ConnectionChoice,
+}
+
+#[derive(Debug, Default)]
+struct Slot {
+    current: Mutex<Current>,
+    /// Held by the task that connects.
+    connecting: tokio::sync::Mutex<Connecting>,
+}
+
+#[derive(Debug, Default)]
+struct Connecting {
+    /// The last error and its time. Tasks that waited for the same connection return this error
+    /// too.
+    failure: Option<(Instant, Fault)>,
+    /// A connection on which the node has not answered who it is. It remains for the next attempt
+    /// if the node is slow.
+    unidentified: Option<Arc<Channel>>,
+}
+
+#[derive(Debug, Default)]
+struct Current {
+    /// Number of connections made in this slot so far.
+    number: u64,
+    channel: Option<Arc<Channel>>,
+    /// The identity of the node, and when the client learnt it.
+    identity: Arc<NodeIdentity>,
+    identified_at: Option<Instant>,
+    /// The id of the client's cluster when the client last checked that the node belongs to it.
+    trusted_for: Option<u64>,
+    /// The connection's stream of writes, if it has been opened.
+    pipe: Option<Arc<Pipe>>,
+}
+
+/// A connection that worked a moment ago.
+#[derive(Clone, Debug)]
+pub(crate) struct Connection {
+    /// Shared, because cloning the channel itself takes a lock that every request needs.
+    pub(crate) channel: Arc<Channel>,
+    /// The identity of the node.
+    pub(crate) identity: Arc<NodeIdentity>,
+    trusted_for: Option<u64>,
+    slot: usize,
+    number: u64,
+}
+
+impl Connection {
+    /// The generated client of the management service.
+    pub(crate) fn api(&self) -> Api {
+        api(&self.channel)
+    }
+}
+
+fn api(channel: &Channel) -> Api {
+    Api::new(channel.clone())
+        .max_decoding_message_size(MESSAGE_BYTES_MAX)
+        .max_encoding_message_size(MESSAGE_BYTES_MAX)
+}
+
+/// Computes by how many milliseconds a node's clock is ahead of this machine's clock. The node read
+/// its clock between `asked` and now.
+fn clock_ahead(clock_ms: u64, asked: SystemTime) -> Option<i64> {
+    let answered_after = asked.elapsed().unwrap_or_default() / 2;
+    let ours = (asked + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
+    let theirs = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
+    theirs.checked_sub(i64::try_from(ours).ok()?)
+}
+
+impl Link {
+    pub(crate) fn new(addr: &str, options: &Options, allegiance: &Arc<Allegiance>) -> Self {
+        Self {
+            addr: addr.into(),
+            connect_timeout: options.connect_timeout,
+            allegiance: Arc::clone(allegiance),
+            pipelined: options.pipelined,
+            tracer: options.tracer.clone(),
+            greeting: Arc::default(),
+            avoided_until: Mutex::default(),
+            slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
+            choice: ConnectionChoice::default(),
+        }
+    }
+
+    pub(crate) fn addr(&self) -> &Arc<str> {
+        &self.addr
+    }
+
+    /// Remembers that the node did not answer, so that the client asks other nodes first for a
+    /// while.
+    pub(crate) fn avoid(&self) {
+        let until = Instant::now() + AVOIDANCE;
+        *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner) = Some(until);
+    }
+
+    /// Whether the node did not answer lately.
+    pub(crate) fn is_avoided(&self) -> bool {
+        let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
+        until.is_some_and(|until| Instant::now() < until)
+    }
+
+    /// Whether a node has ever answered at this address.
+    pub(crate) fn was_reached(&self) -> bool {
+        (0..self.slots.len()).any(|slot| 0 < self.lock(slot).number)
+    }
+
+    /// Whether a request to this address has failed, and no node has ever answered there.
+    pub(crate) fn is_out_of_reach(&self) -> bool {
+        let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
+        until.is_some() && !self.was_reached()
+    }
+
+    /// The own address of the last node that answered here, if it is another address.
+    pub(crate) fn stands_in_for(&self) -> Option<String> {
+        self.lock(0).identity.own_address().filter(|own| *own != &*self.addr).map(str::to_owned)
+    }
+
+    /// Discards the connections of at least this age that lead to a node with another address. A load
+    /// balancer chooses a node for each new connection. Requests that are under way continue.
+    pub(crate) fn redial(&self, age: Duration) {
+        for slot in 0..self.slots.len() {
+            let mut current = self.lock(slot);
+            let is_old = current.identified_at.is_some_and(|at| age <= at.elapsed());
+            if is_old && current.identity.own_address() != Some(&self.addr) {
+                current.channel = None;
+                current.pipe = None;
+            }
+        }
+    }
+
+    /// Begins a step for the tracer. The caller ends it with the node's answer.
+    pub(crate) fn span(&self, what: &'static str) -> Span<'_> {
+        Span::begin(self.tracer.as_ref(), &self.addr, what)
+    }
+
+    /// The fault if the service at this address does not speak HTTP/2.
+    pub(crate) fn strangeness(&self) -> Option<Fault> {
+        self.greeting.fault()
+    }
+
+    /// A connection to a node of the client's cluster, for a request of this size. Opens a
+    /// connection if there is none.
+    pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, Fault> {
+        let slot = self.choice.choose(bytes, self.slots.len());
+        let connection = self.connection_at(slot).await?;
+        if connection.trusted_for == Some(self.allegiance.cluster_id()) {
+            return Ok(connection);
+        }
+        Box::pin(self.trusted(connection)).await
+    }
+
+    /// A connection to the node at this address, of any cluster. Opens a connection if there is
+    /// none.
+    pub(crate) async fn any_connection(&self) -> Result<Connection, Fault> {
+        self.connection_at(self.choice.choose(0, self.slots.len())).await
+    }
+
+    /// Opens all missing connections.
+    pub(crate) async fn connect_all(&self) -> Result<(), Fault> {
+        for slot in 0..self.slots.len() {
+            self.connection_at(slot).await?;
+        }
+        Ok(())
+    }
+
+    async fn connection_at(&self, slot: usize) -> Result<Connection, Fault> {
+        if let Some(connection) = self.current(slot) {
+            return Ok(connection);
+        }
+        let since = Instant::now();
+        let mut connecting = self.slots[slot].connecting.lock().await;
+        if let Some(connection) = self.current(slot) {
+            return Ok(connection);
+        }
+        if let Some((_, fault)) = connecting.failure.as_ref().filter(|(at, _)| since <= *at) {
+            return Err(fault.clone());
+        }
+        match Box::pin(self.connect(&mut connecting.unidentified)).await {
+            Ok((channel, identity)) => {
+                let identity = Arc::new(identity);
+                let mut current = self.lock(slot);
+                *current = Current {
+                    number: current.number + 1,
+                    channel: Some(Arc::clone(&channel)),
+                    identity: Arc::clone(&identity),
+                    identified_at: Some(Instant::now()),
+                    trusted_for: None,
+                    pipe: None,
+                };
+                Ok(Connection {
+                    channel,
+                    identity,
+                    trusted_for: None,
+                    slot,
+                    number: current.number,
+                })
+            }
+            Err(fault) => {
+                connecting.failure = Some((Instant::now(), fault.clone()));
+                Err(fault)
+            }
+        }
+    }
+
+    /// Connects and asks for the node's identity. If the caller stops waiting, the connection
+    /// remains in `unidentified` for the next caller.
+    async fn connect(
+        &self,
+        unidentified: &mut Option<Arc<Channel>>,
+    ) -> Result<(Arc<Channel>, NodeIdentity), Fault> {
+        if let Some(channel) = unidentified.clone() {
+            let identity = self.identify(&channel).await;
+            *unidentified = None;
+            let is_broken = |fault: &Fault| {
+                matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost)
+            };
+            // If the connection has broken meanwhile, open a new connection.
+            if !identity.as_ref().is_err_and(is_broken) {
+                return Ok((channel, identity?));
+            }
+        }
+        let security = (&self.greeting, self.allegiance.certificate());
+        let connecting = channel(&self.addr, self.connect_timeout, security, KEEPALIVE);
+        let made = connecting.await?;
+        let channel = Arc::clone(unidentified.insert(Arc::new(made)));
+        let identity = self.identify(&channel).await;
+        *unidentified = None;
+        Ok((channel, identity?))
+    }
+
+    /// Asks for the node's identity. Programs of older versions only name the members.
+    async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, Fault> {
+        let span = self.span("identity");
+        let mut cluster =
+            ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
+        let asked = SystemTime::now();
+        let mut answer = match cluster.get_identity(pb::GetIdentityRequest {}).await {
+            Ok(answer) => {
+                let file = answer.metadata().get(raft_api::status_warnings::EXPIRING_FILE);
+                let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
+                let answer = answer.into_inner();
+                let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
+                Ok(NodeIdentity { clock_ahead_ms, expiring_file, ..NodeIdentity::from(answer) })
+            }
+            Err(status) => Err(status),
+        };
+        if answer.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
+            let request = pb::GetConfigurationRequest {};
+            answer = match api(channel).get_configuration(request).await {
+                Ok(answer) => Ok(NodeIdentity::from(answer.into_inner())),
+                // This is another service. The next request will report that.
+                Err(status) if status.code() == Code::Unimplemented => Ok(NodeIdentity::default()),
+                Err(status) => Err(status),
+            };
+        }
+        let answer = answer.map_err(|status| fault_at(self, &status));
+        span.end(answer.as_ref(), NodeIdentity::words);
+        answer
+    }
+
+    /// The identity of the node. If the node had no cluster id, the client asks again, unless it
+    /// has asked since this time. Meanwhile the cluster may have got an id or other members.
+    pub(crate) async fn identity_since(
+        &self,
+        since: Instant,
+        connection: &Connection,
+    ) -> Result<Arc<NodeIdentity>, Fault> {
+        let identified_at = self.lock(connection.slot).identified_at;
+        let is_recent = identified_at.is_some_and(|at| since <= at);
+        if is_recent || connection.identity.cluster_id != 0 {
+            return Ok(Arc::clone(&connection.identity));
+        }
+        self.identify_again(connection).await
+    }
+
+    async fn identify_again(&self, connection: &Connection) -> Result<Arc<NodeIdentity>, Fault> {
+        let identity = Arc::new(self.identify(&connection.channel).await?);
+        let mut current = self.lock(connection.slot);
+        if current.number == connection.number {
+            current.identity = Arc::clone(&identity);
+            current.identified_at = Some(Instant::now());
+        }
+        Ok(identity)
+    }
+
+    /// Returns the connection if the node belongs to the client's cluster. If the node had no
+    /// cluster id, the client asks again, because it may have got the id meanwhile.
+    async fn trusted(&self, connection: Connection) -> Result<Connection, Fault> {
+        let cluster_id = self.allegiance.cluster_id();
+        let mut identity = Arc::clone(&connection.identity);
+        if identity.cluster_id == 0 && self.allegiance.check(&identity).is_err() {
+            identity = self.identify_again(&connection).await?;
+        }
+        self.allegiance.check(&identity)?;
+        let mut current = self.lock(connection.slot);
+        if current.number == connection.number {
+            current.trusted_for = Some(cluster_id);
+        }
+        drop(current);
+        Ok(Connection { identity, trusted_for: Some(cluster_id), ..connection })
+    }
+
+    /// Discards a connection, unless another task has already replaced it.
+    pub(crate) fn discard(&self, connection: &Connection) {
+        let mut current = self.lock(connection.slot);
+        if current.number == connection.number {
+            current.channel = None;
+            current.pipe = None;
+        }
+    }
+
+    /// The connection's stream of writes. Opens a stream if there is none.
+    pub(crate) fn pipe(&self, connection: &Connection) -> Arc<Pipe> {
+        let mut current = self.lock(connection.slot);
+        if current.number != connection.number {
+            // The connection has been discarded. Requests on this stream will fail.
+            return Arc::new(Pipe::open(Channel::clone(&connection.channel)));
+        }
+        match &current.pipe {
+            Some(pipe) if !pipe.has_ended() => Arc::clone(pipe),
+            Some(_) | None => {
+                let pipe = Arc::new(Pipe::open(Channel::clone(&connection.channel)));
+                current.pipe = Some(Arc::clone(&pipe));
+                pipe
+            }
+        }
+    }
+
+    fn current(&self, slot: usize) -> Option<Connection> {
+        let current = self.lock(slot);
+        let channel = current.channel.clone()?;
+        let identity = Arc::clone(&current.identity);
+        let Current { number, trusted_for, .. } = *current;
+        Some(Connection { channel, identity, trusted_for, slot, number })
+    }
+
+    fn lock(&self, slot: usize) -> std::sync::MutexGuard<'_, Current> {
+        self.slots[slot].current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
