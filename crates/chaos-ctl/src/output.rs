@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anstream::AutoStream;
-use raft_console::queued_writer::Outlet;
+use raft_console::queued_writer::QueuedWriter;
 
 use crate::exit::{Failure, Verdict};
 
@@ -39,7 +39,7 @@ struct OutputState {
 enum To {
     /// The writer of a line waits until the line is read.
     Direct(Stream<AutoStream<io::Stdout>>),
-    Live(Outlet),
+    Live(QueuedWriter),
 }
 
 /// Writes to the output, and records its state. After a write to a full disk, it tries the next line
@@ -93,7 +93,7 @@ pub(crate) fn complain(message: &str) {
     let width = TextWidth::of_stderr();
     let message = with_own_name(message);
     let message: String = message.lines().map(|line| width.fold(line, 2) + "\n").collect();
-    match Outlet::start(io::stderr(), |_dropped| ()) {
+    match QueuedWriter::start(io::stderr(), |_dropped| ()) {
         Ok(stderr) => {
             stderr.push(message.as_bytes());
             stderr.flush(LAST_LINES_MAX);
@@ -125,7 +125,7 @@ impl Output {
     pub(crate) fn live() -> Self {
         let state = Arc::default();
         let sink = Stream::new(AutoStream::auto(io::stdout()), &state);
-        let outlet = Outlet::start(sink, |dropped| {
+        let outlet = QueuedWriter::start(sink, |dropped| {
             note_unwritten("no program read it in time");
             let what = "some output was dropped here, because it was not read in time";
             drop(writeln!(io::stderr(), "{dropped} {what}"));

@@ -222,7 +222,7 @@ impl Etcd {
     }
 
     /// Runs an operation, with several attempts if necessary, until `within` is over.
-    pub(crate) async fn carry_out(
+    pub(crate) async fn execute(
         &self,
         operation: &Operation,
         within: Duration,

@@ -402,7 +402,7 @@ impl RunState {
             let reader = lock().pop().expect("there are as many as read at the same time");
             let within = self.plan.operation_timeout;
             let called = self.since_start(Instant::now());
-            let ended = target.carry_out(&task.operation, within, &self.abort).await;
+            let ended = target.execute(&task.operation, within, &self.abort).await;
             let span = CallSpan { called, returned: self.since_start(Instant::now()) };
             if let Some(journal) = &self.journal {
                 journal.add(
@@ -432,7 +432,7 @@ impl RunState {
             recorder.highest
         };
         let within = self.time_for_one(phase, sent);
-        let ended = self.target.carry_out(&task.operation, within, &self.abort).await;
+        let ended = self.target.execute(&task.operation, within, &self.abort).await;
         let now = Instant::now();
         if let Some(journal) = &self.journal {
             let span = CallSpan { called: self.since_start(sent), returned: self.since_start(now) };

@@ -71,16 +71,16 @@ impl Target {
     }
 
     /// Runs an operation until it has a result, its time is over, or `abandoned` is cancelled.
-    pub(crate) async fn carry_out(
+    pub(crate) async fn execute(
         &self,
         operation: &Operation,
         within: Duration,
         abandoned: &CancellationToken,
     ) -> Result<Answered, OpError> {
         match self {
-            Self::Raft(raft) => raft.carry_out(operation, within, abandoned).await,
+            Self::Raft(raft) => raft.execute(operation, within, abandoned).await,
             Self::Etcd(etcd) => {
-                let doing = etcd.carry_out(operation, within);
+                let doing = etcd.execute(operation, within);
                 tokio::select! {
                     biased;
                     done = doing => done,
@@ -126,7 +126,7 @@ impl Raft {
         answer.map_err(|fault| fault.to_string())
     }
 
-    async fn carry_out(
+    async fn execute(
         &self,
         operation: &Operation,
         within: Duration,

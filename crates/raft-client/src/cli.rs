@@ -349,12 +349,12 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
 impl Command {
     async fn run(self, context: &Context) -> Result<Done, Failure> {
         let writes = self.writes();
-        let done = self.carry_out(context).await?;
+        let done = self.execute(context).await?;
         // `cas` changes nothing if the key has another value.
         Ok(Done { may_have_changed: writes && done.code != NOT_FOUND, ..done })
     }
 
-    async fn carry_out(self, context: &Context) -> Result<Done, Failure> {
+    async fn execute(self, context: &Context) -> Result<Done, Failure> {
         match self {
             Self::GetLeader(command) => command.run(context).await,
             Self::GetConfig(command) => command.run(context).await,

@@ -2,7 +2,7 @@
 //!
 //! A terminal stops after Ctrl-S, a pipe is full when its reader hangs, and a file may be on a disk
 //! that hangs. A program that writes there must wait, and then serves no client, measures nothing
-//! and handles no signal. An [`Outlet`] queues the text for a thread of its own, so that only this
+//! and handles no signal. An [`QueuedWriter`] queues the text for a thread of its own, so that only this
 //! thread waits.
 
 use std::collections::VecDeque;
@@ -11,10 +11,14 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `QueuedWriter`")]
+pub use self::QueuedWriter as Outlet;
+
 /// A queue of texts, and the thread that writes them. If the queue is full, the oldest texts are
 /// dropped.
 #[derive(Debug)]
-pub struct Outlet {
+pub struct QueuedWriter {
     shared: Arc<Shared>,
 }
 
@@ -45,7 +49,7 @@ const BYTES_MAX: usize = 4 << 20;
 /// The additional memory of each text.
 const OVERHEAD: usize = 32;
 
-impl Outlet {
+impl QueuedWriter {
     /// Starts the thread. Each text reaches the sink in one piece. If texts were dropped, the
     /// thread calls `report` with their number before it writes the next text.
     pub fn start(
@@ -78,18 +82,18 @@ impl Outlet {
         !self.shared.lock().is_busy()
     }
 
-    /// Waits until everything is written, but not longer than `patience`. Returns whether
+    /// Waits until everything is written, but not longer than `timeout`. Returns whether
     /// everything is written.
-    pub fn flush(&self, patience: Duration) -> bool {
+    pub fn flush(&self, timeout: Duration) -> bool {
         let busy = |state: &mut OutletState| state.is_busy();
-        let waited = self.shared.changed.wait_timeout_while(self.shared.lock(), patience, busy);
+        let waited = self.shared.changed.wait_timeout_while(self.shared.lock(), timeout, busy);
         let (state, _) = waited.unwrap_or_else(PoisonError::into_inner);
         !state.is_busy()
     }
 }
 
 /// The thread writes what is still queued, and ends.
-impl Drop for Outlet {
+impl Drop for QueuedWriter {
     fn drop(&mut self) {
         self.shared.lock().closed = true;
         self.shared.changed.notify_all();
@@ -154,10 +158,10 @@ mod tests {
         }
     }
 
-    fn outlet() -> (Outlet, Receiver<Vec<u8>>, Receiver<u64>) {
+    fn writer() -> (QueuedWriter, Receiver<Vec<u8>>, Receiver<u64>) {
         let ((end, texts), (report, reports)) = (sync_channel(0), channel());
-        let outlet = Outlet::start(Reader(end), move |dropped| report.send(dropped).unwrap());
-        (outlet.unwrap(), texts, reports)
+        let writer = QueuedWriter::start(Reader(end), move |dropped| report.send(dropped).unwrap());
+        (writer.unwrap(), texts, reports)
     }
 
     /// While the reader does not read, the queued texts use a limited amount of memory, and no
@@ -165,16 +169,16 @@ mod tests {
     /// is reported.
     #[test]
     fn a_reader_that_stands_still_holds_up_nobody() {
-        let (outlet, texts, reports) = outlet();
+        let (writer, texts, reports) = writer();
         let line = |number: usize| format!("{number:01000}\n").into_bytes();
         let count = 3 * BYTES_MAX / 1000;
-        outlet.push(&line(0));
-        while !outlet.shared.lock().writing {
+        writer.push(&line(0));
+        while !writer.shared.lock().writing {
             thread::yield_now();
         }
-        (1..count).for_each(|number| outlet.push(&line(number)));
-        assert!(!outlet.is_idle() && !outlet.flush(Duration::from_millis(1)));
-        let state = outlet.shared.lock();
+        (1..count).for_each(|number| writer.push(&line(number)));
+        assert!(!writer.is_idle() && !writer.flush(Duration::from_millis(1)));
+        let state = writer.shared.lock();
         assert!(state.bytes <= BYTES_MAX, "{}", state.bytes);
         let (waiting, dropped) = (state.texts.len(), usize::try_from(state.dropped).unwrap());
         drop(state);
@@ -183,24 +187,24 @@ mod tests {
         let read: Vec<_> = texts.iter().take(1 + waiting).collect();
         assert_eq!((&read[0], read.last()), (&line(0), Some(&line(count - 1))));
         assert_eq!(reports.try_iter().collect::<Vec<_>>(), [u64::try_from(dropped).unwrap()]);
-        assert!(outlet.flush(Duration::from_hours(1)) && outlet.is_idle());
-        assert_eq!(outlet.shared.lock().bytes, 0);
+        assert!(writer.flush(Duration::from_hours(1)) && writer.is_idle());
+        assert_eq!(writer.shared.lock().bytes, 0);
     }
 
     /// A slow reader gets everything, also a text that is longer than the queue.
     #[test]
     fn nothing_is_lost_while_somebody_reads() {
-        let (outlet, texts, reports) = outlet();
+        let (writer, texts, reports) = writer();
         let long = vec![b'x'; 2 * BYTES_MAX];
-        outlet.push(&long);
+        writer.push(&long);
         assert_eq!(texts.recv().unwrap(), long);
         for number in 0..100_u8 {
-            outlet.push(&[number]);
+            writer.push(&[number]);
         }
         let reader = thread::spawn(move || texts.iter().flatten().collect::<Vec<u8>>());
-        assert!(outlet.flush(Duration::from_mins(1)));
-        outlet.push(b"last");
-        drop(outlet);
+        assert!(writer.flush(Duration::from_mins(1)));
+        writer.push(b"last");
+        drop(writer);
         assert!(reader.join().unwrap().ends_with(&[98, 99, b'l', b'a', b's', b't']));
         assert_eq!(reports.iter().count(), 0);
     }

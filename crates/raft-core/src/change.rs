@@ -188,24 +188,24 @@ impl Node {
         let (now, last) = (self.now, self.log.last().index);
         let Role::Leader(leader) = &self.role else { return Ok(false) };
         let Some(peer) = leader.peers.get(id) else { return Ok(id == self.config.id) };
-        let patience = self.config.election_timeout;
+        let timeout = self.config.election_timeout;
         let first = Round { number: 1, since: now, goal: last, caught_up: false };
         let round = rounds.entry(id).or_insert(first);
         if round.caught_up {
             return Ok(true);
         }
         // Silence before the request does not count.
-        if peer.heard.max(round.since).after(patience.saturating_mul(SILENCE_MAX)) <= now {
+        if peer.heard.max(round.since).after(timeout.saturating_mul(SILENCE_MAX)) <= now {
             return Err(MembershipRefusal::Behind { id });
         }
         if !waits || !self.is_incarnation_known(id) {
             return Ok(self.is_incarnation_known(id));
         }
         // A match index from before its silence does not show that the member is alive.
-        if peer.matched < round.goal || !peer.is_alive(now, patience) {
+        if peer.matched < round.goal || !peer.is_alive(now, timeout) {
             return Ok(false);
         }
-        round.caught_up = now < round.since.after(patience);
+        round.caught_up = now < round.since.after(timeout);
         if !round.caught_up {
             if round.number == ROUNDS_MAX {
                 return Err(MembershipRefusal::Behind { id });
@@ -219,9 +219,9 @@ impl Node {
         let Role::Leader(leader) = &self.role else { return false };
         let alive = |id| {
             // A new leader has not heard from any node yet, however short the silence is.
-            let patience = self.config.election_timeout;
+            let timeout = self.config.election_timeout;
             let peer = leader.peers.get(id);
-            id == self.config.id || peer.is_some_and(|peer| peer.is_alive(self.now, patience))
+            id == self.config.id || peer.is_some_and(|peer| peer.is_alive(self.now, timeout))
         };
         quorum::reached(target, alive)
     }

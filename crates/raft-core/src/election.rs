@@ -31,7 +31,7 @@ impl Node {
     /// Asks the other nodes whether they would vote for this node, because the leader is silent.
     /// The request does not change the term of any node. A node that is cut off asks in vain for
     /// ever, and disturbs no leader when it returns.
-    pub(crate) fn ask_whether_to_campaign(&mut self) {
+    pub(crate) fn start_pre_vote(&mut self) {
         self.refuse_pending();
         if matches!(self.role, Role::Candidate(..)) {
             self.undecided = self.undecided.saturating_add(1);
@@ -80,14 +80,14 @@ impl Node {
     /// next timeout, and does not write the term down, which would delay its vote on a slow disk.
     pub(crate) fn ask_in_later_term(&mut self, reached: Term) {
         self.heard_term = reached;
-        self.ask_whether_to_campaign();
+        self.start_pre_vote();
     }
 
     /// Answers whether this node would vote for the sender. It would do so only for a later term,
     /// for a log that is as complete as its own, and if it does not hear a leader either.
     pub(crate) fn on_pre_vote(&mut self, from: NodeId, asked: Term, request: &VoteRequest) {
         let later = self.hard_state.term < asked;
-        let complete = self.is_as_complete(request.last);
+        let complete = self.is_up_to_date(request.last);
         let wanted = later
             && self.is_meant(request.yours)
             && !self.hears_other_leader(from)
@@ -168,7 +168,7 @@ impl Node {
     pub(crate) fn on_vote(&mut self, from: NodeId, request: &VoteRequest) {
         let asked = self.hard_state.term;
         let unpledged = self.hard_state.vote.is_none_or(|vote| vote == from);
-        let complete = self.is_as_complete(request.last);
+        let complete = self.is_up_to_date(request.last);
         // Only a follower without a leader may still have its vote, because a candidate has voted
         // for itself.
         let leaderless = matches!(&self.role, Role::Follower(Follower { leader: None, .. }));
@@ -189,7 +189,7 @@ impl Node {
 
     /// Whether a log that ends with `last` is as complete as this node's log (§5.4.1), and as
     /// complete as this node's log should be.
-    fn is_as_complete(&self, last: LogId) -> bool {
+    fn is_up_to_date(&self, last: LogId) -> bool {
         self.log.last() <= last && self.lost_commit <= last.index
     }
 

@@ -64,8 +64,8 @@ impl Node {
     pub(crate) fn draw_campaign_deadline(&mut self) -> Instant {
         match self.failed_leader {
             Some((leader, _)) if self.leader_is_lost() => {
-                let patience = self.stagger().saturating_mul(PATIENCE);
-                self.in_turn(self.now.after(patience), leader)
+                let timeout = self.stagger().saturating_mul(STAGGERS_MAX);
+                self.in_turn(self.now.after(timeout), leader)
             }
             Some(_) | None => self.draw_deadline(),
         }
@@ -99,7 +99,7 @@ impl Node {
 }
 
 /// The number of turns after which a campaign is given up.
-const PATIENCE: u32 = 2;
+const STAGGERS_MAX: u32 = 2;
 
 /// A turn lasts at least as long as a write divided by this number.
 const LATENCY_PARTS: u32 = 4;

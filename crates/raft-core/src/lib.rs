@@ -96,7 +96,6 @@ extern crate std;
 mod change;
 pub mod codec;
 mod config;
-mod disk;
 mod display;
 mod effects;
 mod election;
@@ -112,6 +111,8 @@ mod message;
 mod node;
 pub mod pack;
 mod peers;
+mod pending_writes;
+mod process_fence;
 mod progress;
 mod quorum;
 mod read;
@@ -120,7 +121,6 @@ mod replication;
 mod rng;
 mod role;
 mod snapshot;
-mod speakers;
 mod transfer;
 mod types;
 
@@ -139,7 +139,7 @@ pub use message::{
 };
 pub use node::Node;
 pub use peers::PeerView;
-pub use speakers::{Opening, Place, ProcessId, Speaker, Speakers, Verdict};
+pub use process_fence::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 pub use transfer::TransferReadiness;
 pub use types::{
     ClusterId, Entry, HardState, Incarnation, Index, Instant, LogId, NodeId, Payload, SnapshotMeta,
@@ -153,6 +153,9 @@ pub use membership::Member as Seat;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `MemberId`")]
 pub use membership::MemberId as SeatId;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ProcessFence`")]
+pub use process_fence::ProcessFence as Speakers;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `TransferReadiness`")]
 pub use transfer::TransferReadiness as Succession;

@@ -5,7 +5,6 @@ mod view;
 use alloc::vec::Vec;
 
 use crate::config::{Config, Restored};
-use crate::disk::Disk;
 use crate::effects::{DropReason, Effects, Event, Persist, Spare};
 use crate::entries::Entries;
 use crate::error::RestoreError;
@@ -15,6 +14,7 @@ use crate::log::Log;
 use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
 use crate::message::{Body, HeartbeatReply, Message, SnapshotChunk};
+use crate::pending_writes::PendingWrites;
 use crate::rng::Rng;
 use crate::role::{Follower, Role};
 use crate::transfer::AwaitedSuccessor;
@@ -58,7 +58,7 @@ pub struct Node {
     pub(crate) applying: Index,
     /// The last entry that the state machine has applied.
     pub(crate) applied: Index,
-    pub(crate) disk: Disk,
+    pub(crate) disk: PendingWrites,
     pub(crate) effects: Effects,
     /// The entries that belong to the next write, in the batches in which they arrived.
     pub(crate) entries_to_persist: Vec<Entries>,
@@ -136,7 +136,7 @@ impl Node {
             return Err(RestoreError::TermBehind { term: restored.hard_state.term, last });
         }
         let mut node = Self {
-            disk: Disk::new(last.index, restored.hard_state.term),
+            disk: PendingWrites::new(last.index, restored.hard_state.term),
             start: Rng::new(config.seed.rotate_left(32)).up_to(u64::MAX),
             rng: Rng::new(config.seed),
             config,
@@ -301,7 +301,7 @@ impl Node {
                     let later = self.draw_deadline();
                     self.role.postpone(later);
                 } else if self.is_promotable() {
-                    self.ask_whether_to_campaign();
+                    self.start_pre_vote();
                 } else {
                     self.give_up_leader();
                 }
@@ -321,7 +321,7 @@ impl Node {
 
     fn on_message(&mut self, message: Message) {
         let from = message.from;
-        match self.verify_sender(&message) {
+        match self.register_stream(&message) {
             Ok(()) => (),
             Err(reason) => return self.drop_message(from, reason),
         }

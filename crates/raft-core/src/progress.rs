@@ -86,11 +86,11 @@ pub(crate) struct Inflight {
 }
 
 impl Peer {
-    /// Whether the peer has answered in this term, and within `patience`, and its process is not
+    /// Whether the peer has answered in this term, and within `timeout`, and its process is not
     /// known to be gone.
-    pub(crate) fn is_alive(&self, now: Instant, patience: Duration) -> bool {
+    pub(crate) fn is_alive(&self, now: Instant, timeout: Duration) -> bool {
         let has_answered = self.matched != Index(0) || self.acked_round != 0;
-        has_answered && !self.down && now < self.heard.after(patience)
+        has_answered && !self.down && now < self.heard.after(timeout)
     }
 
     /// A peer whose log is not known yet.

@@ -109,9 +109,9 @@ impl Node {
     /// has sent a message since: the request or its reply was lost. The new request has a new
     /// number, so that a late reply to the old request does not count for it.
     pub(crate) fn ask_again(&mut self) {
-        let (now, patience) = (self.now, self.config.heartbeat);
+        let (now, timeout) = (self.now, self.config.heartbeat);
         let Role::Follower(Follower { reads, asked, .. }) = &mut self.role else { return };
-        while let Some(lost) = asked.pop_front_if(|asked| asked.at.after(patience) <= now) {
+        while let Some(lost) = asked.pop_front_if(|asked| asked.at.after(timeout) <= now) {
             reads.extend(lost.tokens);
         }
     }

@@ -80,8 +80,8 @@ impl Node {
     /// Whether a peer has answered within an election timeout.
     fn is_alive(&self, id: NodeId) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
-        let patience = self.config.election_timeout;
-        leader.peers.get(id).is_some_and(|peer| self.now < peer.heard.after(patience))
+        let timeout = self.config.election_timeout;
+        leader.peers.get(id).is_some_and(|peer| self.now < peer.heard.after(timeout))
     }
 
     /// The first entry that must stay in the log beside the snapshot `newest` for live peers that are
@@ -232,12 +232,12 @@ impl Node {
     /// that left before that round. The chunk was lost with a connection or in a restart, or is
     /// still on its way to the disk. The question costs little.
     pub(crate) fn check_lost_chunk(&mut self, to: NodeId, round: u64) {
-        let (now, patience) = (self.now, self.config.heartbeat);
+        let (now, timeout) = (self.now, self.config.heartbeat);
         let Role::Leader(leader) = &self.role else { return };
         if let Some(peer) = leader.peers.get(to)
             && let Progress::Snapshot { sent: Some(sent), .. } = &peer.progress
             && sent.round < round
-            && sent.at.after(patience) <= now
+            && sent.at.after(timeout) <= now
         {
             self.request_snapshot_offset(to);
         }

@@ -264,9 +264,9 @@ impl Node {
         let apart = self.config.heartbeat.saturating_mul(STALLS_APART);
         // By then, the followers have reported whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);
-        let patience = self.config.election_timeout.saturating_add(rounds);
+        let timeout = self.config.election_timeout.saturating_add(rounds);
         let lately = self.stalled.is_some_and(|at| self.now < at.after(apart));
-        if leader.transfer.is_some() || lately || !self.disk.is_stalled(self.now, patience) {
+        if leader.transfer.is_some() || lately || !self.disk.is_stalled(self.now, timeout) {
             return;
         }
         self.effects.events.push(Event::DiskStalled);

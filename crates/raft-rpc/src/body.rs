@@ -11,7 +11,7 @@ use http_body::{Body, Frame};
 use tonic::Status;
 
 use crate::frame;
-use crate::room::{Place, Room};
+use crate::response_budget::{Reservation, ResponseBudget};
 
 /// The other end receives no more data on this stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +82,7 @@ pub(crate) fn poll_data(
 
 /// Sends a body as fast as the peer reads it. With `room`, each chunk needs memory from there. If
 /// there is not enough, the call ends with an error.
-pub(crate) async fn pump<B>(body: B, stream: &mut SendStream<Bytes>, room: Option<&Room>)
+pub(crate) async fn pump<B>(body: B, stream: &mut SendStream<Bytes>, room: Option<&ResponseBudget>)
 where
     B: Body<Data = Bytes>,
 {
@@ -116,8 +116,8 @@ where
 }
 
 /// Reserves memory for a chunk if it needs any. Returns `None` if there is not enough.
-fn placed(data: Bytes, room: Option<&Room>) -> Option<Bytes> {
-    match room.filter(|_| Place::is_needed(data.len())) {
+fn placed(data: Bytes, room: Option<&ResponseBudget>) -> Option<Bytes> {
+    match room.filter(|_| Reservation::is_needed(data.len())) {
         Some(room) => room.try_take(data.len()).map(|place| place.hold(data)),
         None => Some(data),
     }

@@ -23,7 +23,7 @@ use crate::body::{Incoming, poll_data, pump};
 use crate::frame::{self, Assembly};
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
-use crate::talk::BidiStream;
+use crate::stream::BidiStream;
 use crate::tls::TlsStream;
 
 /// A connection for calls. It is cheap to clone, and closes when the last clone is dropped.
@@ -185,8 +185,18 @@ impl Channel {
         A::decode(message).map_err(|error| Status::internal(error.to_string()))
     }
 
-    /// Begins a bidirectional stream of messages. The limit applies to each message.
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `open_stream`")]
     pub async fn talk(&self, path: PathAndQuery, bytes_max: usize) -> Result<BidiStream, Status> {
+        self.open_stream(path, bytes_max).await
+    }
+
+    /// Begins a bidirectional stream of messages. The limit applies to each message.
+    pub async fn open_stream(
+        &self,
+        path: PathAndQuery,
+        bytes_max: usize,
+    ) -> Result<BidiStream, Status> {
         let mut requests = self.ready().await?;
         let sent = requests.send_request(self.request(path), false);
         let call = sent.map_err(|error| self.lost(error))?;
@@ -244,7 +254,7 @@ impl Channel {
         tasks.spawn(async move { pump(body, &mut stream, None).await });
     }
 
-    async fn general(
+    async fn fallback(
         self,
         request: Request<tonic::body::Body>,
     ) -> Result<Response<Incoming>, Broken> {
@@ -275,7 +285,7 @@ impl tower::Service<Request<tonic::body::Body>> for Channel {
     }
 
     fn call(&mut self, request: Request<tonic::body::Body>) -> Self::Future {
-        Box::pin(self.clone().general(request))
+        Box::pin(self.clone().fallback(request))
     }
 }
 

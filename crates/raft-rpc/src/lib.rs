@@ -21,17 +21,17 @@ pub mod client;
 mod frame;
 mod keepalive;
 mod read_ahead;
-mod room;
+mod response_budget;
 pub mod server;
-mod talk;
+mod stream;
 mod timeout;
 pub mod tls;
 
 pub use body::{Disconnected, Incoming};
 pub use frame::put;
 pub use keepalive::KeepAlive;
-pub use room::{Place, Room};
-pub use talk::{BidiStream, StreamHandler};
+pub use response_budget::{Reservation, ResponseBudget};
+pub use stream::{BidiStream, StreamHandler};
 pub use timeout::{Received, timeout_of};
 
 // Former names of public items, for programs that use them.
@@ -39,8 +39,14 @@ pub use timeout::{Received, timeout_of};
 #[deprecated(note = "renamed to `Disconnected`")]
 pub use body::Disconnected as Gone;
 #[doc(hidden)]
+#[deprecated(note = "renamed to `Reservation`")]
+pub use response_budget::Reservation as Place;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ResponseBudget`")]
+pub use response_budget::ResponseBudget as Room;
+#[doc(hidden)]
 #[deprecated(note = "renamed to `BidiStream`")]
-pub use talk::BidiStream as Talk;
+pub use stream::BidiStream as Talk;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `StreamHandler`")]
-pub use talk::StreamHandler as Talker;
+pub use stream::StreamHandler as Talker;

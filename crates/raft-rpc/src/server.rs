@@ -2,8 +2,8 @@
 
 mod completion_queue;
 mod connection;
-mod general;
-mod heads;
+mod fallback;
+mod frame_filter;
 mod message_check;
 mod read_limit;
 mod unary;
@@ -33,8 +33,8 @@ use self::connection::{Connection, until_revoked};
 pub use self::message_check::MessageCheck;
 use crate::KeepAlive;
 use crate::budget::Budget;
-use crate::room::Rooms;
-use crate::talk::StreamHandler;
+use crate::response_budget::ResponseBudgets;
+use crate::stream::StreamHandler;
 
 /// Handles calls without waiting. It accepts a call, passes it on, and receives the result later.
 pub trait Handler: Send + Unpin + 'static {
@@ -86,12 +86,12 @@ pub trait Handler: Send + Unpin + 'static {
     /// does not serve it.
     fn talker(&self, path: &str) -> Option<StreamHandler>;
 
-    /// Begins a call. The owner of `teller` must report the result.
+    /// Begins a call. The owner of `responder` must report the result.
     fn take_up(
         &self,
         method: Self::Method,
         message: Bytes,
-        teller: Responder<Self::Ended>,
+        responder: Responder<Self::Ended>,
     ) -> Result<Self::Held, Status>;
 
     /// Appends the answer with [`crate::put`], or returns an error status. `None` means that the
@@ -172,7 +172,7 @@ pub async fn serve_with_renewals<I, T, D>(
     let mut lines: Vec<(Id, Arc<CompletionQueue<D::Ended>>)> = Vec::new();
     let mut stopping = false;
     let budget = Budget::new(options.unfinished_bytes_max);
-    let rooms = Rooms::new(options.unfinished_bytes_max);
+    let rooms = ResponseBudgets::new(options.unfinished_bytes_max);
     while !stopping || !connections.is_empty() {
         tokio::select! {
             () = &mut stop, if !stopping => {
@@ -194,9 +194,9 @@ pub async fn serve_with_renewals<I, T, D>(
                 match next {
                     Some(Ok(socket)) => {
                         let line = Arc::new(CompletionQueue::default());
-                        let desk = desks(&socket);
-                        let revocation = desk.revocation();
-                        let ends = (desk, routes.clone());
+                        let handler = desks(&socket);
+                        let revocation = handler.revocation();
+                        let ends = (handler, routes.clone());
                         let limits = (options, budget.clone(), rooms.connection());
                         let connection = Connection::serve(socket, ends, limits, Arc::clone(&line));
                         let connection = until_revoked(connection, revocation, Arc::clone(&line));

@@ -69,7 +69,7 @@ impl Pipe {
         let mut stream = JoinSet::new();
         stream.spawn(async move {
             let mut ends = Ends { queue, waiting: VecDeque::new() };
-            let loss = match channel.talk(STREAM, MESSAGE_BYTES_MAX).await {
+            let loss = match channel.open_stream(STREAM, MESSAGE_BYTES_MAX).await {
                 Ok(mut talk) => poll_fn(|context| ends.poll(&mut talk, context)).await,
                 Err(status) => Loss::Broken(status),
             };

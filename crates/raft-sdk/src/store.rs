@@ -30,7 +30,7 @@ impl Client {
     /// Sets a key. Returns whether the key had a value before.
     pub async fn put(&self, key: Bytes, value: Bytes) -> Result<Found<bool>, ClientError> {
         let command = Command::Put { key, value };
-        self.carry_out(command, |reply| match reply {
+        self.execute(command, |reply| match reply {
             Reply::Put { replaced } => Some(replaced),
             _ => None,
         })
@@ -39,7 +39,7 @@ impl Client {
 
     /// Removes a key. Returns whether the key existed.
     pub async fn delete(&self, key: Bytes) -> Result<Found<bool>, ClientError> {
-        self.carry_out(Command::Delete { key }, |reply| match reply {
+        self.execute(Command::Delete { key }, |reply| match reply {
             Reply::Deleted { existed } => Some(existed),
             _ => None,
         })
@@ -53,7 +53,7 @@ impl Client {
         expected: Option<Bytes>,
         value: Option<Bytes>,
     ) -> Result<Found<CasOutcome>, ClientError> {
-        self.carry_out(Command::Cas { key, expected, value }, |reply| match reply {
+        self.execute(Command::Cas { key, expected, value }, |reply| match reply {
             Reply::Cas { swapped: true, .. } => Some(CasOutcome::Swapped),
             Reply::Cas { swapped: false, actual } => Some(CasOutcome::Mismatch(actual)),
             _ => None,
@@ -63,7 +63,7 @@ impl Client {
 
     /// Appends to a key's value. Returns the new length.
     pub async fn append(&self, key: Bytes, data: Bytes) -> Result<Found<u64>, ClientError> {
-        self.carry_out(Command::Append { key, data }, |reply| match reply {
+        self.execute(Command::Append { key, data }, |reply| match reply {
             Reply::Appended { len } => Some(len),
             _ => None,
         })
@@ -72,7 +72,7 @@ impl Client {
 
     /// Appends opaque data to the log. Returns the number of such proposals so far.
     pub async fn propose_data(&self, data: Bytes) -> Result<Found<u64>, ClientError> {
-        self.carry_out(Command::Propose { data }, |reply| match reply {
+        self.execute(Command::Propose { data }, |reply| match reply {
             Reply::Proposed { count } => Some(count),
             _ => None,
         })
@@ -112,7 +112,7 @@ impl Client {
         .await
     }
 
-    async fn carry_out<T>(
+    async fn execute<T>(
         &self,
         command: Command,
         expect: impl FnOnce(Reply) -> Option<T>,

@@ -83,7 +83,7 @@ impl ReplyChannel {
         let told = ReplyMessage { ended, applied };
         match self {
             Self::Waits(answer) => drop(answer.send(told)),
-            Self::Calls(teller) => teller.tell(told),
+            Self::Calls(responder) => responder.tell(told),
         }
     }
 
@@ -91,7 +91,7 @@ impl ReplyChannel {
     pub(crate) fn is_gone(&self) -> bool {
         match self {
             Self::Waits(answer) => answer.is_closed(),
-            Self::Calls(teller) => teller.is_closed(),
+            Self::Calls(responder) => responder.is_closed(),
         }
     }
 }
@@ -443,15 +443,15 @@ impl Handle {
         Ok(Pending { ended, lost, stages, answers, kind, _permit: permit })
     }
 
-    /// Passes a call to the driver. The teller receives the result, even if this function refuses
+    /// Passes a call to the driver. The responder receives the result, even if this function refuses
     /// the call. The returned permit frees the call's memory when it is dropped.
     pub(crate) fn call(
         &self,
         operation: Operation,
-        teller: Responder<ReplyMessage>,
+        responder: Responder<ReplyMessage>,
     ) -> Option<OwnedSemaphorePermit> {
         let bytes = operation.bytes();
-        let reply_channel = ReplyChannel::Calls(teller);
+        let reply_channel = ReplyChannel::Calls(responder);
         let taken = match self.check_size(bytes) {
             Ok(()) => self.hand_over(ClientRequest::new(operation, reply_channel), bytes),
             Err(declined) => Err((declined, reply_channel)),

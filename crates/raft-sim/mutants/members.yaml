@@ -136,7 +136,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-core/src/speakers.rs
+    - file: crates/raft-core/src/process_fence.rs
       find: if free && place == Place::Expected {
       replace: if true {
     - file: crates/raft-sim/src/world/streams.rs

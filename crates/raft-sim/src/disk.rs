@@ -11,7 +11,7 @@
 //! simulator notices it.
 
 mod file;
-mod trouble;
+mod io_faults;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -21,10 +21,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use raft_replica::disk::DirLock;
 use raft_replica::{Disk, DiskError, DiskFile, LockError};
 
+pub use self::io_faults::Flip;
+use self::io_faults::IoFaults;
 use crate::rng::Rng;
 use file::{Inode, OpenFile};
-pub use trouble::Flip;
-use trouble::Trouble;
 
 /// The disk of one node. A clone is the same disk.
 #[derive(Clone)]
@@ -51,7 +51,7 @@ enum Keep {
 struct State {
     dirs: BTreeMap<PathBuf, Directory>,
     locked: BTreeSet<PathBuf>,
-    trouble: Trouble,
+    io_faults: IoFaults,
 }
 
 #[derive(Clone, Default)]
@@ -85,8 +85,8 @@ impl SimDisk {
     /// A disk with an empty directory `root`.
     pub fn new(root: &Path) -> Self {
         let dirs = BTreeMap::from([(root.to_owned(), Directory::default())]);
-        let (locked, trouble) = (BTreeSet::new(), Trouble::default());
-        Self(Arc::new(Mutex::new(State { dirs, locked, trouble })))
+        let (locked, io_faults) = (BTreeSet::new(), IoFaults::default());
+        Self(Arc::new(Mutex::new(State { dirs, locked, io_faults })))
     }
 
     /// Another disk with all data that can be read from this disk now.
@@ -95,14 +95,14 @@ impl SimDisk {
         let state = self.state();
         let copy = |(path, dir): (&PathBuf, &Directory)| (path.clone(), dir.copy());
         let dirs = state.dirs.iter().map(copy).collect();
-        let (locked, trouble) = (BTreeSet::new(), Trouble::default());
-        Self(Arc::new(Mutex::new(State { dirs, locked, trouble })))
+        let (locked, io_faults) = (BTreeSet::new(), IoFaults::default());
+        Self(Arc::new(Mutex::new(State { dirs, locked, io_faults })))
     }
 
     /// Cuts the power. No process may use an open file of this disk afterwards.
     pub fn lose_power(&self, rng: &mut Rng) -> Loss {
         let mut state = self.state();
-        state.trouble.calm();
+        state.io_faults.calm();
         state.locked.clear();
         let mut loss = Loss::default();
         for directory in state.dirs.values_mut() {
@@ -226,7 +226,7 @@ fn apply(names: &mut BTreeMap<String, Entry>, change: &NameChange) {
 impl Disk for SimDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
         let mut state = self.state();
-        state.trouble.change()?;
+        state.io_faults.change()?;
         if state.dirs.contains_key(dir) {
             return Ok(());
         }
@@ -242,13 +242,13 @@ impl Disk for SimDisk {
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let mut state = self.state();
-        state.trouble.change()?;
+        state.io_faults.change()?;
         let (dir, name) = split(path)?;
         let directory = state.directory(dir)?;
         if directory.live.contains_key(&name) {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
-        state.trouble.grow(1)?; // A name takes space as well.
+        state.io_faults.grow(1)?; // A name takes space as well.
         let directory = state.directory(dir)?;
         let inode = Inode::default();
         directory.change(NameChange::Link(name, Entry::File(Arc::clone(&inode))));
@@ -268,7 +268,7 @@ impl Disk for SimDisk {
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         let mut state = self.state();
-        state.trouble.change()?;
+        state.io_faults.change()?;
         let ((dir, from), (same, to)) = (split(from)?, split(to)?);
         assert_eq!(dir, same, "renamed from one directory into another");
         let directory = state.directory(dir)?;
@@ -279,7 +279,7 @@ impl Disk for SimDisk {
 
     fn remove(&self, path: &Path) -> io::Result<()> {
         let mut state = self.state();
-        state.trouble.change()?;
+        state.io_faults.change()?;
         let (dir, name) = split(path)?;
         let directory = state.directory(dir)?;
         let freed = match directory.live.get(&name) {
@@ -288,14 +288,14 @@ impl Disk for SimDisk {
             None => return Err(io::ErrorKind::NotFound.into()),
         };
         directory.change(NameChange::Unlink(name));
-        state.trouble.shrink(freed);
+        state.io_faults.shrink(freed);
         Ok(())
     }
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         let mut state = self.state();
-        state.trouble.change()?;
-        if state.trouble.lies {
+        state.io_faults.change()?;
+        if state.io_faults.lies {
             return Ok(());
         }
         state.directory(dir)?.sync();

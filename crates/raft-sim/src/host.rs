@@ -2,7 +2,7 @@
 //! a replica that takes turns, a writer for the log, and a worker for snapshot files and segments.
 //! Each of them takes time, and a crash can interrupt all of them.
 
-mod heirs;
+mod disk_copies;
 mod log_length;
 mod names;
 mod note;

@@ -32,8 +32,11 @@ use crate::machine::SimStore;
 use crate::scenario::{Sabotage, Scenario};
 use crate::sometimes::{Mark, Sometimes};
 use crate::trace::Trace;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `RecoveredState`")]
+pub use ledger::RecoveredState as Heritage;
 pub(crate) use ledger::checksum;
-pub use ledger::{Committed, DiskModel, Heritage, Ledger, has_quorum};
+pub use ledger::{Committed, DiskModel, Ledger, RecoveredState, has_quorum};
 pub use one_outcome::Pending;
 
 /// A broken invariant.
@@ -158,9 +161,9 @@ impl Witness {
 
     /// A witness for a cluster that an operator has founded from the data of another cluster's
     /// survivor.
-    pub fn heir(scenario: &Scenario, heritage: Heritage) -> Self {
+    pub fn heir(scenario: &Scenario, recovered_state: RecoveredState) -> Self {
         let mut witness = Self::new(scenario, Trace::new(None));
-        witness.ledger.inherit(scenario.bootstrap(), heritage);
+        witness.ledger.inherit(scenario.bootstrap(), recovered_state);
         witness
     }
 

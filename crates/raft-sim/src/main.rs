@@ -2,9 +2,9 @@
 //! order of events of a small cluster.
 
 mod explore_command;
-mod hunt;
 mod mutants_command;
 mod plan_file;
+mod seed_search;
 mod trial;
 
 use std::io::{self, BufWriter, Write as _};
@@ -14,7 +14,7 @@ use std::process::ExitCode;
 use clap::Parser;
 use raft_sim::{Plan, run};
 
-use hunt::Hunt;
+use seed_search::SeedSearch;
 use trial::{VERDICT, VIOLATED};
 
 const EXIT_CODES: &str = "\
@@ -83,7 +83,9 @@ fn main() -> ExitCode {
         }
         Arguments { seed: Some(seed), quiet, .. } => replay(Plan::draw(seed), quiet),
         Arguments { first: true, from, count, .. } => mutants_command::first_violation(from, count),
-        Arguments { from, count, jobs, keep, .. } => Hunt { from, count, jobs, dir: &keep }.run(),
+        Arguments { from, count, jobs, keep, .. } => {
+            SeedSearch { from, count, jobs, dir: &keep }.run()
+        }
     };
     match done {
         Ok(code) => ExitCode::from(code),

@@ -4,7 +4,7 @@
 mod arrivals;
 mod empty_founders;
 mod faults;
-mod heirs;
+mod forced_recovery;
 mod operator;
 mod recovery;
 mod streams;
@@ -185,7 +185,7 @@ impl World {
                 if self.clients[client].step == step {
                     let (clients, mut around) = self.surroundings();
                     let next = clients[client].on_timer(&mut around);
-                    self.carry_out(client, next);
+                    self.execute(client, next);
                 }
                 Ok(())
             }
@@ -308,7 +308,7 @@ impl World {
             trace.note(now_us, format_args!("client {client} receives {outcome:?}"));
             let (clients, mut around) = self.surroundings();
             let next = clients[client].on_answer(&mut around, outcome);
-            self.carry_out(client, next);
+            self.execute(client, next);
         }
         Ok(())
     }
@@ -325,7 +325,7 @@ impl World {
         (&mut self.clients, around)
     }
 
-    fn carry_out(&mut self, client: usize, next: Move) {
+    fn execute(&mut self, client: usize, next: Move) {
         let step = self.clients[client].step;
         if let Some(timer_us) = next.timer_us {
             self.env.after(timer_us, Event::Client(client, step));

@@ -69,7 +69,7 @@ fn plans_of(inputs: impl Strategy<Value = Input>) -> impl Strategy<Value = Vec<P
 
 /// Executes the plans, one every ten nanoseconds. The position of each operation becomes its log
 /// index.
-pub(crate) fn carry_out(plans: &[Plan]) -> Vec<Operation> {
+pub(crate) fn execute(plans: &[Plan]) -> Vec<Operation> {
     let mut state = Held::new();
     let mut operations = Vec::new();
     for (number, plan) in (1_u64..).zip(plans) {
@@ -147,7 +147,7 @@ fn alter(operations: &mut [Operation], swaps: &[(Index, Index)]) {
 pub(crate) fn altered() -> impl Strategy<Value = Vec<Operation>> {
     (plans(), proptest::collection::vec(any::<(Index, Index)>(), 0..4)).prop_map(
         |(plans, swaps)| {
-            let mut operations = carry_out(&plans);
+            let mut operations = execute(&plans);
             alter(&mut operations, &swaps);
             operations
         },
@@ -170,7 +170,7 @@ proptest! {
 
     #[test]
     fn what_really_happened_passes(plans in plans()) {
-        let operations = carry_out(&plans);
+        let operations = execute(&plans);
         prop_assert!(passes(&operations), "{}", verdict(&operations));
         let history = history(&operations);
         prop_assert!(certify(&history).is_ok());
@@ -179,7 +179,7 @@ proptest! {
 
     #[test]
     fn a_run_with_ranges_passes_by_certificate_alone(plans in plans_with_ranges()) {
-        let operations = carry_out(&plans);
+        let operations = execute(&plans);
         let history = history(&operations);
         let proof = certify(&history);
         prop_assert!(proof.is_ok(), "{:?}", proof);

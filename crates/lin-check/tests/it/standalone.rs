@@ -10,7 +10,7 @@ use lin_check::{Certificate, History, OpId, Operation, Outcome, Refusal, certify
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::metamorphic::{altered, carry_out, plans_with_ranges};
+use super::metamorphic::{altered, execute, plans_with_ranges};
 use super::support::{history, script};
 
 /// A change to the files of a run after the certificate was written.
@@ -114,7 +114,7 @@ fn the_script_agrees_with_the_judge() {
     let config =
         ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() };
     proptest!(config, |(plans in plans_with_ranges(), how in tamperings())| {
-        let mut operations = carry_out(&plans);
+        let mut operations = execute(&plans);
         let mut order = certify(&history(&operations)).unwrap().order;
         tamper(&how, &mut operations, &mut order);
         let (certificate, history) = (Certificate { order }, history(&operations));

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use raft_console::queued_writer::Outlet;
+use raft_console::queued_writer::QueuedWriter;
 use serde_json::json;
 
 use super::Failure;
@@ -55,17 +55,17 @@ const READ_MAX: Duration = Duration::from_secs(1);
 
 /// The thread that writes standard error. It starts with the first message. `None` if the system
 /// cannot start a thread.
-static STDERR: OnceLock<Option<Outlet>> = OnceLock::new();
+static STDERR: OnceLock<Option<QueuedWriter>> = OnceLock::new();
 
 impl Stderr {
-    fn outlet() -> Option<&'static Outlet> {
-        STDERR.get_or_init(|| Outlet::start(io::stderr(), |_dropped| ()).ok()).as_ref()
+    fn outlet() -> Option<&'static QueuedWriter> {
+        STDERR.get_or_init(|| QueuedWriter::start(io::stderr(), |_dropped| ()).ok()).as_ref()
     }
 
     /// Whether all messages have been written. Messages that soon become outdated, such as the
     /// progress, should be sent only then.
     pub(crate) fn is_idle() -> bool {
-        Self::outlet().is_none_or(Outlet::is_idle)
+        Self::outlet().is_none_or(QueuedWriter::is_idle)
     }
 
     /// Waits until all messages have been written, but at most [`READ_MAX`].

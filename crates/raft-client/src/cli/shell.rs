@@ -68,7 +68,7 @@ impl ShellCommand {
                     Ok(words) => {
                         // If the history cannot store the line, the shell executes it anyway.
                         drop(editor.add_history_entry(&*line));
-                        code = carry_out(&words, context).await?;
+                        code = execute(&words, context).await?;
                     }
                     Err(Unsplit { why, hint }) => {
                         let failure = Failure::usage(why.to_owned(), Some(hint));
@@ -133,7 +133,7 @@ async fn read(
 }
 
 /// Executes a line. Returns the exit code that the command would have.
-async fn carry_out(words: &[String], context: &Context) -> Result<u8, Failure> {
+async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     let mut line = parser();
     let parsed = line.try_get_matches_from_mut(words).and_then(|matches| {
         let line = ShellLine::from_arg_matches(&matches)?;

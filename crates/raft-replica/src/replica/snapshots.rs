@@ -137,8 +137,8 @@ impl<S: StateMachine> Replica<S> {
         let (distance, bytes) = self.distance_of_snapshots(last, size);
         // Reading and sending a snapshot competes with writing the next one. The peer also needs the
         // log since its snapshot, so a new snapshot would not make the log shorter yet.
-        let patience = if self.node.sends_snapshot() { 2 } else { 1 };
-        let (distance, bytes) = (distance.saturating_mul(patience), bytes.saturating_mul(patience));
+        let factor = if self.node.sends_snapshot() { 2 } else { 1 };
+        let (distance, bytes) = (distance.saturating_mul(factor), bytes.saturating_mul(factor));
         self.catch_up.allowed().is_none()
             && (distance <= self.state.applied.index.0.saturating_sub(last.0)
                 || bytes <= self.node.log_bytes_after(last)

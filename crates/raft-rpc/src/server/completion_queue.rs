@@ -46,8 +46,8 @@ impl<E> Default for CompletionQueue<E> {
 }
 
 impl<E> CompletionQueue<E> {
-    /// Creates the teller for this slot. The slot stays in use until the teller has reported.
-    pub(super) fn teller(self: &Arc<Self>, slot: usize, until: Option<Instant>) -> Responder<E> {
+    /// Creates the responder for this slot. The slot stays in use until the responder has reported.
+    pub(super) fn responder(self: &Arc<Self>, slot: usize, until: Option<Instant>) -> Responder<E> {
         Responder { line: Some(Arc::clone(self)), slot, until }
     }
 
@@ -97,7 +97,7 @@ impl<E> CompletionQueue<E> {
     /// Marks the connection as ended.
     pub(super) fn close(&self) {
         self.closed.store(true, Ordering::Release);
-        // The collected results are dropped now, and not only when the last teller is dropped.
+        // The collected results are dropped now, and not only when the last responder is dropped.
         drop(std::mem::take(&mut *self.lock()));
     }
 
@@ -149,16 +149,16 @@ impl<E> Drop for Responder<E> {
 mod tests {
     use super::*;
 
-    /// Each teller reports once, with or without a result, and not after the end of the connection.
+    /// Each responder reports once, with or without a result, and not after the end of the connection.
     #[test]
-    fn every_teller_is_heard_once() {
+    fn responder_reports_once() {
         let line = Arc::new(CompletionQueue::default());
-        line.teller(3, None).tell("done");
-        drop(line.teller(5, None));
+        line.responder(3, None).tell("done");
+        drop(line.responder(5, None));
         let mut told = Vec::new();
         line.take(&mut told);
         assert_eq!(told, [(3, Some("done")), (5, None)]);
-        let late = line.teller(7, None);
+        let late = line.responder(7, None);
         assert!(!late.is_closed());
         line.close();
         assert!(late.is_closed());
@@ -173,13 +173,13 @@ mod tests {
     #[test]
     fn a_call_can_end_before_its_connection() {
         let line: Arc<CompletionQueue<()>> = Arc::new(CompletionQueue::default());
-        let (cancelled, other) = (line.teller(3, None), line.teller(4, None));
+        let (cancelled, other) = (line.responder(3, None), line.responder(4, None));
         line.cancel(3);
         assert!(cancelled.is_closed() && !other.is_closed());
         line.free(3);
-        assert!(!line.teller(3, None).is_closed());
+        assert!(!line.responder(3, None).is_closed());
         let now = Instant::now();
-        assert!(line.teller(5, Some(now)).is_closed());
-        assert!(!line.teller(5, Some(now + std::time::Duration::from_hours(1))).is_closed());
+        assert!(line.responder(5, Some(now)).is_closed());
+        assert!(!line.responder(5, Some(now + std::time::Duration::from_hours(1))).is_closed());
     }
 }

@@ -20,8 +20,9 @@ use tonic::Status;
 use tonic::service::Routes;
 
 use super::completion_queue::CompletionQueue;
-use super::general::{self, Encoding, no_call, out_of_time, refuse, unknown_encoding};
-use super::heads::{Cancelled, Heads};
+use super::fallback;
+use super::fallback::{Encoding, no_call, out_of_time, refuse, unknown_encoding};
+use super::frame_filter::{Cancelled, FrameFilter};
 use super::read_limit::{Metered, ReadLimit, step_back};
 use super::unary::{Unary, is_ours};
 use super::{Handler, MessageCheck, Options};
@@ -31,8 +32,8 @@ use crate::budget::Budget;
 use crate::frame;
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
-use crate::room::{Place, Room};
-use crate::talk::{BidiStream, Caller, StreamHandler};
+use crate::response_budget::{Reservation, ResponseBudget};
+use crate::stream::{BidiStream, Caller, StreamHandler};
 use crate::timeout_of;
 
 /// A connection, from its handshake to its end.
@@ -41,8 +42,8 @@ pub(super) struct Connection<T, D: Handler> {
     read_limit: ReadLimit,
     cancelled: Cancelled,
     budget: Budget,
-    room: Room,
-    desk: D,
+    room: ResponseBudget,
+    handler: D,
     routes: Routes,
     message_bytes_max: usize,
     line: Arc<CompletionQueue<D::Ended>>,
@@ -60,7 +61,7 @@ pub(super) struct Connection<T, D: Handler> {
 }
 
 struct Call<D: Handler> {
-    /// `None` if the call has already been refused. Its slot stays in use until its teller has
+    /// `None` if the call has already been refused. Its slot stays in use until its responder has
     /// reported.
     respond: Option<SendResponse<Bytes>>,
     method: D::Method,
@@ -70,7 +71,7 @@ struct Call<D: Handler> {
     /// The message of a read. If there is no memory for the response, the read is executed again.
     message: Option<Bytes>,
     /// The memory for the response of a read that is executed again.
-    place: Option<Place>,
+    place: Option<Reservation>,
 }
 
 /// Work that takes several steps. It may result in a message for the handler.
@@ -83,7 +84,7 @@ struct Arrived<M> {
     respond: SendResponse<Bytes>,
     /// The caller's deadline.
     until: Option<Instant>,
-    place: Option<Place>,
+    place: Option<Reservation>,
 }
 
 /// The maximum number of calls that are accepted in one turn.
@@ -118,14 +119,14 @@ where
     /// Serves the connection until it ends.
     pub(super) async fn serve(
         socket: T,
-        (desk, routes): (D, Routes),
-        (options, budget, room): (Options, Budget, Room),
+        (handler, routes): (D, Routes),
+        (options, budget, room): (Options, Budget, ResponseBudget),
         line: Arc<CompletionQueue<D::Ended>>,
     ) {
         let (read_limit, cancelled) = (ReadLimit::default(), Cancelled::default());
         read_limit.begin();
         let batching = BatchingSocket::new(ReadAhead::new(socket));
-        let socket = Heads::new(batching.clone(), cancelled.clone());
+        let socket = FrameFilter::new(batching.clone(), cancelled.clone());
         let handshake = h2::server::Builder::new()
             .initial_window_size(options.stream_window)
             .initial_connection_window_size(options.connection_window)
@@ -144,7 +145,7 @@ where
             cancelled,
             budget,
             room,
-            desk,
+            handler,
             routes,
             message_bytes_max: options.message_bytes_max,
             line,
@@ -218,7 +219,7 @@ where
             Ok(message) => message,
             Err(status) => return refuse(respond, status),
         };
-        if Place::is_needed(message.len()) {
+        if Reservation::is_needed(message.len()) {
             let length = message.len();
             let place = place.filter(|place| place.fits(length));
             message = match (place.or_else(|| self.room.try_take(length)), request) {
@@ -249,7 +250,7 @@ where
         if self.out.capacity() < OUT_BYTES / 16 {
             self.out.reserve(OUT_BYTES);
         }
-        let put = self.desk.answer(method, ended, &mut self.out);
+        let put = self.handler.answer(method, ended, &mut self.out);
         let message = self.out.split().freeze();
         put.map(|()| message)
     }
@@ -284,10 +285,10 @@ where
             // An error is ignored: the client has cancelled the request.
             return drop(respond.send_response(answer, true));
         }
-        if let Err(status) = self.desk.permit(request.uri().path()) {
+        if let Err(status) = self.handler.permit(request.uri().path()) {
             return refuse(respond, status);
         }
-        let check = self.desk.message_check(request.uri().path());
+        let check = self.handler.message_check(request.uri().path());
         let headers = request.headers();
         let encoding = Encoding::of(headers);
         if encoding == Encoding::Other && check.is_some() {
@@ -295,18 +296,18 @@ where
         }
         let until = timeout_of(headers).and_then(|timeout| Instant::now().checked_add(timeout));
         if encoding != Encoding::Other
-            && let Some(talker) = self.desk.talker(request.uri().path())
+            && let Some(talker) = self.handler.talker(request.uri().path())
         {
             let (is_gzip, is_ours) = (encoding == Encoding::Gzip, is_ours(headers));
-            return self.talk(
+            return self.stream(
                 talker,
                 request,
                 respond,
                 (Caller { is_gzip, is_ours, check }, until),
             );
         }
-        let method = self.desk.method(request.uri().path());
-        let method = method.filter(|_| !self.desk.leaves_to_routes(headers));
+        let method = self.handler.method(request.uri().path());
+        let method = method.filter(|_| !self.handler.leaves_to_routes(headers));
         let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
             return self.route(request, respond, (check, until));
         };
@@ -334,19 +335,19 @@ where
         respond: SendResponse<Bytes>,
         (check, until): (Option<MessageCheck>, Option<Instant>),
     ) {
-        self.desk.describe(request.extensions_mut());
+        self.handler.describe(request.extensions_mut());
         let (head, body) = request.into_parts();
         let body = match check {
             None => ready(Ok(Incoming::new(body))).left_future(),
             Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
         };
         let limits = (self.room.clone(), until);
-        let serving = general::serve(self.routes.clone(), (head, body), respond, limits);
+        let serving = fallback::serve(self.routes.clone(), (head, body), respond, limits);
         self.slow.push(Box::pin(serving.map(|()| None)));
     }
 
     /// Passes a bidirectional stream to its handler.
-    fn talk(
+    fn stream(
         &mut self,
         talker: StreamHandler,
         request: Request<RecvStream>,
@@ -355,18 +356,18 @@ where
     ) {
         // If this fails, the client has cancelled the call.
         let Ok(outward) = respond.send_response(head(), false) else { return };
-        let talk = BidiStream::serving(
+        let stream = BidiStream::serving(
             request.into_body(),
             outward,
             (self.message_bytes_max, self.budget.share()),
             caller,
         );
-        let talking = talker.begin(talk);
+        let talking = talker.begin(stream);
         self.slow.push(Box::pin(async move {
             tokio::select! {
                 biased;
                 () = talking => (),
-                () = general::expired(until) => (),
+                () = fallback::expired(until) => (),
             }
             None
         }));
@@ -382,13 +383,13 @@ where
             Ok(message) => message,
             Err(status) => return refuse(respond, status),
         };
-        let again = self.desk.is_read(method).then(|| message.clone());
+        let again = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
         let call = Call { respond, method, held: None, until, message: again, place };
         let slot = self.calls.insert(call);
-        match self.desk.take_up(method, message, self.line.teller(slot, until)) {
+        match self.handler.take_up(method, message, self.line.responder(slot, until)) {
             Ok(held) => self.calls[slot].held = Some(held),
-            // The teller was dropped, which is reported in the next turn. Until then, the slot
+            // The responder was dropped, which is reported in the next turn. Until then, the slot
             // stays in use.
             Err(status) => {
                 if let Some(respond) = self.calls[slot].respond.take() {
@@ -427,12 +428,16 @@ pub(super) async fn until_revoked<E>(
 
 /// Executes a read again when there is enough memory for a response of this size, if the client
 /// still waits then.
-async fn read_again<M>(mut read: Arrived<M>, room: Room, length: usize) -> Option<Arrived<M>> {
+async fn read_again<M>(
+    mut read: Arrived<M>,
+    room: ResponseBudget,
+    length: usize,
+) -> Option<Arrived<M>> {
     tokio::select! {
         biased;
         _reset = poll_fn(|context| read.respond.poll_reset(context)) => None,
         place = room.take(length) => Some(Arrived { place: Some(place), ..read }),
-        () = general::expired(read.until) => {
+        () = fallback::expired(read.until) => {
             refuse(read.respond, out_of_time());
             None
         }

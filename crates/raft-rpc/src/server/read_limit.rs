@@ -11,12 +11,12 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::heads::Heads;
+use super::frame_filter::FrameFilter;
 
 /// A socket with a limit for the bytes that one turn reads.
 #[derive(Debug)]
 pub(super) struct Metered<T> {
-    socket: Heads<T>,
+    socket: FrameFilter<T>,
     read_limit: ReadLimit,
 }
 
@@ -32,7 +32,7 @@ const READ_MAX: usize = 128 << 10;
 const FRAME_COST: usize = 40;
 
 impl<T> Metered<T> {
-    pub(super) fn new(socket: Heads<T>, read_limit: ReadLimit) -> Self {
+    pub(super) fn new(socket: FrameFilter<T>, read_limit: ReadLimit) -> Self {
         Self { socket, read_limit }
     }
 }

@@ -9,7 +9,7 @@ use http::header::{HeaderMap, USER_AGENT};
 use tonic::Status;
 
 use super::MessageCheck;
-use super::general::Encoding;
+use super::fallback::Encoding;
 use crate::body::{Incoming, poll_data};
 use crate::budget::Share;
 use crate::frame::{self, Assembly};

@@ -10,6 +10,6 @@ mod limits;
 #[path = "generated/released.rs"]
 mod released;
 #[cfg(test)]
-mod support;
+mod stream;
 #[cfg(test)]
-mod talk;
+mod support;

@@ -61,7 +61,8 @@ impl Handler for Echo {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         let talks = Arc::clone(&self.talks);
-        (path == TALK.path()).then(|| StreamHandler::new(|talk| echo(talk, UnderWay::begin(talks))))
+        (path == TALK.path())
+            .then(|| StreamHandler::new(|stream| echo(stream, UnderWay::begin(talks))))
     }
 
     fn method(&self, path: &str) -> Option<Method> {
@@ -76,15 +77,18 @@ impl Handler for Echo {
         &self,
         method: Method,
         message: Bytes,
-        teller: Responder<Bytes>,
+        responder: Responder<Bytes>,
     ) -> Result<(), Status> {
         let Text { bytes } = Text::decode(message).expect("a text");
         match (method, &bytes[..]) {
             (Method::Echo, b"refuse") => return Err(Status::permission_denied("no")),
-            (Method::Echo, b"forget") => drop(teller),
-            (Method::Echo, _) => teller.tell(bytes),
+            (Method::Echo, b"forget") => drop(responder),
+            (Method::Echo, _) => responder.tell(bytes),
             (Method::Hold, _) => {
-                self.held.lock().expect("nothing panics while it holds this").push((teller, bytes));
+                self.held
+                    .lock()
+                    .expect("nothing panics while it holds this")
+                    .push((responder, bytes));
             }
         }
         Ok(())
@@ -118,30 +122,30 @@ impl Drop for UnderWay {
 }
 
 /// Returns every message, until the stream ends or a message requests a refusal.
-async fn echo(mut talk: BidiStream, _under_way: UnderWay) {
-    while let Some(message) = talk.message().await {
+async fn echo(mut stream: BidiStream, _under_way: UnderWay) {
+    while let Some(message) = stream.message().await {
         let ended = match message.map(|message| Text::decode(message).expect("a text")) {
             Ok(text) if text.bytes == "refuse" => Err(Status::permission_denied("no, ö\n")),
             Ok(text) => {
-                talk.put(&text);
+                stream.put(&text);
                 Ok(())
             }
             Err(status) => Err(status),
         };
         if ended.is_err() {
-            return talk.finish(ended).await;
+            return stream.finish(ended).await;
         }
-        if talk.flush().await == Err(Disconnected) {
+        if stream.flush().await == Err(Disconnected) {
             return;
         }
     }
-    talk.finish(Ok(())).await;
+    stream.finish(Ok(())).await;
 }
 
 /// A server, and the means to connect to it.
 pub(crate) struct Rig {
     sockets: mpsc::Sender<DuplexStream>,
-    desk: Echo,
+    handler: Echo,
     health: HealthReporter,
     stop: watch::Sender<bool>,
     server: tokio::sync::Mutex<JoinSet<()>>,
@@ -174,7 +178,7 @@ impl Rig {
     pub(crate) fn start_with(keepalive: KeepAlive) -> Self {
         let (sockets, accepted) = mpsc::channel(4);
         let (stop, mut stopped) = watch::channel(false);
-        let desk = Echo::default();
+        let handler = Echo::default();
         let (health, service) = tonic_health::server::health_reporter();
         let options = server::Options {
             stream_window: 1 << 20,
@@ -187,7 +191,7 @@ impl Rig {
             unfinished_bytes_max: 20 << 20,
             keepalive,
         };
-        let desks = desk.clone();
+        let desks = handler.clone();
         let ends = (move |_: &DuplexStream| desks.clone(), Routes::new(service).prepare());
         let mut server = JoinSet::new();
         server.spawn(async move {
@@ -195,7 +199,7 @@ impl Rig {
             let stopped = async { drop(stopped.wait_for(|stop| *stop).await) };
             server::serve(accepted, ends, options, stopped).await;
         });
-        Self { sockets, desk, health, stop, server: tokio::sync::Mutex::new(server) }
+        Self { sockets, handler, health, stop, server: tokio::sync::Mutex::new(server) }
     }
 
     /// Opens a socket to the server, with a buffer of this size.
@@ -224,10 +228,10 @@ impl Rig {
     }
 
     pub(crate) fn release(&self) {
-        for (teller, bytes) in
-            self.desk.held.lock().expect("nothing panics while it holds this").drain(..)
+        for (responder, bytes) in
+            self.handler.held.lock().expect("nothing panics while it holds this").drain(..)
         {
-            teller.tell(bytes);
+            responder.tell(bytes);
         }
     }
 
@@ -255,17 +259,17 @@ impl Rig {
     }
 
     pub(crate) async fn until_nobody_listens(&self) {
-        self.until(|held| held.iter().all(|(teller, _)| teller.is_closed())).await;
+        self.until(|held| held.iter().all(|(responder, _)| responder.is_closed())).await;
     }
 
     /// Waits until no bidirectional stream is open.
     pub(crate) async fn until_nobody_talks(&self) {
-        self.until(|_| self.desk.talks.load(Ordering::SeqCst) == 0).await;
+        self.until(|_| self.handler.talks.load(Ordering::SeqCst) == 0).await;
     }
 
     async fn until(&self, is_so: impl Fn(&[Held]) -> bool) {
         for _ in 0..1000 {
-            if is_so(&self.desk.held.lock().expect("nothing panics while it holds this")) {
+            if is_so(&self.handler.held.lock().expect("nothing panics while it holds this")) {
                 return;
             }
             tokio::time::sleep(Duration::from_millis(10)).await;

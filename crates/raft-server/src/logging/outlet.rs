@@ -1,7 +1,7 @@
 //! Passes log lines to standard error.
 //!
 //! Standard error may be a pipe whose reader has stopped, or a file on a disk that hangs. The node
-//! must not block with them, so an [`Outlet`] queues the lines and writes them on a thread of its
+//! must not block with them, so an [`QueuedWriter`] queues the lines and writes them on a thread of its
 //! own.
 
 use std::cell::Cell;
@@ -9,13 +9,13 @@ use std::io::{self, Write, stderr};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use raft_console::queued_writer::Outlet;
+use raft_console::queued_writer::QueuedWriter;
 
 /// How long the process waits at its end until the last lines are read.
 const LAST_LINES_MAX: Duration = Duration::from_secs(1);
 
 /// The outlet of this process. It is set once the outlet's thread runs.
-static OUTLET: OnceLock<Outlet> = OnceLock::new();
+static OUTLET: OnceLock<QueuedWriter> = OnceLock::new();
 
 thread_local! {
     /// Whether this is the thread of the outlet. It writes its own lines directly.
@@ -36,7 +36,7 @@ impl Drop for LastLines {
 /// Starts the outlet's thread. If the system cannot start a thread, each line is written by the
 /// thread that logs it.
 pub(super) fn start() {
-    let outlet = Outlet::start(stderr(), |dropped| {
+    let outlet = QueuedWriter::start(stderr(), |dropped| {
         WRITES.set(true);
         tracing::warn!(
             dropped,

@@ -99,7 +99,7 @@ impl Handler for Calls {
         &self,
         method: Method,
         message: Bytes,
-        teller: Responder<ReplyMessage>,
+        responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
         let operation = match method {
             Method::Propose => {
@@ -118,9 +118,9 @@ impl Handler for Calls {
             }
         };
         Ok(match operation {
-            Ok(operation) => self.front.handle.call(operation, teller),
+            Ok(operation) => self.front.handle.call(operation, responder),
             Err(declined) => {
-                teller.tell(ReplyMessage { ended: Err(declined), applied: None });
+                responder.tell(ReplyMessage { ended: Err(declined), applied: None });
                 None
             }
         })

@@ -15,7 +15,7 @@ use raft_api::pb;
 use raft_core::{Index, NodeId};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
-use raft_rpc::{Place, Received, Room, timeout_of};
+use raft_rpc::{Received, Reservation, ResponseBudget, timeout_of};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -148,13 +148,13 @@ impl Forwarder {
         }
         let _room = self.take_room(bytes)?;
         if let Some(session) = session {
-            return self.carry_out(&Task::Write { command, session, client }, until).await;
+            return self.execute(&Task::Write { command, session, client }, until).await;
         }
         loop {
             let ticket = self.ticket(until).await?;
             let session = ticket.session();
             let task = Task::Write { command: command.clone(), session, client: NODES };
-            match self.carry_out(&task, until).await {
+            match self.execute(&task, until).await {
                 // The session has expired, or the cluster closed it to make space for new sessions.
                 // The write had no effect.
                 Err(Setback { header, in_doubt: false })
@@ -175,13 +175,13 @@ impl Forwarder {
         query: Bytes,
         consistency: Consistency,
         until: Instant,
-        room: Option<Room>,
-    ) -> Result<(Served, Option<Place>), Setback> {
+        room: Option<ResponseBudget>,
+    ) -> Result<(Served, Option<Reservation>), Setback> {
         let _permit = self.take_room(query.len())?;
         let task = Task::Read { query, consistency };
-        let mut place: Option<Place> = None;
+        let mut place: Option<Reservation> = None;
         loop {
-            let served = self.carry_out(&task, until).await?;
+            let served = self.execute(&task, until).await?;
             let Some(room) = &room else { return Ok((served, None)) };
             let bytes = served.result.len();
             place = place.filter(|place| place.fits(bytes)).or_else(|| room.try_take(bytes));
@@ -202,7 +202,7 @@ impl Forwarder {
         client: Owner,
         until: Instant,
     ) -> Result<(Index, u64), Setback> {
-        let opened = self.carry_out(&Task::OpenSession { client }, until).await;
+        let opened = self.execute(&Task::OpenSession { client }, until).await;
         // An unused session does no harm, so the outcome does not matter.
         let opened = opened.map_err(|setback| self.without_doubt(setback))?;
         Ok((opened.index, opened.session))
@@ -248,7 +248,7 @@ impl Forwarder {
     }
 
     /// Repeats the request until the outcome is known or the time is over.
-    async fn carry_out(&self, task: &Task, until: Instant) -> Result<Served, Setback> {
+    async fn execute(&self, task: &Task, until: Instant) -> Result<Served, Setback> {
         let began = Instant::now();
         let (mut in_doubt, mut pause) = (false, PAUSE_MIN);
         loop {

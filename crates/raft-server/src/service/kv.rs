@@ -9,7 +9,7 @@ use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
 use raft_kv::{Answer, Command, Query, Reply};
 use raft_replica::Owner;
-use raft_rpc::{Place, Room};
+use raft_rpc::{Reservation, ResponseBudget};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
@@ -129,8 +129,8 @@ impl KvService {
         query: &Query,
         wire: i32,
         until: Instant,
-        room: Option<Room>,
-    ) -> Result<(pb::Header, Answer, Option<Place>), Status> {
+        room: Option<ResponseBudget>,
+    ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
         let query = query.encode();
         let read = self.0.read(query, consistency(wire), until, room).await;
         let (read, place) = read.map_err(|setback| setback.into_status(until))?;
@@ -144,7 +144,7 @@ impl KvService {
 }
 
 /// The memory for the responses of the call's connection.
-fn room_of<T>(request: &Request<T>) -> Option<Room> {
+fn room_of<T>(request: &Request<T>) -> Option<ResponseBudget> {
     request.extensions().get().cloned()
 }
 
@@ -164,7 +164,7 @@ where
 }
 
 /// Creates a response that keeps its memory reserved until it is sent.
-fn response<T>(message: T, place: Option<Place>) -> Response<T> {
+fn response<T>(message: T, place: Option<Reservation>) -> Response<T> {
     let mut response = Response::new(message);
     if let Some(place) = place {
         response.extensions_mut().insert(place);

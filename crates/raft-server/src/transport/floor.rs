@@ -1,12 +1,12 @@
-//! Decides which processes this node accepts messages from. See [`raft_core::Speakers`].
+//! Decides which processes this node accepts messages from. See [`raft_core::ProcessFence`].
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use raft_core::{Opening, Place, ProcessId, Speaker, Speakers, Verdict};
+use raft_core::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 
 /// The processes that are accepted as the other members.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Floor(Arc<Mutex<Speakers>>);
+pub(crate) struct Floor(Arc<Mutex<ProcessFence>>);
 
 /// A stream of an accepted process. The stream is registered until this value is dropped.
 #[derive(Debug)]
@@ -16,14 +16,14 @@ pub(super) struct Heard {
 }
 
 impl Floor {
-    /// See [`Speakers::begin`]. `None` means that the caller must find out which process answers at
+    /// See [`ProcessFence::begin`]. `None` means that the caller must find out which process answers at
     /// the member's address.
     pub(super) fn begin(&self, speaker: Speaker, place: Place) -> Option<Heard> {
         let heard = self.lock().begin(speaker, place) == Opening::Heard;
         heard.then(|| self.heard(speaker))
     }
 
-    /// See [`Speakers::settle`].
+    /// See [`ProcessFence::settle`].
     pub(super) fn settle(
         &self,
         speaker: Speaker,
@@ -45,7 +45,7 @@ impl Floor {
         Heard { floor: self.clone(), speaker }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Speakers> {
+    fn lock(&self) -> MutexGuard<'_, ProcessFence> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -53,7 +53,7 @@ pub(super) async fn open(
     };
     let authority = Authority::try_from(address)?;
     let channel = Channel::open(socket, authority, options).await?;
-    Ok(channel.talk(STREAM, message_bytes_max).await?)
+    Ok(channel.open_stream(STREAM, message_bytes_max).await?)
 }
 
 /// Finds out which process answers at `address`, without announcing this node. Returns `None` if no

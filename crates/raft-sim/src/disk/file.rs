@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft_replica::DiskFile;
 
-use super::{Keep, Loss, SimDisk, trouble};
+use super::{Keep, Loss, SimDisk, io_faults};
 use crate::rng::Rng;
 
 /// A power loss never splits a sector.
@@ -161,7 +161,7 @@ fn position(offset: u64) -> io::Result<usize> {
 
 impl DiskFile for OpenFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        self.disk.state().trouble.read()?;
+        self.disk.state().io_faults.read()?;
         let file = guard(&self.inode);
         let found = file.live.get(position(offset)?..).unwrap_or_default();
         let count = found.len().min(buffer.len());
@@ -172,21 +172,21 @@ impl DiskFile for OpenFile {
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
         let offset = position(offset)?;
         let mut disk = self.disk.state();
-        disk.trouble.change()?;
+        disk.io_faults.change()?;
         let mut file = guard(&self.inode);
-        disk.trouble.grow((offset + data.len()).saturating_sub(file.live.len()))?;
+        disk.io_faults.grow((offset + data.len()).saturating_sub(file.live.len()))?;
         file.change(Change::Write(offset, data.to_vec()));
         Ok(())
     }
 
     fn sync_data(&mut self) -> io::Result<()> {
         let mut disk = self.disk.state();
-        disk.trouble.change()?;
-        if let Some(stays) = disk.trouble.sync() {
+        disk.io_faults.change()?;
+        if let Some(stays) = disk.io_faults.sync() {
             guard(&self.inode).fail(stays);
-            return Err(trouble::input_output());
+            return Err(io_faults::input_output());
         }
-        if !disk.trouble.lies {
+        if !disk.io_faults.lies {
             guard(&self.inode).sync();
         }
         Ok(())
@@ -199,9 +199,9 @@ impl DiskFile for OpenFile {
     fn set_len(&mut self, len: u64) -> io::Result<()> {
         let len = position(len)?;
         let mut disk = self.disk.state();
-        disk.trouble.change()?;
+        disk.io_faults.change()?;
         let mut file = guard(&self.inode);
-        disk.trouble.grow(len.saturating_sub(file.live.len()))?;
+        disk.io_faults.grow(len.saturating_sub(file.live.len()))?;
         file.change(Change::SetLen(len));
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! The possible steps from a state, encoded in a number so that the explorer can store them for
 //! every state.
 
-use super::machine::Happening;
+use super::machine::NodeEvent;
 
 /// A possible step: its kind, its node, and the message or request that it concerns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(super) struct Action {
     pub(super) loses: bool,
 }
 
-/// The kinds of [`Happening`].
+/// The kinds of [`NodeEvent`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ActionKind {
     Deliver,
@@ -73,19 +73,19 @@ impl Action {
     }
 
     /// The event that the node sees. `message` finds a message by its number.
-    pub(super) fn happening(self, message: impl FnOnce(u32) -> raft_core::Message) -> Happening {
+    pub(super) fn node_event(self, message: impl FnOnce(u32) -> raft_core::Message) -> NodeEvent {
         let number = || u8::try_from(self.about).expect("requests are few");
         match self.kind {
-            ActionKind::Deliver => Happening::Deliver(Box::new(message(self.about))),
-            ActionKind::Timeout => Happening::Timeout,
-            ActionKind::Lapse => Happening::Lapse,
-            ActionKind::Hint => Happening::Hint,
-            ActionKind::Beat => Happening::Beat,
-            ActionKind::Sync => Happening::Sync,
-            ActionKind::Told => Happening::Told,
-            ActionKind::Crash => Happening::Crash,
-            ActionKind::Propose => Happening::Propose(number()),
-            ActionKind::Read => Happening::Read(number()),
+            ActionKind::Deliver => NodeEvent::Deliver(Box::new(message(self.about))),
+            ActionKind::Timeout => NodeEvent::Timeout,
+            ActionKind::Lapse => NodeEvent::Lapse,
+            ActionKind::Hint => NodeEvent::Hint,
+            ActionKind::Beat => NodeEvent::Beat,
+            ActionKind::Sync => NodeEvent::Sync,
+            ActionKind::Told => NodeEvent::Told,
+            ActionKind::Crash => NodeEvent::Crash,
+            ActionKind::Propose => NodeEvent::Propose(number()),
+            ActionKind::Read => NodeEvent::Read(number()),
         }
     }
 }

@@ -39,7 +39,7 @@ fn try_dead(
     let mut tried = 0;
     for message in claims.iter() {
         let (after, sent) = deliver(tables, machine, message)?;
-        let is_heard = !tables.sight(machine).is_doomed;
+        let is_heard = !tables.view(machine).is_doomed;
         if after != machine {
             return Err(wrong(tables, "a dead message changes a node", machine, message));
         }
@@ -55,8 +55,8 @@ fn try_dead(
 /// or answers a pre-vote request.
 fn try_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
     let is_mute = |tables: &Tables, machine| {
-        let sight = tables.sight(machine);
-        sight.is_doomed && matches!(sight.role, RoleName::Follower | RoleName::Candidate)
+        let view = tables.view(machine);
+        view.is_doomed && matches!(view.role, RoleName::Follower | RoleName::Candidate)
     };
     if !is_mute(tables, machine) {
         return Ok(0);
@@ -106,7 +106,7 @@ fn try_step(
         }
     }
     // This part is not true after a crash.
-    if action.kind != ActionKind::Crash && !tables.sight(after).is_doomed {
+    if action.kind != ActionKind::Crash && !tables.view(after).is_doomed {
         for message in tables.dead_until_crash(before).clone().iter() {
             let (_, known) = deliver(tables, before, message)?;
             let (_, answers) = deliver(tables, after, message)?;
@@ -133,7 +133,7 @@ fn try_step(
 }
 
 fn messages_to(tables: &Tables, machine: Number) -> Bits {
-    let place = super::dead_messages::place(tables.sight(machine).id);
+    let place = super::dead_messages::place(tables.view(machine).id);
     tables.to(place).clone()
 }
 
@@ -142,7 +142,7 @@ fn deliver(
     machine: Number,
     message: Number,
 ) -> Result<(Number, Vec<Number>), Violation> {
-    let place = super::dead_messages::place(tables.sight(machine).id);
+    let place = super::dead_messages::place(tables.view(machine).id);
     let at = u8::try_from(place).expect("nodes are few");
     let outcome = tables.try_out(machine, Action::new(ActionKind::Deliver, at, message))?;
     let outcome = tables.outcome(outcome);

@@ -10,7 +10,7 @@
 
 use raft_core::{AppendReply, Body, Message, NodeId, RoleName};
 
-use super::rules::Sight;
+use super::rules::NodeView;
 
 /// Whether a node that is not a candidate yet may still start an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,42 +30,47 @@ impl Campaigns {
 }
 
 /// Whether this message can have no further effect on its recipient.
-pub(super) fn is_dead(message: &Message, sight: &Sight, campaigns: Campaigns, terms: u64) -> bool {
+pub(super) fn is_dead(
+    message: &Message,
+    view: &NodeView,
+    campaigns: Campaigns,
+    terms: u64,
+) -> bool {
     let is_question = matches!(
         message.body,
         Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_)
     );
     // If a doomed node has not answered a question yet, it can answer only after its crash.
-    !(is_question && sight.is_doomed) && is_dead_once_answered(message, sight, campaigns, terms)
+    !(is_question && view.is_doomed) && is_dead_once_answered(message, view, campaigns, terms)
 }
 
 /// Like [`is_dead`], but for a message that its recipient has answered, if it needs an answer.
 pub(super) fn is_dead_once_answered(
     message: &Message,
-    sight: &Sight,
+    view: &NodeView,
     campaigns: Campaigns,
     terms: u64,
 ) -> bool {
-    let durable = sight.durable_term;
+    let durable = view.durable_term;
     // In the last term, a refusal is final, and every repetition of it is the same message.
     let no_later = durable.0 == terms;
     let is_past = message.term <= durable;
-    let is_of_own_term = message.term == sight.term;
+    let is_of_own_term = message.term == view.term;
     match &message.body {
         Body::PreVoteReply(reply) => {
             let is_over = reply.asked.max(message.term) <= durable;
             // A node that is not a pre-candidate now will never become a pre-candidate.
-            let is_idle = campaigns == Campaigns::AreOver && sight.role != RoleName::PreCandidate;
+            let is_idle = campaigns == Campaigns::AreOver && view.role != RoleName::PreCandidate;
             is_over || is_idle && is_past
         }
-        Body::VoteReply(_) => is_past && !(is_of_own_term && sight.role == RoleName::Candidate),
+        Body::VoteReply(_) => is_past && !(is_of_own_term && view.role == RoleName::Candidate),
         Body::AppendReply(_) | Body::HeartbeatReply(_) => {
-            let may_lead = matches!(sight.role, RoleName::Candidate | RoleName::Leader);
-            is_past && (!(is_of_own_term && may_lead) || is_settled(message, sight))
+            let may_lead = matches!(view.role, RoleName::Candidate | RoleName::Leader);
+            is_past && (!(is_of_own_term && may_lead) || is_settled(message, view))
         }
         Body::PreVote(_) => no_later && is_past,
         Body::Vote(_) => {
-            let is_pledged = sight.durable_vote.is_some_and(|vote| vote != message.from);
+            let is_pledged = view.durable_vote.is_some_and(|vote| vote != message.from);
             no_later && is_past && (message.term < durable || is_pledged)
         }
         Body::Append(_) | Body::Heartbeat(_) => no_later && message.term < durable,
@@ -86,7 +91,7 @@ pub(super) fn is_dead_once_answered(
 pub(super) fn is_dead_until_crash(
     message: &Message,
     reply: &Message,
-    sight: &Sight,
+    view: &NodeView,
     terms: u64,
 ) -> bool {
     let (Body::Append(append), Body::AppendReply(AppendReply::Matched { index })) =
@@ -95,20 +100,20 @@ pub(super) fn is_dead_until_crash(
         return false;
     };
     let end = append.entries.last().map_or(append.prev.index, |last| last.id.index);
-    sight.durable_term.0 == terms
+    view.durable_term.0 == terms
         && message.term.0 == terms
         && end <= *index
-        && append.commit <= sight.commit
+        && append.commit <= view.commit
 }
 
 /// Whether a refusal is outdated, because the leader knows that the follower has accepted this
 /// position since.
-fn is_settled(message: &Message, sight: &Sight) -> bool {
+fn is_settled(message: &Message, view: &NodeView) -> bool {
     let Body::AppendReply(AppendReply::Conflict { rejected, .. }) = &message.body else {
         return false;
     };
-    let matched = sight.matched.iter().find(|(id, _)| *id == message.from);
-    sight.role == RoleName::Leader && matched.is_some_and(|(_, it)| rejected.index <= *it)
+    let matched = view.matched.iter().find(|(id, _)| *id == message.from);
+    view.role == RoleName::Leader && matched.is_some_and(|(_, it)| rejected.index <= *it)
 }
 
 /// The position of a node, counted from 0.

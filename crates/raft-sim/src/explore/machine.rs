@@ -63,7 +63,7 @@ pub(super) struct Synced {
 
 /// An event at a single node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Happening {
+pub(super) enum NodeEvent {
     /// A message arrives.
     Deliver(Box<Message>),
     /// The timer of a follower or candidate has expired, or a leader has not heard from a majority
@@ -138,20 +138,20 @@ impl Machine {
     /// Processes an event. If `loses` is set, a later crash loses all writes from now on.
     pub(super) fn happen(
         &mut self,
-        happening: Happening,
+        node_event: NodeEvent,
         loses: bool,
         bounds: &Bounds,
     ) -> Consequences {
         self.disk.doomed |= loses;
         if matches!(
-            happening,
-            Happening::Timeout | Happening::Lapse | Happening::Hint | Happening::Crash
+            node_event,
+            NodeEvent::Timeout | NodeEvent::Lapse | NodeEvent::Hint | NodeEvent::Crash
         ) {
             self.hears = None;
         }
         let mut done = Consequences::default();
-        match happening {
-            Happening::Deliver(message) => {
+        match node_event {
+            NodeEvent::Deliver(message) => {
                 let (from, term) = (message.from, message.term);
                 let is_leaders = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
                 let before = self.node.term();
@@ -162,21 +162,21 @@ impl Machine {
                     self.hears = None;
                 }
             }
-            Happening::Timeout if !self.is_leader() => {
+            NodeEvent::Timeout if !self.is_leader() => {
                 self.wait(self.node.next_deadline(), bounds, &mut done);
             }
-            Happening::Timeout | Happening::Lapse => {
+            NodeEvent::Timeout | NodeEvent::Lapse => {
                 self.wait(Instant(self.now.0 + TIMEOUT_US), bounds, &mut done);
             }
-            Happening::Beat => self.wait(self.node.next_deadline(), bounds, &mut done),
-            Happening::Hint => {
+            NodeEvent::Beat => self.wait(self.node.next_deadline(), bounds, &mut done),
+            NodeEvent::Hint => {
                 if let Some(peer) = self.node.leader() {
                     self.step(Input::PeerDown { peer }, bounds, &mut done);
                 }
             }
-            Happening::Sync => self.sync(&mut done),
-            Happening::Told => self.hear_of_write(bounds, &mut done),
-            Happening::Crash => {
+            NodeEvent::Sync => self.sync(&mut done),
+            NodeEvent::Told => self.hear_of_write(bounds, &mut done),
+            NodeEvent::Crash => {
                 self.disk.writing.clear();
                 self.disk.synced.clear();
                 self.disk.doomed = false;
@@ -188,12 +188,12 @@ impl Machine {
                 let config = config(self.id, self.starts, bounds);
                 self.node = start(config, bounds, self.now, &self.disk);
             }
-            Happening::Propose(number) => {
+            NodeEvent::Propose(number) => {
                 let data = Bytes::copy_from_slice(&[number]);
                 let proposal = Proposal { token: token(number), data };
                 self.step(Input::Propose(vec![proposal]), bounds, &mut done);
             }
-            Happening::Read(number) => self.step(Input::Read(token(number)), bounds, &mut done),
+            NodeEvent::Read(number) => self.step(Input::Read(token(number)), bounds, &mut done),
         }
         done
     }

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use raft_core::{AppendReply, Body, Entry, Index, LogId, NodeId, RoleName, Term, Token};
 
 use super::fingerprint::mix;
-use super::machine::{Consequences, Happening, Machine, Sent};
+use super::machine::{Consequences, Machine, NodeEvent, Sent};
 use super::tables::Outcome;
 use crate::invariants::{Violation, checksum};
 
 /// The part of a node's state that the rules examine.
 #[derive(Debug)]
-pub(super) struct Sight {
+pub(super) struct NodeView {
     pub(super) id: NodeId,
     pub(super) role: RoleName,
     pub(super) term: Term,
@@ -55,7 +55,7 @@ impl CommittedEntry {
     }
 }
 
-impl Sight {
+impl NodeView {
     pub(super) fn of(machine: &Machine) -> Self {
         let node = &machine.node;
         let mark = |entry: &Entry| (entry.id.term, checksum(&entry.payload));
@@ -170,17 +170,17 @@ fn check_counting(before: &Machine, after: &Machine) -> Result<(), Violation> {
 pub(super) fn check_failover(
     before: &Machine,
     after: &Machine,
-    happening: &Happening,
+    node_event: &NodeEvent,
     done: &Consequences,
 ) -> Result<(), Violation> {
     let (id, old, new) = (after.id(), before.node.term(), after.node.term());
-    let what = match (happening, before.hears) {
-        (Happening::Hint, _) if new != old || !done.sent.is_empty() => {
+    let what = match (node_event, before.hears) {
+        (NodeEvent::Hint, _) if new != old || !done.sent.is_empty() => {
             format!(
                 "{id} goes from term {old} to {new} only because its leader's process has ended"
             )
         }
-        (Happening::Deliver(message), Some(leader)) if message.from != leader => {
+        (NodeEvent::Deliver(message), Some(leader)) if message.from != leader => {
             let granted = |sent: &Sent| match &sent.message.body {
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => reply.granted,
                 _ => false,
@@ -207,9 +207,9 @@ impl History {
     }
 
     /// Adds the news of an event to the history.
-    pub(super) fn learn(&mut self, sight: &Sight, outcome: &Outcome) -> Result<(), Violation> {
-        if sight.leads() {
-            self.leaders.entry(sight.term).or_insert(sight.id);
+    pub(super) fn learn(&mut self, view: &NodeView, outcome: &Outcome) -> Result<(), Violation> {
+        if view.leads() {
+            self.leaders.entry(view.term).or_insert(view.id);
         }
         for &(token, index) in &outcome.reads {
             if let Some(began) = self.reads.remove(&token)
@@ -217,7 +217,7 @@ impl History {
             {
                 let what = format!(
                     "{} answers a read at {index}, but {began} was committed before it",
-                    sight.id
+                    view.id
                 );
                 return Err(violation("reads see all earlier commits", what));
             }
@@ -225,30 +225,30 @@ impl History {
         for token in &outcome.refused {
             self.reads.remove(token);
         }
-        for known in self.committed.iter_mut().take(position(sight.commit)) {
-            known.in_term = known.in_term.min(sight.term);
+        for known in self.committed.iter_mut().take(position(view.commit)) {
+            known.in_term = known.in_term.min(view.term);
         }
-        for index in self.committed.len()..position(sight.commit) {
-            let Some(&(term, check)) = sight.log.get(index) else { break };
-            self.committed.push(CommittedEntry { term, check, in_term: sight.term });
+        for index in self.committed.len()..position(view.commit) {
+            let Some(&(term, check)) = view.log.get(index) else { break };
+            self.committed.push(CommittedEntry { term, check, in_term: view.term });
         }
         Ok(())
     }
 
     /// Checks the rules that concern all nodes together.
-    pub(super) fn check(&self, all: &[&Sight]) -> Result<(), Violation> {
-        for (at, sight) in all.iter().enumerate() {
-            if sight.leads() {
-                self.check_leader(sight)?;
+    pub(super) fn check(&self, all: &[&NodeView]) -> Result<(), Violation> {
+        for (at, view) in all.iter().enumerate() {
+            if view.leads() {
+                self.check_leader(view)?;
             }
-            self.check_commit(sight)?;
+            self.check_commit(view)?;
             for other in &all[..at] {
-                check_match(sight, other)?;
+                check_match(view, other)?;
             }
         }
         for (at, committed) in self.committed.iter().enumerate() {
             let entry = Some(&(committed.term, committed.check));
-            let disks = all.iter().filter(|sight| sight.durable.get(at) == entry).count();
+            let disks = all.iter().filter(|view| view.durable.get(at) == entry).count();
             if 2 * disks <= all.len() {
                 let id = committed.id(at);
                 let what = format!("{id} is committed, but only on {disks} of {} disks", all.len());
@@ -258,20 +258,20 @@ impl History {
         Ok(())
     }
 
-    fn check_commit(&self, sight: &Sight) -> Result<(), Violation> {
-        let known = self.committed.iter().enumerate().take(position(sight.commit));
+    fn check_commit(&self, view: &NodeView) -> Result<(), Violation> {
+        let known = self.committed.iter().enumerate().take(position(view.commit));
         for (at, committed) in known {
-            if sight.log.get(at) != Some(&(committed.term, committed.check)) {
-                let (id, log) = (committed.id(at), &sight.log);
-                let what = format!("{} has {log:?}, but {id} is committed", sight.id);
+            if view.log.get(at) != Some(&(committed.term, committed.check)) {
+                let (id, log) = (committed.id(at), &view.log);
+                let what = format!("{} has {log:?}, but {id} is committed", view.id);
                 return Err(violation("state-machine safety", what));
             }
         }
         Ok(())
     }
 
-    fn check_leader(&self, sight: &Sight) -> Result<(), Violation> {
-        let (id, term) = (sight.id, sight.term);
+    fn check_leader(&self, view: &NodeView) -> Result<(), Violation> {
+        let (id, term) = (view.id, view.term);
         if let Some(&leader) = self.leaders.get(&term)
             && leader != id
         {
@@ -279,7 +279,7 @@ impl History {
             return Err(violation("election safety", what));
         }
         let mut earlier = (0..).zip(&self.committed).filter(|(_, it)| it.in_term < term);
-        match earlier.find(|(at, it)| sight.log.get(*at) != Some(&(it.term, it.check))) {
+        match earlier.find(|(at, it)| view.log.get(*at) != Some(&(it.term, it.check))) {
             None => Ok(()),
             Some((at, it)) => {
                 let what = format!(
@@ -296,7 +296,7 @@ impl History {
 
 /// Checks that two logs are equal up to the last position where both have an entry of the same
 /// term.
-fn check_match(one: &Sight, other: &Sight) -> Result<(), Violation> {
+fn check_match(one: &NodeView, other: &NodeView) -> Result<(), Violation> {
     let both = one.log.iter().zip(&other.log);
     let agree = both.clone().rposition(|(left, right)| left.0 == right.0);
     let same = agree.map_or(0, |at| at + 1);

@@ -11,7 +11,7 @@ use super::bits::{Bits, Sets};
 use super::dead_messages::{self, Campaigns};
 use super::fingerprint::mix;
 use super::machine::Machine;
-use super::rules::{History, Sight};
+use super::rules::{History, NodeView};
 use super::tables::{Hashed, Number, Tables};
 use super::visited::{Allowed, VisitedStates};
 use super::{Bounds, Reduction, Violation};
@@ -164,7 +164,7 @@ impl Search {
             let outcome = self.tables.try_out(before, action).map_err(|found| (action, found))?;
             self.step(waiting, action, outcome, &mut done)?;
             let may_lose = 0 < state.left.crashes && self.bounds.reduction != Reduction::Nothing;
-            if may_lose && self.tables.outcome(outcome).wrote && !self.sight(before).is_doomed {
+            if may_lose && self.tables.outcome(outcome).wrote && !self.view(before).is_doomed {
                 let action = Action { loses: true, ..action };
                 let outcome = self.tables.try_out(before, action);
                 let outcome = outcome.map_err(|found| (action, found))?;
@@ -257,22 +257,22 @@ impl Search {
     fn actions(&self, state: &ClusterState) -> Vec<Action> {
         let mut actions = Vec::new();
         for (at, &machine) in (0..).zip(&state.machines[..self.nodes()]) {
-            let sight = self.sight(machine);
+            let view = self.view(machine);
             let mut may = |allowed: bool, kind, about| {
                 if allowed {
                     actions.push(Action::new(kind, at, about));
                 }
             };
-            let leads = sight.role == RoleName::Leader;
-            let follows = sight.role == RoleName::Follower;
-            let campaigns = sight.term.0 < self.bounds.terms;
+            let leads = view.role == RoleName::Leader;
+            let follows = view.role == RoleName::Follower;
+            let campaigns = view.term.0 < self.bounds.terms;
             may(0 < state.left.timeouts && (leads || campaigns), ActionKind::Timeout, 0);
             may(self.bounds.lapses && follows, ActionKind::Lapse, 0);
             may(0 < state.left.hints && follows && campaigns, ActionKind::Hint, 0);
             may(leads && 0 < state.left.heartbeats, ActionKind::Beat, 0);
-            may(sight.is_writing, ActionKind::Sync, 0);
-            may(sight.is_synced, ActionKind::Told, 0);
-            may(0 < state.left.crashes || sight.is_doomed, ActionKind::Crash, 0);
+            may(view.is_writing, ActionKind::Sync, 0);
+            may(view.is_synced, ActionKind::Told, 0);
+            may(0 < state.left.crashes || view.is_doomed, ActionKind::Crash, 0);
             let (entries, reads) = (u32::from(state.left.entries), u32::from(state.left.reads));
             may(leads && 0 < entries, ActionKind::Propose, entries);
             // The numbers of reads and of proposals do not overlap.
@@ -302,8 +302,8 @@ impl Search {
         self.bounds.reduction == Reduction::All
     }
 
-    fn sight(&self, machine: Number) -> &Sight {
-        self.tables.sight(machine)
+    fn view(&self, machine: Number) -> &NodeView {
+        self.tables.view(machine)
     }
 
     /// Whether an action changes anything.
@@ -397,8 +397,8 @@ impl Search {
             return None; // With a deliberate error, this argument may be wrong.
         }
         let is_lost = |machine: &Number| {
-            let sight = self.sight(*machine);
-            sight.is_doomed && matches!(sight.role, RoleName::Follower | RoleName::Candidate)
+            let view = self.view(*machine);
+            view.is_doomed && matches!(view.role, RoleName::Follower | RoleName::Candidate)
         };
         let at = state.machines[..self.nodes()].iter().position(is_lost)?;
         Some(Action::new(ActionKind::Crash, u8::try_from(at).expect("nodes are few"), 0))
@@ -411,11 +411,11 @@ impl Search {
             if state.left.crashes == 0 {
                 network.remove_all(self.tables.dead_until_crash(machine));
             }
-            let sight = self.tables.sight(machine);
+            let view = self.tables.view(machine);
             // Every answer to these requests is dead.
             if campaigns == Campaigns::AreOver
-                && sight.role != RoleName::PreCandidate
-                && sight.durable_term.0 == self.bounds.terms
+                && view.role != RoleName::PreCandidate
+                && view.durable_term.0 == self.bounds.terms
             {
                 network.remove_all(self.tables.pleas(at));
             }
@@ -445,7 +445,7 @@ impl Search {
             state.machines[at] = outcome.machine;
             fresh.extend_common(network, self.tables.to(at));
         }
-        let is_doomed = self.sight(before).is_doomed;
+        let is_doomed = self.view(before).is_doomed;
         let left = &mut state.left;
         match action.kind {
             ActionKind::Timeout => left.timeouts -= 1,
@@ -479,12 +479,12 @@ impl Search {
             return Ok(after);
         }
         let outcome = self.tables.outcome(outcome);
-        let sight = self.sight(outcome.machine);
+        let view = self.view(outcome.machine);
         let mut after = self.tables.history(history).it.clone();
         if is_read {
             after.begin_read(action.about);
         }
-        after.learn(sight, outcome)?;
+        after.learn(view, outcome)?;
         let after = self.tables.add_history(after);
         if !is_read {
             self.learnt.insert(key, after);
@@ -495,8 +495,8 @@ impl Search {
     /// Records the view of a state, and checks the rules that concern all nodes.
     fn check(&mut self, state: &ClusterState) -> Result<(), Violation> {
         let sights = state.machines[..self.nodes()].iter();
-        let sights: Vec<&Sight> = sights.map(|&number| self.sight(number)).collect();
-        let view = sights.iter().fold(0, |view: u64, sight| view.wrapping_add(sight.view()));
+        let sights: Vec<&NodeView> = sights.map(|&number| self.view(number)).collect();
+        let view = sights.iter().fold(0, |view: u64, view| view.wrapping_add(view.view()));
         self.tables.history(state.history).it.check(&sights)?;
         self.views.insert(view);
         Ok(())

@@ -14,7 +14,7 @@ use super::bits::Bits;
 use super::dead_messages::{self, Campaigns};
 use super::fingerprint::{Fingerprints, Times, mix};
 use super::machine::{Machine, TIMEOUT_US};
-use super::rules::{self, History, Sight};
+use super::rules::{self, History, NodeView};
 use super::{Bounds, Violation};
 
 /// The number of an item in a table.
@@ -29,7 +29,7 @@ pub(super) struct Known<T> {
 /// A node's state, the part of it that the rules examine, and facts about messages to this node.
 pub(super) struct Seen {
     pub(super) machine: Machine,
-    pub(super) sight: Sight,
+    pub(super) view: NodeView,
     /// The tested messages that do not change the node.
     still: Bits,
     /// The tested messages that change the node, or that it does not answer.
@@ -121,8 +121,8 @@ impl Tables {
         self.machines.get(number)
     }
 
-    pub(super) fn sight(&self, number: Number) -> &Sight {
-        &self.machines.get(number).it.sight
+    pub(super) fn view(&self, number: Number) -> &NodeView {
+        &self.machines.get(number).it.view
     }
 
     pub(super) fn message(&self, number: Number) -> &Known<Message> {
@@ -149,8 +149,8 @@ impl Tables {
         match self.machines.numbers.get(&lanes[0]) {
             Some(&number) => number,
             None => {
-                let sight = Sight::of(&machine);
-                self.machines.add(Seen::new(machine, sight), lanes)
+                let view = NodeView::of(&machine);
+                self.machines.add(Seen::new(machine, view), lanes)
             }
         }
     }
@@ -194,8 +194,8 @@ impl Tables {
         let (dead, looked_at) = (&mut seen.dead[at], &mut seen.looked_at[at]);
         while *looked_at < known {
             let message = &self.messages.get(*looked_at).it;
-            if message.to == seen.sight.id
-                && dead_messages::is_dead(message, &seen.sight, campaigns, self.bounds.terms)
+            if message.to == seen.view.id
+                && dead_messages::is_dead(message, &seen.view, campaigns, self.bounds.terms)
             {
                 dead.add(*looked_at);
             }
@@ -259,7 +259,7 @@ impl Tables {
         let message = &self.messages.get(about).it;
         for &reply in &outcome.sent {
             let reply = &self.messages.get(reply).it;
-            if dead_messages::is_dead_until_crash(message, reply, &seen.sight, self.bounds.terms) {
+            if dead_messages::is_dead_until_crash(message, reply, &seen.view, self.bounds.terms) {
                 seen.dead_until_crash.add(about);
             }
         }
@@ -280,16 +280,16 @@ impl Tables {
     }
 
     fn run(&mut self, before: Number, action: Action) -> Result<Outcome, Violation> {
-        let happening = action.happening(|number| self.messages.get(number).it.clone());
+        let node_event = action.node_event(|number| self.messages.get(number).it.clone());
         let old = &self.machines.get(before).it.machine;
         let mut machine = old.clone();
         let bounds = &self.bounds;
         let ran = catch_unwind(AssertUnwindSafe(|| {
-            machine.happen(happening.clone(), action.loses, bounds)
+            machine.happen(node_event.clone(), action.loses, bounds)
         }));
         let done = ran.map_err(|panic| Violation::of_panic(&*panic))?;
         rules::check_alone(old, &machine, &done)?;
-        rules::check_failover(old, &machine, &happening, &done)?;
+        rules::check_failover(old, &machine, &node_event, &done)?;
         let claims = machine.claims;
         let forge = |message| match self.bounds.broken_rule {
             Some(broken_rule) => broken_rule.forge(message, claims),
@@ -327,12 +327,12 @@ impl Tables {
     /// The messages that can have no further effect on a node in this state, provided that it has
     /// answered them.
     pub(super) fn dead_once_answered(&self, machine: Number, campaigns: Campaigns) -> Bits {
-        let sight = self.sight(machine);
+        let view = self.view(machine);
         let mut dead = Bits::default();
-        for message in self.to[dead_messages::place(sight.id)].iter() {
+        for message in self.to[dead_messages::place(view.id)].iter() {
             if dead_messages::is_dead_once_answered(
                 &self.message(message).it,
-                sight,
+                view,
                 campaigns,
                 self.bounds.terms,
             ) {
@@ -377,10 +377,10 @@ fn key(before: Number, action: Action) -> u64 {
 }
 
 impl Seen {
-    fn new(machine: Machine, sight: Sight) -> Self {
+    fn new(machine: Machine, view: NodeView) -> Self {
         Self {
             machine,
-            sight,
+            view,
             still: Bits::default(),
             silent: Bits::default(),
             dead: Default::default(),

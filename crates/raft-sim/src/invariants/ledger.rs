@@ -47,7 +47,7 @@ pub struct Ledger {
 
 /// The data that the first node of a new cluster has taken over from an old cluster.
 #[derive(Clone, Debug)]
-pub struct Heritage {
+pub struct RecoveredState {
     /// The node.
     pub node: NodeId,
     /// The node's complete log in the old cluster, from the first entry. All of it counts as
@@ -90,8 +90,8 @@ impl Ledger {
     }
 
     /// Begins with the data from a former cluster and with these members.
-    pub(super) fn inherit(&mut self, members: &Membership, heritage: Heritage) {
-        let Heritage { node, entries, disk } = heritage;
+    pub(super) fn inherit(&mut self, members: &Membership, recovered_state: RecoveredState) {
+        let RecoveredState { node, entries, disk } = recovered_state;
         let last = entries.last().map(|entry| entry.id).unwrap_or_default();
         let known =
             |entry: Entry| Committed { check: checksum(&entry.payload), in_term: last.term, entry };

@@ -1,10 +1,10 @@
 //! Decides to which process each machine listens. Nodes dial each other at the addresses that the
-//! log names. The rules of [`Speakers`] protect them from processes on copied disks, as in a
+//! log names. The rules of [`ProcessFence`] protect them from processes on copied disks, as in a
 //! server.
 
 use std::collections::BTreeMap;
 
-use raft_core::{Message, NodeId, Opening, Place, ProcessId, Speaker, Speakers, Verdict};
+use raft_core::{Message, NodeId, Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 
 use super::World;
 use crate::agenda::{Life, Sender};
@@ -15,7 +15,7 @@ use crate::sometimes::Mark;
 pub(super) struct Streams {
     /// The process that receives the streams.
     life: Life,
-    speakers: Speakers,
+    speakers: ProcessFence,
     open: BTreeMap<Sender, Speaker>,
 }
 

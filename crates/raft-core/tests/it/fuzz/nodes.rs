@@ -54,7 +54,7 @@ impl Cluster {
     }
 
     /// Carries out the effects of a node at once, and returns its messages.
-    fn carry_out(&mut self, id: u64) -> Vec<Message> {
+    fn execute(&mut self, id: u64) -> Vec<Message> {
         let node = self.nodes.get_mut(&id).expect("a node of the cluster");
         let Effects { send: mut messages, persist, apply, .. } = node.take_effects();
         if let Some(persist) = persist {
@@ -70,7 +70,7 @@ impl Cluster {
     /// Runs all nodes and delivers their messages until no message is left.
     fn settle(&mut self) {
         loop {
-            let mut messages: Vec<Message> = (1..=5).flat_map(|id| self.carry_out(id)).collect();
+            let mut messages: Vec<Message> = (1..=5).flat_map(|id| self.execute(id)).collect();
             messages.retain(|it| !self.deaf.contains(&it.to.0) && !self.deaf.contains(&it.from.0));
             if messages.is_empty() {
                 return;
@@ -160,13 +160,13 @@ fn campaign(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     cluster.wait_for(3);
     nodes.push(cluster.copy_of(3)); // A pre-candidate.
     cluster.deaf = BTreeSet::from([1, 5]);
-    let requests = cluster.carry_out(3);
+    let requests = cluster.execute(3);
     for id in [2, 4] {
         cluster.wait_for(2);
         for message in requests.iter().filter(|it| it.to.0 == id) {
             cluster.step(id, Input::Message(message.clone()));
         }
-        for message in cluster.carry_out(id).into_iter().filter(|it| it.to == NodeId(3)) {
+        for message in cluster.execute(id).into_iter().filter(|it| it.to == NodeId(3)) {
             cluster.step(3, Input::Message(message));
         }
     }

@@ -103,7 +103,7 @@ impl Directory {
         let mut left = Vec::new();
         for (change, goes) in std::mem::take(&mut self.unsynced).into_iter().zip(goes) {
             if goes {
-                change.carry_out(&*shared.below, dir)?;
+                change.execute(&*shared.below, dir)?;
             } else {
                 left.push(change);
             }
@@ -121,7 +121,7 @@ impl Change {
         }
     }
 
-    fn carry_out(self, below: &dyn Disk, dir: &Path) -> io::Result<()> {
+    fn execute(self, below: &dyn Disk, dir: &Path) -> io::Result<()> {
         match self {
             Self::Link(name, inode) | Self::Rename(_, name, inode) => {
                 let home = dir.join(name);
@@ -212,7 +212,7 @@ pub(super) fn sync(shared: &Shared, dir: &Path) -> io::Result<()> {
     if let Some(directory) = names.dirs.get_mut(dir) {
         for change in std::mem::take(&mut directory.unsynced) {
             shared.unsynced.names.fetch_sub(1, Ordering::Relaxed);
-            change.carry_out(&*shared.below, dir)?;
+            change.execute(&*shared.below, dir)?;
         }
     }
     names.prune();

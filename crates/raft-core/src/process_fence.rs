@@ -6,12 +6,12 @@
 //! node listens to a single process of an incarnation at a time. It chooses this process when a
 //! stream begins:
 //!
-//! 1. [`Speakers::begin`] accepts a process at the member's expected address, if no other process
+//! 1. [`ProcessFence::begin`] accepts a process at the member's expected address, if no other process
 //!    speaks for the member.
 //! 2. Otherwise, the driver finds out which process answers at the member's address, and
-//!    [`Speakers::settle`] decides. The process that answers there is the member. So a restarted
+//!    [`ProcessFence::settle`] decides. The process that answers there is the member. So a restarted
 //!    node does not have to wait until other nodes notice that its old streams are broken.
-//! 3. The driver calls [`Speakers::may_speak`] before each message, because a process that was
+//! 3. The driver calls [`ProcessFence::may_speak`] before each message, because a process that was
 //!    replaced must not be heard.
 
 use alloc::collections::BTreeMap;
@@ -50,7 +50,7 @@ pub enum Opening {
     /// The process speaks for the member.
     Heard,
     /// The driver must find out which process answers at the member's address, and call
-    /// [`Speakers::settle`].
+    /// [`ProcessFence::settle`].
     Ask,
 }
 
@@ -69,7 +69,7 @@ pub enum Verdict {
 /// The processes that speak for members at this node. There is an entry for each incarnation with a
 /// stream.
 #[derive(Clone, Debug, Default)]
-pub struct Speakers {
+pub struct ProcessFence {
     heard: BTreeMap<(NodeId, Incarnation), Heard>,
 }
 
@@ -80,22 +80,22 @@ struct Heard {
     streams: usize,
 }
 
-impl Speakers {
+impl ProcessFence {
     /// Decides about a process that begins a stream. If the result is [`Opening::Heard`], the
-    /// driver must call [`Speakers::end`] when the stream ends.
+    /// driver must call [`ProcessFence::end`] when the stream ends.
     pub fn begin(&mut self, speaker: Speaker, place: Place) -> Opening {
         let free = self.process_of(speaker).is_none_or(|process| process == speaker.process);
         if free && place == Place::Expected {
-            self.verify_sender(speaker);
+            self.register_stream(speaker);
             Opening::Heard
         } else {
             Opening::Ask
         }
     }
 
-    /// Decides about a stream after [`Speakers::begin`] returned [`Opening::Ask`]. `answers` is the
+    /// Decides about a stream after [`ProcessFence::begin`] returned [`Opening::Ask`]. `answers` is the
     /// process at the member's address, if a process with the member's id and incarnation answers
-    /// there. If the result is [`Verdict::Heard`], the driver must call [`Speakers::end`] when the
+    /// there. If the result is [`Verdict::Heard`], the driver must call [`ProcessFence::end`] when the
     /// stream ends.
     pub fn settle(
         &mut self,
@@ -109,7 +109,7 @@ impl Speakers {
             (Some(process), _) if process != speaker.process => Verdict::InUse,
             (None, Place::Elsewhere) => Verdict::Misplaced,
             (Some(_), _) | (None, Place::Expected) => {
-                self.verify_sender(speaker);
+                self.register_stream(speaker);
                 Verdict::Heard
             }
         }
@@ -138,7 +138,7 @@ impl Speakers {
         }
     }
 
-    fn verify_sender(&mut self, speaker: Speaker) {
+    fn register_stream(&mut self, speaker: Speaker) {
         let new = Heard { process: speaker.process, streams: 0 };
         let heard = self.heard.entry((speaker.node, speaker.incarnation)).or_insert(new);
         if heard.process != speaker.process {
@@ -182,7 +182,7 @@ mod tests {
             (Some(1), Place::Elsewhere, None, Verdict::InUse),
         ];
         for (speaks, place, answers, expected) in ASKED {
-            let mut speakers = Speakers::default();
+            let mut speakers = ProcessFence::default();
             let before = speaks.map(process);
             if let Some(before) = before {
                 assert_eq!(speakers.begin(before, Place::Expected), Opening::Heard);
@@ -203,7 +203,7 @@ mod tests {
     /// matter.
     #[test]
     fn a_member_alone_is_heard_at_once() {
-        let mut speakers = Speakers::default();
+        let mut speakers = ProcessFence::default();
         let other_disk = Speaker { incarnation: Incarnation(8), ..process(2) };
         let other_member = Speaker { node: NodeId(3), ..process(3) };
         for speaker in [process(1), process(1), other_disk, other_member] {
@@ -216,7 +216,7 @@ mod tests {
     /// streams does not affect its successor.
     #[test]
     fn the_last_stream_ends_it() {
-        let mut speakers = Speakers::default();
+        let mut speakers = ProcessFence::default();
         for _ in 0..2 {
             assert_eq!(speakers.begin(process(1), Place::Expected), Opening::Heard);
         }

@@ -11,7 +11,7 @@ const STALL_REMEMBERED: u32 = 10;
 
 /// The writes under way, oldest first.
 #[derive(Clone, Debug)]
-pub(crate) struct Disk {
+pub(crate) struct PendingWrites {
     /// The number of the next write.
     next_seq: u64,
     /// All writes up to this number are durable.
@@ -37,7 +37,7 @@ struct Write {
     term: Option<Term>,
 }
 
-impl Disk {
+impl PendingWrites {
     /// A disk with this durable index and this durable term.
     pub(crate) fn new(durable: Index, term: Term) -> Self {
         let pending = VecDeque::new();
@@ -69,15 +69,15 @@ impl Disk {
         self.pending.is_empty()
     }
 
-    /// Whether a write has been under way for longer than `patience`.
-    pub(crate) fn is_stalled(&self, now: Instant, patience: Duration) -> bool {
-        self.pending.front().is_some_and(|write| write.started.after(patience) <= now)
+    /// Whether a write has been under way for longer than `timeout`.
+    pub(crate) fn is_stalled(&self, now: Instant, timeout: Duration) -> bool {
+        self.pending.front().is_some_and(|write| write.started.after(timeout) <= now)
     }
 
-    /// Whether a write takes longer than `patience`, or has done so not long ago.
-    pub(crate) fn is_slow(&self, now: Instant, patience: Duration) -> bool {
-        let lately = patience.saturating_mul(STALL_REMEMBERED);
-        self.is_stalled(now, patience)
+    /// Whether a write takes longer than `timeout`, or has done so not long ago.
+    pub(crate) fn is_slow(&self, now: Instant, timeout: Duration) -> bool {
+        let lately = timeout.saturating_mul(STALL_REMEMBERED);
+        self.is_stalled(now, timeout)
             || self.stalled_until.is_some_and(|until| now < until.after(lately))
     }
 
@@ -93,10 +93,10 @@ impl Disk {
         self.latency.max(under_way)
     }
 
-    /// Whether a write has been under way for longer than `patience`, and for much longer than
+    /// Whether a write has been under way for longer than `timeout`, and for much longer than
     /// usual.
-    pub(crate) fn hangs(&self, now: Instant, patience: Duration) -> bool {
-        self.is_stalled(now, patience.max(self.latency.saturating_mul(2)))
+    pub(crate) fn hangs(&self, now: Instant, timeout: Duration) -> bool {
+        self.is_stalled(now, timeout.max(self.latency.saturating_mul(2)))
     }
 
     /// The latest durable term.
@@ -111,8 +111,8 @@ impl Disk {
     }
 
     /// Notes that all writes up to `seq` are durable. Unknown numbers are ignored.
-    pub(crate) fn finish(&mut self, seq: u64, now: Instant, patience: Duration) {
-        if self.is_stalled(now, patience) {
+    pub(crate) fn finish(&mut self, seq: u64, now: Instant, timeout: Duration) {
+        if self.is_stalled(now, timeout) {
             self.stalled_until = Some(now);
         }
         while let Some(write) = self.pending.front()

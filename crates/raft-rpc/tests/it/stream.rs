@@ -16,9 +16,9 @@ use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 use crate::support::{MISSING, Rig, TALK, Text, text};
 
 /// Reads the remaining messages and the final status.
-async fn rest(mut talk: BidiStream) -> (Vec<Text>, Result<(), Status>) {
+async fn rest(mut stream: BidiStream) -> (Vec<Text>, Result<(), Status>) {
     let mut messages = Vec::new();
-    while let Some(message) = talk.message().await {
+    while let Some(message) = stream.message().await {
         match message {
             Ok(message) => messages.push(Text::decode(message).expect("a text")),
             Err(status) => return (messages, Err(status)),
@@ -28,7 +28,7 @@ async fn rest(mut talk: BidiStream) -> (Vec<Text>, Result<(), Status>) {
 }
 
 async fn begin(channel: &Channel) -> BidiStream {
-    channel.talk(TALK, 4 << 20).await.expect("the server is there")
+    channel.open_stream(TALK, 4 << 20).await.expect("the server is there")
 }
 
 /// Messages of every size are returned in their order. Together they exceed the buffers of both
@@ -36,18 +36,18 @@ async fn begin(channel: &Channel) -> BidiStream {
 #[tokio::test]
 async fn messages_come_back_in_their_order() {
     let rig = Rig::start();
-    let mut talk = begin(&rig.connect().await).await;
+    let mut stream = begin(&rig.connect().await).await;
     let sizes = [0, 1, 300, 20_000, 70_000, 3_000_000].into_iter().cycle().take(60);
     let sent: Vec<Text> = (0..).zip(sizes).map(|(number, size)| text(vec![number; size])).collect();
     let (mut next, mut back) = (sent.iter(), Vec::new());
     poll_fn(|context| {
-        while talk.unsent() < 100_000
+        while stream.unsent() < 100_000
             && let Some(message) = next.next()
         {
-            talk.put(message);
+            stream.put(message);
         }
-        let flushed = talk.poll_flush(context);
-        while let Poll::Ready(message) = talk.poll_message(context) {
+        let flushed = stream.poll_flush(context);
+        while let Poll::Ready(message) = stream.poll_message(context) {
             back.push(Text::decode(message.unwrap().unwrap()).unwrap());
         }
         if back.len() == sent.len() {
@@ -60,8 +60,8 @@ async fn messages_come_back_in_their_order() {
     })
     .await;
     assert_eq!(back, sent);
-    talk.close();
-    let (more, ended) = rest(talk).await;
+    stream.close();
+    let (more, ended) = rest(stream).await;
     assert_eq!(more, []);
     ended.unwrap();
     rig.until_nobody_talks().await;
@@ -72,23 +72,23 @@ async fn messages_come_back_in_their_order() {
 async fn the_end_comes_last() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let mut talk = begin(&channel).await;
+    let mut stream = begin(&channel).await;
     let sent: Vec<Text> = (0..1000_u16).map(|it| text(it.to_be_bytes().to_vec())).collect();
     for message in &sent {
-        talk.put(message);
+        stream.put(message);
     }
-    talk.flush().await.unwrap();
-    talk.close();
-    let (back, ended) = rest(talk).await;
+    stream.flush().await.unwrap();
+    stream.close();
+    let (back, ended) = rest(stream).await;
     assert_eq!(back, sent);
     ended.unwrap();
 
-    let mut talk = begin(&channel).await;
-    talk.put(&text("first"));
-    talk.put(&text("refuse"));
-    talk.put(&text("never heard"));
-    talk.flush().await.unwrap();
-    let (back, ended) = rest(talk).await;
+    let mut stream = begin(&channel).await;
+    stream.put(&text("first"));
+    stream.put(&text("refuse"));
+    stream.put(&text("never heard"));
+    stream.flush().await.unwrap();
+    let (back, ended) = rest(stream).await;
     assert_eq!(back, [text("first")]);
     let refused = ended.unwrap_err();
     assert_eq!((refused.code(), refused.message()), (Code::PermissionDenied, "no, ö\n"));
@@ -101,25 +101,25 @@ async fn the_end_comes_last() {
 async fn what_is_no_message_is_refused() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let mut talk = begin(&channel).await;
-    talk.put(&text(vec![0; 5 << 20]));
+    let mut stream = begin(&channel).await;
+    stream.put(&text(vec![0; 5 << 20]));
     // The server may refuse the message before all of it is sent.
-    talk.flush().await.unwrap_or(());
-    assert_eq!(rest(talk).await.1.unwrap_err().code(), Code::OutOfRange, "refused there");
+    stream.flush().await.unwrap_or(());
+    assert_eq!(rest(stream).await.1.unwrap_err().code(), Code::OutOfRange, "refused there");
 
-    let mut talk = channel.talk(TALK, 99).await.unwrap();
-    talk.put(&text(vec![0; 100]));
-    talk.flush().await.unwrap();
-    assert_eq!(rest(talk).await.1.unwrap_err().code(), Code::OutOfRange, "refused here");
+    let mut stream = channel.open_stream(TALK, 99).await.unwrap();
+    stream.put(&text(vec![0; 100]));
+    stream.flush().await.unwrap();
+    assert_eq!(rest(stream).await.1.unwrap_err().code(), Code::OutOfRange, "refused here");
 
-    let missing = channel.talk(MISSING, 99).await.unwrap();
+    let missing = channel.open_stream(MISSING, 99).await.unwrap();
     assert_eq!(rest(missing).await.1.unwrap_err().code(), Code::Unimplemented);
-    let mut talk = begin(&channel).await;
-    talk.put(&text("still there"));
-    talk.flush().await.unwrap();
-    let answer = talk.message().await.unwrap().unwrap();
+    let mut stream = begin(&channel).await;
+    stream.put(&text("still there"));
+    stream.flush().await.unwrap();
+    let answer = stream.message().await.unwrap().unwrap();
     assert_eq!(Text::decode(answer).unwrap(), text("still there"));
-    drop(talk);
+    drop(stream);
     rig.until_nobody_talks().await;
 }
 
@@ -150,12 +150,12 @@ async fn a_client_that_does_not_read_waits_alone() {
 #[tokio::test]
 async fn a_broken_connection_ends_a_call() {
     let rig = Rig::start();
-    let mut talk = begin(&rig.connect().await).await;
-    talk.put(&text("hello"));
-    talk.flush().await.unwrap();
-    talk.message().await.unwrap().unwrap();
+    let mut stream = begin(&rig.connect().await).await;
+    stream.put(&text("hello"));
+    stream.flush().await.unwrap();
+    stream.message().await.unwrap().unwrap();
     rig.kill().await;
-    let status = rest(talk).await.1.unwrap_err();
+    let status = rest(stream).await.1.unwrap_err();
     let broken = std::error::Error::source(&status).and_then(|it| it.downcast_ref::<Broken>());
     assert!(matches!(broken, Some(Broken::Lost(_))), "{status:?}");
 }
@@ -186,12 +186,12 @@ async fn a_general_client_is_served() {
 async fn a_general_server_is_called() {
     const WATCH: PathAndQuery = PathAndQuery::from_static("/grpc.health.v1.Health/Watch");
     let rig = Rig::start();
-    let mut talk = rig.connect().await.talk(WATCH, 99).await.unwrap();
-    talk.put(&HealthCheckRequest { service: String::new() });
-    talk.flush().await.unwrap();
-    talk.close();
+    let mut stream = rig.connect().await.open_stream(WATCH, 99).await.unwrap();
+    stream.put(&HealthCheckRequest { service: String::new() });
+    stream.flush().await.unwrap();
+    stream.close();
     let mut status = async || {
-        HealthCheckResponse::decode(talk.message().await.unwrap().unwrap()).unwrap().status
+        HealthCheckResponse::decode(stream.message().await.unwrap().unwrap()).unwrap().status
     };
     assert_eq!(status().await, 1);
     rig.not_serving().await;

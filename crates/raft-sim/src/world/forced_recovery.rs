@@ -70,7 +70,7 @@ impl World {
         let left = self.draw_the_left(id, &mut rng);
         let new = (ClusterId(rng.draw()), Incarnation(rng.draw()));
         let founded = self.on_host(id, |host, env| host.found_anew(env, new));
-        let Some((members, heritage)) = founded.transpose()?.flatten() else {
+        let Some((members, recovered_state)) = founded.transpose()?.flatten() else {
             self.env.after(1_000, Event::Start(id));
             return Ok(());
         };
@@ -93,9 +93,9 @@ impl World {
         let same = |entry: &&Entry| {
             ledger.committed(entry.id.index).is_some_and(|it| it.entry.id == entry.id)
         };
-        let survives = heritage.entries.iter().take_while(same).count() as u64;
+        let survives = recovered_state.entries.iter().take_while(same).count() as u64;
         self.doubt_after(survives);
-        self.env.succeed(Witness::heir(&self.env.scenario, heritage));
+        self.env.succeed(Witness::heir(&self.env.scenario, recovered_state));
         self.forget_wishes();
         // Requests to the old cluster get no reply any more.
         self.tokens.clear();

@@ -72,11 +72,11 @@ impl StreamHandler {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        Self(Box::new(|talk| Box::pin(work(talk))))
+        Self(Box::new(|stream| Box::pin(work(stream))))
     }
 
-    pub(crate) fn begin(self, talk: BidiStream) -> BoxFuture<'static, ()> {
-        (self.0)(talk)
+    pub(crate) fn begin(self, stream: BidiStream) -> BoxFuture<'static, ()> {
+        (self.0)(stream)
     }
 }
 
@@ -96,8 +96,8 @@ impl BidiStream {
         caller: Caller,
     ) -> Self {
         let pieces = StreamDecoder::new(share, caller.is_gzip);
-        let talk = Self::new(Inward::Body(body), outward, bytes_max, None);
-        Self { pieces, has_own_codes: caller.is_ours, check: caller.check, ..talk }
+        let stream = Self::new(Inward::Body(body), outward, bytes_max, None);
+        Self { pieces, has_own_codes: caller.is_ours, check: caller.check, ..stream }
     }
 
     fn new(

@@ -13,7 +13,7 @@ use raft_replica::{
 use super::{End, Host, ROOT};
 use crate::agenda::{Env, Party};
 use crate::disk::SimDisk;
-use crate::invariants::{DiskModel, Heritage, Ledger, Violation};
+use crate::invariants::{DiskModel, Ledger, RecoveredState, Violation};
 use crate::machine::SimStore;
 use crate::rng::Rng;
 use crate::scenario::Scenario;
@@ -43,7 +43,7 @@ impl Host {
         &mut self,
         env: &mut Env,
         (cluster, incarnation): (ClusterId, Incarnation),
-    ) -> Result<Option<(Membership, Heritage)>, Violation> {
+    ) -> Result<Option<(Membership, RecoveredState)>, Violation> {
         if self.process.is_some() {
             self.end(env, End::Kill);
         }
@@ -92,7 +92,7 @@ impl Host {
         };
         (self.disk, self.cluster, self.party) = (into, cluster, Party::Cluster);
         self.bootstrap = Membership::default();
-        Ok(Some((founded.membership, Heritage { node: self.id, entries, disk })))
+        Ok(Some((founded.membership, RecoveredState { node: self.id, entries, disk })))
     }
 }
 

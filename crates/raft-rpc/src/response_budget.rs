@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 /// The memory for the responses of one connection. Requests to tonic's services have this value as
 /// an extension.
 #[derive(Clone, Debug)]
-pub struct Room {
+pub struct ResponseBudget {
     own: Arc<Semaphore>,
     all: Arc<Semaphore>,
     all_max: usize,
@@ -21,7 +21,7 @@ pub struct Room {
 /// The reserved memory of a response. It is freed when this value is dropped. If a tonic service
 /// adds it to the extensions of a response, the server keeps it until the response is sent.
 #[derive(Clone, Debug)]
-pub struct Place(Arc<Permits>);
+pub struct Reservation(Arc<Permits>);
 
 #[derive(Debug)]
 struct Permits {
@@ -39,12 +39,12 @@ const CONNECTIONS: usize = 8;
 
 /// The memory for all connections, and the limit for each of them.
 #[derive(Clone, Debug)]
-pub(crate) struct Rooms {
+pub(crate) struct ResponseBudgets {
     all: Arc<Semaphore>,
     all_max: usize,
 }
 
-impl Rooms {
+impl ResponseBudgets {
     /// Creates a limit of `bytes` for all connections. A connection may have a part of it, or a
     /// single larger response.
     pub(crate) fn new(bytes: usize) -> Self {
@@ -52,42 +52,42 @@ impl Rooms {
         Self { all: Arc::new(Semaphore::new(bytes)), all_max: bytes }
     }
 
-    pub(crate) fn connection(&self) -> Room {
+    pub(crate) fn connection(&self) -> ResponseBudget {
         let own = Arc::new(Semaphore::new(self.all_max / CONNECTIONS));
-        Room { own, all: Arc::clone(&self.all), all_max: self.all_max }
+        ResponseBudget { own, all: Arc::clone(&self.all), all_max: self.all_max }
     }
 }
 
-impl Room {
+impl ResponseBudget {
     /// Reserves memory for a response of this size, if there is enough now.
-    pub fn try_take(&self, bytes: usize) -> Option<Place> {
+    pub fn try_take(&self, bytes: usize) -> Option<Reservation> {
         let [own, all] = self.costs(bytes);
         let own = Arc::clone(&self.own).try_acquire_many_owned(own).ok()?;
         let all = Arc::clone(&self.all).try_acquire_many_owned(all).ok()?;
-        Some(Place::new(bytes, own, all))
+        Some(Reservation::new(bytes, own, all))
     }
 
     /// Waits until there is enough memory, and reserves it. Waiting tasks get their memory in the
     /// order of their requests.
-    pub async fn take(&self, bytes: usize) -> Place {
+    pub async fn take(&self, bytes: usize) -> Reservation {
         const OPEN: &str = "the semaphore is never closed";
         let [own, all] = self.costs(bytes);
         let own = Arc::clone(&self.own).acquire_many_owned(own).await.expect(OPEN);
         let all = Arc::clone(&self.all).acquire_many_owned(all).await.expect(OPEN);
-        Place::new(bytes, own, all)
+        Reservation::new(bytes, own, all)
     }
 
     /// What a response reserves of the limit for its connection, and of the limit for all connections.
     /// A response that is larger than a limit reserves all of it.
     fn costs(&self, bytes: usize) -> [u32; 2] {
-        let bytes = if Place::is_needed(bytes) { bytes } else { 0 };
+        let bytes = if Reservation::is_needed(bytes) { bytes } else { 0 };
         let cost =
             |max: usize| u32::try_from(bytes.min(max)).expect("the room has less than 4 GiB");
         [cost(self.all_max / CONNECTIONS), cost(self.all_max)]
     }
 }
 
-impl Place {
+impl Reservation {
     fn new(bytes: usize, own: OwnedSemaphorePermit, all: OwnedSemaphorePermit) -> Self {
         Self(Arc::new(Permits { bytes, _own: own, _all: all }))
     }
@@ -110,7 +110,7 @@ impl Place {
 
 struct Held {
     bytes: Bytes,
-    _place: Place,
+    _place: Reservation,
 }
 
 impl AsRef<[u8]> for Held {
@@ -128,7 +128,7 @@ mod tests {
     /// A connection cannot use all the memory, and frees its memory when the last byte is sent.
     #[test]
     fn there_is_room_for_each_and_for_all() {
-        let rooms = Rooms::new(800_000);
+        let rooms = ResponseBudgets::new(800_000);
         let (one, other) = (rooms.connection(), rooms.connection());
         let place = one.try_take(60_000).unwrap();
         assert!(place.fits(60_000) && !place.fits(60_001));

@@ -25,8 +25,8 @@ const PROGRESS: Duration = Duration::from_secs(5);
 /// The maximum number of finished reports that wait to be counted. Above it, the threads wait.
 const WAITING: usize = 64;
 
-/// The seeds of a hunt, and the number of threads.
-pub(crate) struct Hunt<'a> {
+/// The seeds of a search, and the number of threads.
+pub(crate) struct SeedSearch<'a> {
     pub(crate) from: u64,
     pub(crate) count: u64,
     pub(crate) jobs: u64,
@@ -43,7 +43,7 @@ struct Sum {
     failed: u64,
 }
 
-impl Hunt<'_> {
+impl SeedSearch<'_> {
     pub(crate) fn run(&self) -> io::Result<u8> {
         trial::report_on_panic(self.dir.to_owned());
         let next = AtomicU64::new(0);

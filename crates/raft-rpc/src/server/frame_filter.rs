@@ -17,7 +17,7 @@ use crate::authority::repair;
 
 /// A socket that repairs the headers of calls for h2.
 #[derive(Debug)]
-pub(super) struct Heads<T> {
+pub(super) struct FrameFilter<T> {
     socket: T,
     /// Number of bytes that pass unchanged before the next frame begins.
     through: usize,
@@ -71,7 +71,7 @@ enum Head<'a> {
     Complete { length: usize, block: Cow<'a, [u8]> },
 }
 
-impl<T> Heads<T> {
+impl<T> FrameFilter<T> {
     pub(super) fn new(socket: T, cancelled: Cancelled) -> Self {
         let (held, ready) = (BytesMut::new(), BytesMut::new());
         Self { socket, through: PREFACE, held, ready, cancelled, frame_count: 0 }
@@ -209,7 +209,7 @@ impl Cancelled {
     }
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for Heads<T> {
+impl<T: AsyncRead + Unpin> AsyncRead for FrameFilter<T> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -265,7 +265,7 @@ mod tests {
     async fn read(sent: &[u8], piece: usize, buffer: usize) -> (Vec<u8>, Vec<u32>) {
         let (mut client, server) = tokio::io::duplex(piece);
         let cancelled = Cancelled::default();
-        let mut heads = Heads::new(server, cancelled.clone());
+        let mut filter = FrameFilter::new(server, cancelled.clone());
         let writing = async move {
             client.write_all(sent).await.unwrap();
             drop(client);
@@ -273,7 +273,7 @@ mod tests {
         let reading = async {
             let (mut all, mut part) = (Vec::new(), vec![0; buffer]);
             loop {
-                match heads.read(&mut part).await.unwrap() {
+                match filter.read(&mut part).await.unwrap() {
                     0 => return all,
                     read => all.extend_from_slice(&part[..read]),
                 }

@@ -16,7 +16,7 @@ use tower::Service as _;
 
 use crate::Received;
 use crate::body::{Incoming, pump};
-use crate::room::{Place, Room};
+use crate::response_budget::{Reservation, ResponseBudget};
 
 /// The compression of a call's messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +60,7 @@ pub(super) async fn serve(
     mut routes: Routes,
     (mut head, body): (Parts, impl Future<Output = Result<Incoming, Status>>),
     mut respond: SendResponse<Bytes>,
-    (room, until): (Room, Option<Instant>),
+    (room, until): (ResponseBudget, Option<Instant>),
 ) {
     if Encoding::of(&head.headers) == Encoding::Identity {
         // Most clients accept compressed responses without needing them. A client that wants them
@@ -85,7 +85,7 @@ pub(super) async fn serve(
     };
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.
-    let place = head.extensions.remove::<Place>();
+    let place = head.extensions.remove::<Reservation>();
     correct_code(&mut head.headers);
     let is_over = http_body::Body::is_end_stream(&body);
     let stream = respond.send_response(Response::from_parts(head, ()), is_over);

@@ -7,7 +7,7 @@ use crate::rng::Rng;
 
 /// The faults to come, and the faults that have happened.
 #[derive(Default)]
-pub(super) struct Trouble {
+pub(super) struct IoFaults {
     /// The number of changes until every further change fails, because the power is about to go.
     fuse: Option<u64>,
     /// Set if the next sync of a file fails. The value says whether the unwritten data stays
@@ -20,7 +20,7 @@ pub(super) struct Trouble {
     /// The number of bytes that still fit.
     room: Option<u64>,
     /// The operation that failed first, if any has failed for another reason than a full disk.
-    struck: Option<Blow>,
+    struck: Option<IoFault>,
     /// Whether an operation has failed because the disk was full.
     ran_full: bool,
     /// Whether syncs report success and do nothing.
@@ -29,7 +29,7 @@ pub(super) struct Trouble {
 
 /// The kind of a failed operation.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Blow {
+enum IoFault {
     /// A sync of a file.
     Sync,
     /// Any other operation.
@@ -44,7 +44,7 @@ pub struct Flip {
     bits: u8,
 }
 
-impl Trouble {
+impl IoFaults {
     /// Cancels all further faults, except a lack of space.
     pub(super) fn calm(&mut self) {
         *self = Self { lies: self.lies, room: self.room, ..Self::default() };
@@ -54,7 +54,7 @@ impl Trouble {
     pub(super) fn change(&mut self) -> io::Result<()> {
         match &mut self.fuse {
             Some(0) => {
-                self.struck.get_or_insert(Blow::Other);
+                self.struck.get_or_insert(IoFault::Other);
                 return Err(io::Error::other("the power is failing"));
             }
             Some(left) => *left -= 1,
@@ -68,11 +68,11 @@ impl Trouble {
         Self::count(&mut self.read, &mut self.struck)
     }
 
-    fn count(left: &mut Option<u64>, struck: &mut Option<Blow>) -> io::Result<()> {
+    fn count(left: &mut Option<u64>, struck: &mut Option<IoFault>) -> io::Result<()> {
         match left {
             Some(0) => {
                 *left = None;
-                struck.get_or_insert(Blow::Other);
+                struck.get_or_insert(IoFault::Other);
                 Err(input_output())
             }
             Some(left) => {
@@ -110,7 +110,7 @@ impl Trouble {
     pub(super) fn sync(&mut self) -> Option<bool> {
         let fails = self.sync.take();
         if fails.is_some() {
-            self.struck.get_or_insert(Blow::Sync);
+            self.struck.get_or_insert(IoFault::Sync);
         }
         fails
     }
@@ -124,60 +124,60 @@ pub(super) fn input_output() -> io::Error {
 impl SimDisk {
     /// Makes all later syncs report success without doing anything.
     pub fn lie(&self) {
-        self.state().trouble.lies = true;
+        self.state().io_faults.lies = true;
     }
 
     /// Lets this many more changes and syncs succeed, and fails all later changes and syncs.
     pub fn light_fuse(&self, changes: u64) {
-        self.state().trouble.fuse = Some(changes);
+        self.state().io_faults.fuse = Some(changes);
     }
 
     /// Makes the next sync of a file fail. The disk then treats the unwritten data as written, as
     /// operating systems do: no later sync makes it durable. If `stays` is set, the data can be
     /// read until the power fails. Later syncs of other writes succeed.
     pub fn fail_next_sync(&self, stays: bool) {
-        self.state().trouble.sync = Some(stays);
+        self.state().io_faults.sync = Some(stays);
     }
 
     /// Makes one change of a file or a name fail after this many successful changes.
     pub fn fail_change(&self, after: u64) {
-        self.state().trouble.change = Some(after);
+        self.state().io_faults.change = Some(after);
     }
 
     /// Makes one read fail after this many successful reads.
     pub fn fail_read(&self, after: u64) {
-        self.state().trouble.read = Some(after);
+        self.state().io_faults.read = Some(after);
     }
 
     /// Limits the free space to this many bytes, or removes the limit.
     pub fn limit(&self, room: Option<u64>) {
-        self.state().trouble.room = room;
+        self.state().io_faults.room = room;
     }
 
     /// Whether the changes allowed by [`Self::light_fuse`] are used up.
     pub fn is_burnt(&self) -> bool {
-        self.state().trouble.fuse == Some(0)
+        self.state().io_faults.fuse == Some(0)
     }
 
     /// Whether the first operation that failed since the last [`Self::calm`] was a sync of a file.
     pub fn sync_has_failed(&self) -> bool {
-        self.state().trouble.struck == Some(Blow::Sync)
+        self.state().io_faults.struck == Some(IoFault::Sync)
     }
 
     /// Whether an operation has failed since the last [`Self::calm`] for another reason than a full
     /// disk.
     pub fn has_failed(&self) -> bool {
-        self.state().trouble.struck.is_some()
+        self.state().io_faults.struck.is_some()
     }
 
     /// Whether an operation has failed since the last [`Self::calm`] because the disk was full.
     pub fn ran_full(&self) -> bool {
-        self.state().trouble.ran_full
+        self.state().io_faults.ran_full
     }
 
     /// Cancels all further faults, except a lack of space.
     pub fn calm(&self) {
-        self.state().trouble.calm();
+        self.state().io_faults.calm();
     }
 
     /// Flips a bit of data that has been durable for a while. No process may have a file open.
