@@ -286,7 +286,7 @@ impl Supervisor {
                 let known = opening.filter(|(id, term, _)| (*id, *term) == (leader, claim.term));
                 let (_, _, end) =
                     *opening.insert(known.unwrap_or((leader, claim.term, claim.last_index)));
-                if view.is_agreed() && 0 < end && view.short_of(end).is_empty() {
+                if view.is_agreed() && end > 0 && view.short_of(end).is_empty() {
                     self.leader = Some((leader, claim.term));
                     self.catch_up.note(&view);
                     problems.extend(self.mark_removed_nodes(&view));

@@ -263,7 +263,7 @@ impl Flow {
             self.chunks.pop_front();
         }
         self.bytes.drain(..given);
-        if self.bytes.is_empty() && CHUNK_MAX < self.bytes.capacity() {
+        if self.bytes.is_empty() && self.bytes.capacity() > CHUNK_MAX {
             self.bytes = VecDeque::new();
         }
         Tally::subtract(&self.shared.tally.bytes_held_now, given);

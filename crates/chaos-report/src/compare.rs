@@ -296,7 +296,7 @@ impl Figure {
         verdict: Trend,
     ) -> Self {
         let [before, after] = both;
-        let both = before.filter(|before| 0 < *before).zip(after);
+        let both = before.filter(|before| *before > 0).zip(after);
         let change = both.map(|(before, after)| real(after) / real(before) - 1.0);
         let verdict =
             if change.is_none() && verdict != Trend::TooFew { Trend::NotCompared } else { verdict };

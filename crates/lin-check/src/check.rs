@@ -137,7 +137,7 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
     }
     // Even if each key is linearizable, a range may have seen its keys at different instants.
     let across = history.operations().iter().filter(|operation| is_range(operation)).count();
-    if !undecided.is_empty() || 0 < across {
+    if !undecided.is_empty() || across > 0 {
         return (Verdict::Undecided { keys: undecided, across }, None);
     }
     let certificate = Certificate::merged(history, &orders);

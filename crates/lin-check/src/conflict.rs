@@ -25,7 +25,7 @@ pub(crate) fn conflict<M: Model>(
 ) -> Vec<usize> {
     // With many calls, less precise answers make the search fast, because only few of the
     // unanswered calls matter then.
-    let short = if MANY < calls.len() { blocked_in_short::<M>(calls, budget) } else { None };
+    let short = if calls.len() > MANY { blocked_in_short::<M>(calls, budget) } else { None };
     let vague = if short.is_some() { vaguer::<M>(calls) } else { Vec::new() };
     let (calls, blocked) = match short {
         Some(blocked) => (&vague[..], blocked),
@@ -42,7 +42,7 @@ pub(crate) fn conflict<M: Model>(
     // If an answer is needed for the contradiction now, it is also needed later, when fewer answers
     // are left. So one pass with shrinking chunks, down to single calls, is enough.
     let mut chunk = held.len().div_ceil(2);
-    while 0 < chunk {
+    while chunk > 0 {
         let mut start = 0;
         while start < held.len() && !budget.is_spent() {
             let mut fewer = held.clone();

@@ -27,7 +27,7 @@ impl Violation {
     /// contradict each other and the conflict has no write.
     fn origins(&self) -> impl Iterator<Item = &(OpId, Operation)> {
         let only_reads = self.conflict.iter().all(|(_, operation)| operation.left().is_none());
-        let clear = 1 < self.conflict.len() && self.sources.len() <= ORIGINS_MAX;
+        let clear = self.conflict.len() > 1 && self.sources.len() <= ORIGINS_MAX;
         self.sources.iter().filter(move |_| only_reads && clear)
     }
 
@@ -75,7 +75,7 @@ impl Violation {
             operation.outcome == Outcome::Ok(Output::Swapped)
                 && operation.precondition() == precondition
         };
-        if swaps_alike(&last) && 1 < conflict().filter(swaps_alike).count() {
+        if swaps_alike(&last) && conflict().filter(swaps_alike).count() > 1 {
             return String::from(
                 "several swaps replaced the same value, which only one of them can have found",
             );

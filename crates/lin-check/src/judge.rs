@@ -122,7 +122,7 @@ impl fmt::Display for Judgement {
         if self.verdict.is_pass() {
             write!(f, ", proven by {}", self.method)?;
         }
-        if let Some(took_effect) = self.counts.took_effect.filter(|_| 0 < unknown_writes) {
+        if let Some(took_effect) = self.counts.took_effect.filter(|_| unknown_writes > 0) {
             let others = unknown_writes - took_effect;
             write!(f, "; {unknown_writes} writes with unknown outcome: ")?;
             write!(f, "{took_effect} took effect, {others} had no effect that a client saw")?;

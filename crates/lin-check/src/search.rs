@@ -160,7 +160,7 @@ impl<'c, M: Model> Search<'c, M> {
     fn run(mut self, budget: &mut Budget) -> Found {
         self.is_new(); // Stores the start, so that the search skips steps that lead back to it.
         let mut cursor = self.lists.next(ANSWERED);
-        while 0 < self.missing {
+        while self.missing > 0 {
             match self.lists.entries[cursor].kind {
                 Kind::Return => {
                     self.first_return = cursor;

@@ -37,7 +37,7 @@ impl Address {
                 return Err(format!("it is written without `{}://`", shown(scheme)));
             }
             let separators = |symbol: char| symbol.is_whitespace() || ",;".contains(symbol);
-            if 1 < text.split(separators).filter(|part| part.contains(':')).count() {
+            if text.split(separators).filter(|part| part.contains(':')).count() > 1 {
                 return Err("there is more than one in it".to_owned());
             }
             let (host, port) = text.rsplit_once(':').ok_or(example)?;
@@ -71,14 +71,14 @@ pub(crate) fn check_host(host: &str) -> Result<(), String> {
             .map_err(|_error| format!("`{}` is not an IPv6 address", shown(inside)));
     }
     // A single colon is more likely to stand before a port.
-    if host.starts_with('[') || 1 < host.matches(':').count() {
+    if host.starts_with('[') || host.matches(':').count() > 1 {
         return Err("an IPv6 address goes in brackets, as in [::1]:7001".to_owned());
     }
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
     if !host.bytes().all(plain) {
         return Err(format!("`{}` is not a host", shown(host)));
     }
-    if HOST_LEN_MAX < host.len() {
+    if host.len() > HOST_LEN_MAX {
         let len = host.len();
         return Err(format!("a host of {len} bytes, and no name has more than {HOST_LEN_MAX}"));
     }

@@ -106,7 +106,7 @@ impl Run {
         if !about.is_file() {
             return Err(unreadable("it is not a file".to_owned()));
         }
-        if REPORT_BYTES_MAX < about.len() {
+        if about.len() > REPORT_BYTES_MAX {
             return Err(unreadable("it is too large for a report".to_owned()));
         }
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(error.to_string()))?;
@@ -191,9 +191,9 @@ impl Comparison {
         let note = |(name, run): (&str, &Run)| {
             let undone = run.failed + run.unknown + run.dropped;
             let count = grouped(undone);
-            (0 < undone).then(|| format!("in the {name} run, {count} operations did not succeed"))
+            (undone > 0).then(|| format!("in the {name} run, {count} operations did not succeed"))
         };
-        let is_unsafe = 0 < after.damage().unwrap_or(0) || show_lost_entries(&after.forgotten);
+        let is_unsafe = after.damage().unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
         let doubts = named.into_iter().filter_map(doubt).collect();
         let notes = named.into_iter().filter_map(note).collect();
         Ok(Self { rows, noise, notes, doubts, is_unsafe })
@@ -232,7 +232,7 @@ impl Comparison {
     #[doc(hidden)]
     #[must_use]
     pub fn without_zeros(mut self) -> Self {
-        self.rows.retain(|row| 0.0 < row.before || 0.0 < row.after);
+        self.rows.retain(|row| row.before > 0.0 || row.after > 0.0);
         self
     }
 

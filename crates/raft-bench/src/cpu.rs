@@ -143,7 +143,7 @@ mod tests {
     #[test]
     fn this_process_has_a_line_of_its_own() {
         let me = Process::of(u64::from(std::process::id())).expect("it runs");
-        assert!(0 < me.born);
+        assert!(me.born > 0);
         let again = Process::of(me.pid).expect("it still runs");
         assert!(again.born == me.born && me.used <= again.used);
         assert!(Process::of(u64::MAX).is_none());

@@ -235,7 +235,7 @@ impl Etcd {
             let position = reader.unwrap_or_else(|| self.current.load(Ordering::Relaxed));
             let node = &self.nodes[position];
             attempts += 1;
-            if 1 < attempts {
+            if attempts > 1 {
                 self.tally.retry();
             }
             let attempt_ends = ends.min(Instant::now() + self.options.attempt_timeout);

@@ -212,7 +212,7 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
     }
     let never = || Kept::No(format!("{} operations did not succeed", grouped(undone)));
     match point {
-        Point::Max | Point::Mean if 0 < undone => Err(never()),
+        Point::Max | Point::Mean if undone > 0 => Err(never()),
         Point::Max => Ok(latency.max),
         Point::Mean => Ok(latency.mean),
         Point::Quantile(place) => {

@@ -99,8 +99,8 @@ pub(crate) fn bins(nanos: &Histogram<u64>) -> Vec<Bin> {
         Bin { from_us: from, to_us: to, count }
     });
     let bins: Vec<Bin> = bins.collect();
-    let first = bins.iter().position(|bin| 0 < bin.count).unwrap_or(0);
-    let last = bins.iter().rposition(|bin| 0 < bin.count).map_or(0, |last| last + 1);
+    let first = bins.iter().position(|bin| bin.count > 0).unwrap_or(0);
+    let last = bins.iter().rposition(|bin| bin.count > 0).map_or(0, |last| last + 1);
     bins.get(first..last).map(<[Bin]>::to_vec).unwrap_or_default()
 }
 

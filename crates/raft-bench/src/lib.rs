@@ -207,7 +207,7 @@ impl Plan {
     fn check_for_etcd(&self) -> Result<(), InvalidPlan> {
         let mix = &self.shape.mix;
         let unknown = [Kind::Append, Kind::Propose].into_iter().find(|kind| mix.has(*kind));
-        let streams = (1 < self.pipeline).then_some("--pipeline");
+        let streams = (self.pipeline > 1).then_some("--pipeline");
         if let Some(name) = unknown.map(Kind::name).or(streams) {
             return Err(InvalidPlan::NotOfEtcd(name));
         }

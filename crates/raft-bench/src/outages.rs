@@ -163,7 +163,7 @@ impl OutageTracker {
         self.close(now, before, self.leader_term, true);
         self.ok += 1;
         self.waiting = self.waiting.saturating_sub(1);
-        self.since = (0 < self.waiting).then_some(now);
+        self.since = (self.waiting > 0).then_some(now);
         self.idle_since = self.since.is_none().then_some(now);
         self.since_ok = SinceOk::Nothing;
         (self.first_fault, self.first_new_term, self.faults) = (None, None, 0);
@@ -198,7 +198,7 @@ impl OutageTracker {
     ) {
         let Some(since) = self.since else { return };
         let length = now.saturating_duration_since(since);
-        let between_two = 0 < self.ok && done;
+        let between_two = self.ok > 0 && done;
         if between_two {
             self.between.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
         } else if self.since_ok == SinceOk::OnlyRefusals {
@@ -258,7 +258,7 @@ impl OutageTracker {
     /// available in them is unknown.
     pub(crate) fn unasked(&self) -> impl Iterator<Item = Duration> {
         let usual = Duration::from_nanos(self.idle.value_at_quantile(0.5));
-        let usual = if IDLES_MIN <= self.idle.len() { usual } else { Duration::ZERO };
+        let usual = if self.idle.len() >= IDLES_MIN { usual } else { Duration::ZERO };
         let min = (usual * OUTAGE_TIMES).max(self.gap_min);
         self.idles.iter().map(|(_, length)| *length).filter(move |length| min <= *length)
     }

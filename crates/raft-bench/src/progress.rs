@@ -91,7 +91,7 @@ impl RunState {
                 .leader_term()
                 .map(|leader_term| (leader_term.leader, leader_term.term)),
             silence,
-            recent: row.filter(|row| 0 < row.ok).map(|row| [row.p50, row.p99, row.max]),
+            recent: row.filter(|row| row.ok > 0).map(|row| [row.p50, row.p99, row.max]),
             slots,
             ending: self.stop.is_cancelled(),
             reading_back,

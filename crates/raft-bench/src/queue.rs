@@ -181,7 +181,7 @@ mod tests {
     async fn an_operation_that_was_due_for_too_long_is_dropped() {
         let queue = late(|due| Due { patience: 9 * SECOND, ..due });
         let (at, dropped) = take(&queue).await.unwrap();
-        assert!(SECOND <= at, "{at:?}");
+        assert!(at >= SECOND, "{at:?}");
         assert_eq!(u128::from(dropped), at.as_micros());
     }
 

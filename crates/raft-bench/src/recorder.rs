@@ -193,7 +193,7 @@ impl Recorder {
     /// Records the log index of a linearizable answer. `before` is the highest known index at the
     /// time of the request. A lower index proves that the cluster has started a new log.
     pub(crate) fn index(&mut self, now: Instant, before: u64, index: u64) {
-        if 0 < index && index < before && self.forgotten.len() < MESSAGES_MAX {
+        if index > 0 && index < before && self.forgotten.len() < MESSAGES_MAX {
             let at = now.saturating_duration_since(self.started).as_secs_f64();
             self.forgotten
                 .push(format!("at {at:.1} s the log was at index {index}, after index {before}"));

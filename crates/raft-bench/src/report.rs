@@ -175,7 +175,7 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
         let what = if has_lost_entries { "DATA LOSS" } else { "SESSION LOST" };
         writeln!(out, "  {what}: {sign}")?;
     }
-    if 0 < summary.dropped {
+    if summary.dropped > 0 {
         let dropped = grouped(summary.dropped);
         writeln!(out, "  {dropped} dropped: no worker was free in time to send them")?;
     }
@@ -190,7 +190,7 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
 
 /// The successful operations that changed nothing or found nothing.
 fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
-    if 0 < summary.duplicates {
+    if summary.duplicates > 0 {
         let writes = if summary.duplicates == 1 { "write was" } else { "writes were" };
         writeln!(
             out,
@@ -198,7 +198,7 @@ fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
             grouped(summary.duplicates)
         )?;
     }
-    for OpSummary { op, in_vain, ok, .. } in summary.ops.iter().filter(|op| 0 < op.in_vain) {
+    for OpSummary { op, in_vain, ok, .. } in summary.ops.iter().filter(|op| op.in_vain > 0) {
         let what = if *op == "get" { "found no value" } else { "found another value" };
         writeln!(out, "  {} of {} {op}s {what}", grouped(*in_vain), grouped(*ok))?;
     }
@@ -290,7 +290,7 @@ fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
         )?;
     }
     let more = summary.failovers.len().saturating_sub(LINES_MAX);
-    if 0 < more { writeln!(out, "  and {more} more") } else { Ok(()) }
+    if more > 0 { writeln!(out, "  and {more} more") } else { Ok(()) }
 }
 
 fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
@@ -303,7 +303,7 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     writeln!(out, "{:>8}{:>8}{:>11}", "max", "mean", "n")?;
     let mut hidden = 0;
-    for op in summary.ops.iter().filter(|op| 0 < op.latency_us.count) {
+    for op in summary.ops.iter().filter(|op| op.latency_us.count > 0) {
         let undone = summary.undone(op);
         latency_row(out, op.op, &op.latency_us, undone)?;
         let quantiles = op.latency_us.quantiles();
@@ -316,7 +316,7 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
             (" service", op.service_us),
         ];
         for (name, latency) in views {
-            if let Some(latency) = latency.filter(|it| 0 < it.count && *it != op.latency_us) {
+            if let Some(latency) = latency.filter(|it| it.count > 0 && *it != op.latency_us) {
                 latency_row(out, name, &latency, 0)?;
             }
         }
@@ -325,10 +325,10 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
         writeln!(out, "  waited for a free worker, before the first attempt")?;
         latency_row(out, "", &lag, 0)?;
     }
-    if let Some(trip) = summary.empty_trip_us.filter(|trip| 0 < trip.count) {
+    if let Some(trip) = summary.empty_trip_us.filter(|trip| trip.count > 0) {
         latency_row(out, "round trip", &trip, 0)?;
     }
-    if 0 < hidden {
+    if hidden > 0 {
         let hidden = grouped(hidden);
         writeln!(out, "  -  this value is among the {hidden} operations that did not succeed")?;
     }
@@ -358,7 +358,7 @@ fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> 
             write!(out, "{:>8}", "-")?;
             continue;
         }
-        let carried = VALUES_ABOVE_MIN <= as_float(latency.count) * above;
+        let carried = as_float(latency.count) * above >= VALUES_ABOVE_MIN;
         let mark = if carried { "" } else { "~" };
         write!(out, "{:>8}", format!("{mark}{}", three_digits(value)))?;
     }
@@ -389,7 +389,7 @@ fn gaps(
     }
     writeln!(out, "\n{title} without a failover")?;
     writeln!(out, "            at       length     leader        term")?;
-    if LINES_MAX < gaps.len() {
+    if gaps.len() > LINES_MAX {
         gaps.sort_by_key(|gap| std::cmp::Reverse(gap.length));
         gaps.truncate(LINES_MAX);
         gaps.sort_by_key(|gap| gap.at);
@@ -405,7 +405,7 @@ fn gaps(
         writeln!(out, "  {at:>12}{length:>13}     {leaders:<12}  {terms}")?;
     }
     let left_out = all - gaps.len();
-    if 0 < left_out {
+    if left_out > 0 {
         writeln!(out, "  the {LINES_MAX} longest; {left_out} shorter ones left out")?;
     }
     Ok(())
@@ -423,7 +423,7 @@ fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
                 kind => kind.replace('_', " "),
             };
             let item = format!("  {} {what}", grouped(*count));
-            if 76 < line.len() + item.len() {
+            if line.len() + item.len() > 76 {
                 writeln!(out, "{line}")?;
                 line.clear();
             }
@@ -450,17 +450,17 @@ fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> f
         // An overwritten value cannot be checked, and a repeated put leaves no trace.
         writeln!(out, "verify the last acknowledged write to each of {checked} keys: {lost} lost")?;
     }
-    if 0 < summary.warmup_writes {
+    if summary.warmup_writes > 0 {
         writeln!(out, "  {} of these writes are from the warm-up", grouped(summary.warmup_writes))?;
     }
-    if 0 < verdict.reads {
+    if verdict.reads > 0 {
         let (reads, wrong) = (grouped(verdict.reads), grouped(verdict.wrong_reads));
         writeln!(out, "verify {reads} reads: {wrong} stale or wrong")?;
     }
-    if 0 < *unknown_applied {
+    if *unknown_applied > 0 {
         writeln!(out, "  applied writes with an unknown outcome: {}", grouped(*unknown_applied))?;
     }
-    if 0 < *unexpected {
+    if *unexpected > 0 {
         writeln!(out, "  unexpected writes or keys: {}", grouped(*unexpected))?;
     }
     for finding in &verdict.findings {

@@ -73,7 +73,7 @@ impl Pulse {
     pub(crate) fn slept(&mut self, now: Instant, slept: Duration) {
         let more = slept.saturating_sub(self.slept);
         self.slept = slept;
-        if STALL_MIN <= more {
+        if more >= STALL_MIN {
             self.note(now, more, true);
         }
     }

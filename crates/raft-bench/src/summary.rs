@@ -521,7 +521,7 @@ fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)])
     let raw = recorder.intervals.sum(tally.kind, |_| true);
     let latency_us = Latency::of(&raw);
     let usual = raw.value_at_quantile(0.5);
-    let closed = tally.service.is_none() && 0 < usual;
+    let closed = tally.service.is_none() && usual > 0;
     let is_steady = |slice: &Interval| {
         let (from, to) = (slice.at, slice.at + slice.length);
         unsteady.iter().all(|(begins, ends)| to <= *begins || *ends <= from)
@@ -592,7 +592,7 @@ mod tests {
         let (raw, corrected) = shown(OpError::Unknown("no answer".into()));
         assert!(raw < 1_100, "{raw}");
         let p50 = ms(corrected.p50 / 1000);
-        assert!((ms(2000)..ms(3000)).contains(&p50) && 5000 < corrected.count, "{corrected:?}");
+        assert!((ms(2000)..ms(3000)).contains(&p50) && corrected.count > 5000, "{corrected:?}");
         let (_, corrected) = shown(OpError::Refused("too large".into()));
         assert_eq!(corrected.count, 100, "that was an answer");
     }

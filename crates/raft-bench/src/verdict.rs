@@ -30,7 +30,7 @@ impl Summary {
             (Verdict::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
             (Verdict::Interrupted, self.interrupted),
             (Verdict::Inconclusive, shows_nothing),
-            (Verdict::NotAllDone, 0 < self.failed + self.unknown + self.dropped),
+            (Verdict::NotAllDone, self.failed + self.unknown + self.dropped > 0),
         ];
         let found = found.into_iter().filter(|(_, happened)| *happened);
         found.map(|(verdict, _)| verdict).max().unwrap_or_default()

@@ -273,7 +273,7 @@ impl<'a> Judge<'a> {
             (Some(Doubt::Unknown), 1..) => verdict.unknown_applied += 1,
             (None, 1..) | (Some(_), 0) => (),
         }
-        if 1 < times {
+        if times > 1 {
             verdict.applied_twice += times - 1;
             verdict.find(|| format!("worker {worker}: write {number} was applied {times} times"));
         }

@@ -69,7 +69,7 @@ impl QueuedWriter {
         state.bytes += text.len() + OVERHEAD;
         state.texts.push_back(text.into());
         // The latest texts are the most useful.
-        while BYTES_MAX < state.bytes && 1 < state.texts.len() {
+        while state.bytes > BYTES_MAX && state.texts.len() > 1 {
             state.take_oldest();
             state.dropped += 1;
         }
@@ -126,7 +126,7 @@ impl Shared {
             let dropped = std::mem::take(&mut state.dropped);
             state.writing = true;
             drop(state);
-            if 0 < dropped {
+            if dropped > 0 {
                 report(dropped);
             }
             // An error is ignored, and the text is lost. A sink that can report an error does so

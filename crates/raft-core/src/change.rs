@@ -82,7 +82,7 @@ impl Node {
         if !target.is_plain() {
             return refused(MembershipRefusal::Senseless);
         }
-        if MEMBERS_MAX < target.len() {
+        if target.len() > MEMBERS_MAX {
             return refused(MembershipRefusal::TooMany);
         }
         // If two leaders each change the membership that they found, without having committed an

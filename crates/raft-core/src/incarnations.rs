@@ -51,7 +51,7 @@ impl Node {
         if message.from == self.config.id {
             return Err(DropReason::FromSelf);
         }
-        if TERM_MAX < message.term {
+        if message.term > TERM_MAX {
             return Err(DropReason::Malformed);
         }
         if self.verified_senders.0.contains(&(message.from, message.incarnation)) {

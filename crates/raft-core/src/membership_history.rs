@@ -63,7 +63,7 @@ impl MembershipHistory {
         let before = self.history.len();
         // The first configuration belongs to a snapshot or is the cluster's first configuration. It
         // is committed and stays.
-        while 1 < self.history.len()
+        while self.history.len() > 1
             && self.history.last().is_some_and(|(since, _)| index <= since.index)
         {
             self.history.pop();

@@ -33,7 +33,7 @@ impl BytesArena {
     /// Joins these parts and stores the result.
     pub fn pack(&mut self, parts: &[&[u8]]) -> Bytes {
         let len = parts.iter().map(|part| part.len()).sum();
-        if SMALL_MAX < len {
+        if len > SMALL_MAX {
             return parts.concat().into();
         }
         if self.block.capacity() < len {

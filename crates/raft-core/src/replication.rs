@@ -234,7 +234,7 @@ impl Node {
         // Fast path. Usually the leader's own disk finishes first, and then no follower holds a new
         // entry yet. With two or more voters, the leader alone cannot commit.
         let by_others = leader.peers.iter().any(|(_, peer)| self.commit < peer.matched);
-        if !by_others && 1 < self.members.active().voters.len() {
+        if !by_others && self.members.active().voters.len() > 1 {
             return;
         }
         let held = quorum::reached(self.members.active(), |id| {
@@ -369,7 +369,7 @@ impl Node {
         // old message. Only a conflict truncates the log.
         let is_here = |entry: &&Entry| self.log.contains(entry.id);
         let same = entries.iter().take_while(is_here).count();
-        if 0 < same {
+        if same > 0 {
             entries = entries.part(same..usize::MAX);
         }
         if let Some(first) = entries.first()

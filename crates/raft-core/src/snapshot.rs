@@ -276,7 +276,7 @@ impl Node {
         let fits = end.is_some_and(|end| end <= meta.size);
         // No log gets so long. A snapshot with such an index would leave no indexes for later
         // entries.
-        let endless = INDEX_MAX < meta.last.index;
+        let endless = meta.last.index > INDEX_MAX;
         let later = self.hard_state.term < meta.last.term;
         if !fits || endless || later || meta.membership.voters.is_empty() {
             return self.drop_message(from, DropReason::Malformed);

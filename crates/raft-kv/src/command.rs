@@ -173,10 +173,10 @@ impl<'a> CommandRef<'a> {
         };
         match key.map(<[u8]>::len) {
             Some(0) => return Err(InvalidCommand::KeyEmpty),
-            Some(len) if KEY_BYTES_MAX < len => return Err(InvalidCommand::KeyTooLong(len)),
+            Some(len) if len > KEY_BYTES_MAX => return Err(InvalidCommand::KeyTooLong(len)),
             Some(_) | None => (),
         }
-        let too_long = values.iter().flatten().find(|value| VALUE_BYTES_MAX < value.len());
+        let too_long = values.iter().flatten().find(|value| value.len() > VALUE_BYTES_MAX);
         too_long.map_or(Ok(()), |value| Err(InvalidCommand::ValueTooLong(value.len())))
     }
 }

@@ -249,7 +249,7 @@ impl Store {
     fn append(&mut self, key: &[u8], data: &[u8]) -> Reply {
         let old = self.pairs.get(key).map_or(&[][..], |value| value);
         let len = old.len() + data.len();
-        if VALUE_BYTES_MAX < len {
+        if len > VALUE_BYTES_MAX {
             return Reply::Invalid(InvalidCommand::ValueTooLong(len).to_string());
         }
         let value = Bytes::from([old, data].concat());
@@ -275,7 +275,7 @@ impl Store {
         for (key, value) in self.pairs.range::<_, Key>((start, end)) {
             let key = key.as_slice();
             size += key.len() + value.len();
-            if limit <= pairs.len() || (RANGE_BYTES_MAX < size && !pairs.is_empty()) {
+            if limit <= pairs.len() || (size > RANGE_BYTES_MAX && !pairs.is_empty()) {
                 return Answer::Pairs { pairs, more: true };
             }
             pairs.push((Bytes::copy_from_slice(key), value.clone()));

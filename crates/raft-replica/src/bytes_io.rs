@@ -37,7 +37,7 @@ pub(crate) fn put_bytes(sink: &mut dyn Write, bytes: &[u8]) -> io::Result<()> {
 pub(crate) fn get_bytes(source: &mut dyn Read) -> io::Result<Bytes> {
     let mut left = get_u64(source)?;
     let mut bytes = Vec::new();
-    while 0 < left {
+    while left > 0 {
         let piece = left.min(PIECE);
         let before = bytes.len() as u64;
         (&mut *source).take(piece).read_to_end(&mut bytes)?;

@@ -117,7 +117,7 @@ impl Checks {
     ) {
         if self.is_point(index) {
             let state = state();
-            if OWN_MAX <= self.own.len() {
+            if self.own.len() >= OWN_MAX {
                 self.own.pop_front();
             }
             self.own.push_back((index, state));

@@ -351,7 +351,7 @@ impl DiskFile for RealFile {
     }
 
     fn has_other_names(&self) -> io::Result<bool> {
-        Ok(1 < link_count(&self.0)?)
+        Ok(link_count(&self.0)? > 1)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {

@@ -160,7 +160,7 @@ impl Identity {
     }
 
     fn encode(&self, level: u32) -> Vec<u8> {
-        let version = if 1 < level { VERSION_WITH_LEVEL } else { VERSION };
+        let version = if level > 1 { VERSION_WITH_LEVEL } else { VERSION };
         let mut bytes = Vec::new();
         bytes.extend_from_slice(&MAGIC);
         bytes.extend_from_slice(&version.to_le_bytes());

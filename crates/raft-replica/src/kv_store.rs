@@ -26,7 +26,7 @@ impl StateMachine for KvStore {
     const NAME: &'static str = "raft-kv";
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
-        if SMALL_MAX < command.len() {
+        if command.len() > SMALL_MAX {
             self.0.apply_and_keep(command)
         } else {
             self.0.apply_bytes(command)

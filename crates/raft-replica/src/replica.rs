@@ -148,7 +148,7 @@ impl<S: StateMachine> Replica<S> {
         let mut log_time = LogTime::default();
         log_time.follow(node.now(), state.sessions.clock_ms());
         let marked = node.snapshot().cloned();
-        let founds = LEVEL_OF_RULES <= founded_at && node.last().index == Index(0);
+        let founds = founded_at >= LEVEL_OF_RULES && node.last().index == Index(0);
         let founds_with = if founds { state.machine.version() } else { 1 };
         Self {
             founding: Founding::of(&node),
@@ -245,10 +245,10 @@ impl<S: StateMachine> Replica<S> {
         Request { token, kind }: Request,
     ) -> Proposal {
         let level = self.level_of_log();
-        let client = if LEVEL_OF_NAMES <= level { client } else { Owner::ANONYMOUS };
+        let client = if level >= LEVEL_OF_NAMES { client } else { Owner::ANONYMOUS };
         let content = match kind {
             RequestKind::OpenSession => {
-                let id = (2 <= level).then(|| self.random.next());
+                let id = (level >= 2).then(|| self.random.next());
                 Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id, client }
             }
             RequestKind::Command { session, command } => {

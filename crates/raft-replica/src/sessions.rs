@@ -134,7 +134,7 @@ impl Sessions {
     /// taken.
     pub(crate) fn open(&mut self, owner: &Owner, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
         let table = &mut self.table;
-        if SESSIONS_MAX <= table.open.len()
+        if table.open.len() >= SESSIONS_MAX
             && let Some(ended) = table.displaced_by(owner).and_then(|id| table.open.remove(&id))
         {
             self.kept.end(&ended);
@@ -182,7 +182,7 @@ impl Sessions {
             return verdict;
         }
         let is_crowded = self.table.is_limited && self.kept.is_crowded(session.answers.len());
-        if ANSWERS_MAX <= session.answers.len() || is_crowded {
+        if session.answers.len() >= ANSWERS_MAX || is_crowded {
             return Verdict::Refused(Refused::Overloaded);
         }
         Verdict::New
@@ -266,7 +266,7 @@ impl Table {
         put_u64(sink, self.open.len() as u64)?;
         for (&id, session) in &self.open {
             put_u64(sink, id)?;
-            if LEVEL_OF_NAMES <= level {
+            if level >= LEVEL_OF_NAMES {
                 put_bytes(sink, session.owner.name())?;
             }
             put_u64(sink, session.ttl_ms)?;
@@ -292,7 +292,7 @@ impl Table {
 impl Sessions {
     /// Reads the sessions that [`Table::write_to`] has written, in the format of this level.
     pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
-        let (is_limited, has_owners) = (1 < level, LEVEL_OF_NAMES <= level);
+        let (is_limited, has_owners) = (level > 1, level >= LEVEL_OF_NAMES);
         let (clock_ms, swept_ms) = (get_u64(source)?, get_u64(source)?);
         let mut sessions = Self::default();
         let mut open = BTreeMap::new();

@@ -60,7 +60,7 @@ mod tests {
                 for rank in 0..members {
                     let places = places(1000, rank, members, start);
                     let steps: Vec<u64> = places.windows(2).map(|pair| pair[1] - pair[0]).collect();
-                    assert!(places[0] - start <= 1000 && 250 <= places[0] - start, "{places:?}");
+                    assert!(places[0] - start <= 1000 && places[0] - start >= 250, "{places:?}");
                     assert!(steps.iter().all(|step| (250..=1000).contains(step)), "{steps:?}");
                     assert!(steps[2..].iter().all(|&step| step == 1000), "{steps:?}");
                     settled.push(places[10] % 1000);

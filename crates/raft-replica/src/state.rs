@@ -169,7 +169,7 @@ impl<S: StateMachine> State<S> {
     /// Sets the level. Sets the cluster's id too, if the cluster has none.
     pub(crate) fn set_level(&mut self, level: u32, cluster_id: u64) {
         self.level = level;
-        if 1 < level {
+        if level > 1 {
             self.sessions.limit();
             if self.cluster_id == 0 {
                 self.cluster_id = cluster_id;
@@ -219,9 +219,9 @@ impl<S: StateMachine> State<S> {
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         };
         let (applied, hash) = (get_log_id(source)?, get_u64(source)?);
-        let cluster_id = if 1 < format { get_u64(source)? } else { 0 };
-        let rules = if LEVEL_OF_RULES <= format { get_u64(source)? } else { 1 };
-        if LEVEL_OF_NAMES <= format {
+        let cluster_id = if format > 1 { get_u64(source)? } else { 0 };
+        let rules = if format >= LEVEL_OF_RULES { get_u64(source)? } else { 1 };
+        if format >= LEVEL_OF_NAMES {
             machine_name::check::<S>(&get_bytes(source)?)?;
         }
         let mut state = Self {
@@ -273,13 +273,13 @@ impl<I: Image> StateImage<I> {
         put_u64(sink, self.level.into())?;
         put_log_id(sink, self.applied)?;
         put_u64(sink, self.hash)?;
-        if 1 < self.level {
+        if self.level > 1 {
             put_u64(sink, self.cluster_id)?;
         }
-        if LEVEL_OF_RULES <= self.level {
+        if self.level >= LEVEL_OF_RULES {
             put_u64(sink, self.rules.into())?;
         }
-        if LEVEL_OF_NAMES <= self.level {
+        if self.level >= LEVEL_OF_NAMES {
             put_bytes(sink, self.machine_name.as_bytes())?;
         }
         self.sessions.write_to(sink, self.level)?;

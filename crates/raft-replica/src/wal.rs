@@ -320,7 +320,7 @@ impl Wal {
     }
 
     fn writes_large_frames(&self) -> bool {
-        LARGE_FRAME <= self.frame.len()
+        self.frame.len() >= LARGE_FRAME
     }
 
     /// Takes the result of the job that [`Wal::prepare`] returned.

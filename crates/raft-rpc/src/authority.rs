@@ -73,7 +73,7 @@ fn put_text(text: &[u8], out: &mut Vec<u8>) {
     } else {
         out.push(0x7f);
         length -= first_max;
-        while 0x80 <= length {
+        while length >= 0x80 {
             out.push(0x80 | u8::try_from(length & 0x7f).expect("it has seven bits"));
             length >>= 7;
         }

@@ -104,8 +104,8 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for BatchingSocket<T> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let mut batch = self.batch();
-        let is_long = COPIED_MAX < bytes.len();
-        if is_long || BATCH_MAX < batch.unsent.len() + bytes.len() {
+        let is_long = bytes.len() > COPIED_MAX;
+        if is_long || batch.unsent.len() + bytes.len() > BATCH_MAX {
             ready!(batch.poll_send(context))?;
         }
         if is_long {

@@ -36,7 +36,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for ReadAhead<T> {
     ) -> Poll<io::Result<()>> {
         let Self { stream, ahead, more } = &mut *self;
         if ahead.is_empty() {
-            if !*more || CHUNK <= buffer.remaining() {
+            if !*more || buffer.remaining() >= CHUNK {
                 let read = Pin::new(stream).poll_read(context, buffer);
                 *more = read.is_ready() && buffer.remaining() == 0;
                 if !*more {

@@ -99,7 +99,7 @@ impl Reservation {
 
     /// Whether a response of this size needs to reserve memory.
     pub(crate) fn is_needed(bytes: usize) -> bool {
-        SMALL_MAX < bytes
+        bytes > SMALL_MAX
     }
 
     /// Returns the same bytes, which keep the memory reserved until their last part is dropped.

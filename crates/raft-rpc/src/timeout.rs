@@ -15,7 +15,7 @@ pub struct Received(pub Instant);
 pub fn timeout_of(headers: &HeaderMap) -> Option<Duration> {
     let value = headers.get("grpc-timeout")?.to_str().ok()?;
     let (digits, unit) = value.split_at_checked(value.len().checked_sub(1)?)?;
-    if digits.is_empty() || 8 < digits.len() || !digits.bytes().all(|digit| digit.is_ascii_digit())
+    if digits.is_empty() || digits.len() > 8 || !digits.bytes().all(|digit| digit.is_ascii_digit())
     {
         return None;
     }

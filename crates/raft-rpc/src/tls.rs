@@ -266,7 +266,7 @@ impl Parts {
             }
         }
         // The other end would close the connection before this process could read the reason.
-        if CHAIN_BYTES_MAX < chain.certificates.iter().map(|it| it.len() + 5).sum::<usize>() {
+        if chain.certificates.iter().map(|it| it.len() + 5).sum::<usize>() > CHAIN_BYTES_MAX {
             let why = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed ones";
             return Err(Certificate(why.to_owned()));
         }

@@ -25,7 +25,7 @@ impl Backoff {
 
     /// The next pause of a client that has lost its leader.
     pub(crate) fn pause_for_election(&mut self) -> Duration {
-        if SHORT_PAUSES <= self.short {
+        if self.short >= SHORT_PAUSES {
             return self.pause();
         }
         self.short += 1;

@@ -201,7 +201,7 @@ impl Client {
         within: Duration,
         abandoned: impl Future<Output = ()>,
     ) -> Result<Applied, ClientError> {
-        if COMMAND_BYTES_MAX < command.len() {
+        if command.len() > COMMAND_BYTES_MAX {
             let why =
                 format!("the command has {} bytes, more than a server accepts", command.len());
             return Err(ClientError::out_of_bounds(why));

@@ -281,7 +281,7 @@ fn problem_of_follower(
         let new = followers.map(|report| report.node_id).collect();
         return Some(Problem::NewDirectories { new, old: vec![id], last_index: node.last_index });
     }
-    let is_empty = node.last_index == 0 && 0 < leader.commit_index;
+    let is_empty = node.last_index == 0 && leader.commit_index > 0;
     let cause = if is_empty { Cause::DirectoryReplaced } else { Cause::Unknown };
     if !is_empty && let Some(acknowledged) = lost_entries(node, leader, leader_before) {
         let last_index = node.last_index;
@@ -289,7 +289,7 @@ fn problem_of_follower(
     }
     let peer = leader.peers.iter().find(|peer| peer.id == id);
     let silence = peer.map_or(Duration::ZERO, |peer| Duration::from_millis(peer.heard_ms));
-    if SILENCE_MAX < silence {
+    if silence > SILENCE_MAX {
         // If a node has another data directory, its messages reach the leader, and the leader drops
         // them.
         let cause = if leader.messages_dropped == 0 { Cause::NoConnection } else { cause };
@@ -303,7 +303,7 @@ fn problem_of_follower(
     let (applied, committed) = (node.applied_index, leader.commit_index);
     let receives = node_before.snapshot_bytes_received < node.snapshot_bytes_received;
     let cause = if receives { Cause::ReceivesSnapshot } else { cause };
-    (has_committed_nothing && 0 < leader_before.commit_index || makes_no_progress)
+    (has_committed_nothing && leader_before.commit_index > 0 || makes_no_progress)
         .then_some(Problem::Stuck { node: id, applied, committed, cause })
 }
 

@@ -142,7 +142,7 @@ impl Link {
 
     /// Whether a node has ever answered at this address.
     pub(crate) fn was_reached(&self) -> bool {
-        (0..self.slots.len()).any(|slot| 0 < self.lock(slot).number)
+        (0..self.slots.len()).any(|slot| self.lock(slot).number > 0)
     }
 
     /// Whether a request to this address has failed, and no node has ever answered there.

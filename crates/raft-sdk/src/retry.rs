@@ -119,7 +119,7 @@ impl RetryState {
         let nobody = undecided && !reasons.by_addr.is_empty() && !faults.any(FaultKind::is_answer);
         let kind = match nobody {
             // There was a leader, and it took a request. So the cluster is not missing.
-            true if 0 < self.timeouts && reasons.have(FaultKind::TimedOut) => FailedKind::Unserved,
+            true if self.timeouts > 0 && reasons.have(FaultKind::TimedOut) => FailedKind::Unserved,
             true => FailedKind::NoCluster,
             false => kind,
         };

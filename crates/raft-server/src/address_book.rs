@@ -183,7 +183,7 @@ impl SharedAddressBook {
             return;
         }
         self.now.send_if_modified(|address_book| {
-            if STRANGERS_MAX <= address_book.known.len() && !address_book.known.contains_key(&id) {
+            if address_book.known.len() >= STRANGERS_MAX && !address_book.known.contains_key(&id) {
                 return false;
             }
             let known = address_book.known.entry(id).or_default();

@@ -277,7 +277,7 @@ fn id_from_environment() -> Result<NodeId, Failure> {
         let hint = format!("set --id or RAFT_ID. {DEV}");
         return Err(Failure { error: "--id is missing".to_owned(), hint: Some(hint) });
     }
-    let id = text.to_str().and_then(|text| text.parse().ok()).filter(|&id| 0 < id);
+    let id = text.to_str().and_then(|text| text.parse().ok()).filter(|&id| id > 0);
     id.map(NodeId).ok_or_else(|| Failure {
         error: format!("RAFT_ID is `{}`, which is not the id of a node", text.display()),
         hint: Some("an id is a whole number, from 1 on".to_owned()),
@@ -287,7 +287,7 @@ fn id_from_environment() -> Result<NodeId, Failure> {
 /// Parses `N=HOST:PORT`.
 fn way_to(text: &str) -> Result<(NodeId, String), String> {
     let (id, address) = text.split_once('=').ok_or("the format is N=HOST:PORT")?;
-    let id = id.parse().ok().filter(|&id| 0 < id);
+    let id = id.parse().ok().filter(|&id| id > 0);
     let id = id.ok_or("the id of a node must come before the `=`")?;
     raft_api::address::check(address)?;
     Ok((NodeId(id), address.to_owned()))

@@ -231,9 +231,9 @@ impl<S: StateMachine> Driver<S> {
     /// its processor can do, which also delays its heartbeats.
     fn note_length(&self, before: Instant) {
         let length = self.clock.now().since(before);
-        if TURN_LONG <= length {
+        if length >= TURN_LONG {
             tracing::warn!(node = %self.me, ms = length.as_millis(), "the main thread was busy, so heartbeats may be late");
-        } else if TURN_NOTABLE <= length {
+        } else if length >= TURN_NOTABLE {
             tracing::debug!(node = %self.me, ms = length.as_millis(), "the main thread was busy");
         }
     }

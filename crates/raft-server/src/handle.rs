@@ -335,7 +335,7 @@ impl Handle {
         let is_there = |bytes: &Semaphore| cost <= bytes.available_permits();
         let has_bytes =
             is_there(&self.bytes) || (cost <= SMALL_MAX && is_there(&self.bytes_of_small));
-        0 < self.requests.capacity() && has_bytes
+        self.requests.capacity() > 0 && has_bytes
     }
 
     /// The memory that the requests in progress may use.

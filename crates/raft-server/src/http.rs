@@ -185,7 +185,7 @@ async fn listen(node: NodeId, address: &str) -> Listeners {
                 }
                 return listener;
             }
-            Err(error) if !said && SAY_AFTER <= began.elapsed() => {
+            Err(error) if !said && began.elapsed() >= SAY_AFTER => {
                 said = true;
                 tracing::warn!(
                     %node, address, %error,

@@ -178,7 +178,7 @@ impl FaultInjector for Laboratory {
 
     fn writes_back(&self) -> bool {
         let chance = f64::from_bits(self.writeback.load(Ordering::Relaxed));
-        0.0 < chance && guard(&self.rng).random_bool(chance)
+        chance > 0.0 && guard(&self.rng).random_bool(chance)
     }
 
     fn draw(&self, bound: u64) -> u64 {

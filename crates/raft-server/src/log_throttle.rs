@@ -25,7 +25,7 @@ impl<K: Ord> LogThrottle<K> {
     fn may_at(&self, key: K, now: Instant) -> bool {
         let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
         passed.retain(|_, at| now.saturating_duration_since(*at) < PAUSE);
-        if passed.contains_key(&key) || KEYS_MAX <= passed.len() {
+        if passed.contains_key(&key) || passed.len() >= KEYS_MAX {
             return false;
         }
         passed.insert(key, now);

@@ -106,7 +106,7 @@ impl Sink for BufferSink {
         if buffer.full {
             return;
         }
-        if BUFFER_MAX < buffer.bytes.len().saturating_add(bytes.len()) {
+        if buffer.bytes.len().saturating_add(bytes.len()) > BUFFER_MAX {
             buffer.full = true;
             let file = self.0.path.display();
             tracing::error!(%file, "stopped recording: the disk of the recording is too slow");
@@ -114,7 +114,7 @@ impl Sink for BufferSink {
         }
         let before = buffer.bytes.len();
         buffer.bytes.extend_from_slice(bytes);
-        if before < FLUSH_BYTES && FLUSH_BYTES <= buffer.bytes.len() {
+        if before < FLUSH_BYTES && buffer.bytes.len() >= FLUSH_BYTES {
             self.0.changed.notify_all();
         }
     }

@@ -54,7 +54,7 @@ pub(crate) fn run<S: StateMachine>(
             }
             let bytes = store.resumed_bytes() - resumed;
             let has_stored = done.as_ref().is_ok_and(|done| done.full().is_none());
-            let has_grown = 0 < received || done.as_ref().is_ok_and(|done| done.built().is_some());
+            let has_grown = received > 0 || done.as_ref().is_ok_and(|done| done.built().is_some());
             let was_full = budget.snapshot_needs_space();
             if !has_stored || has_grown {
                 budget.note_space(!has_stored);

@@ -173,7 +173,7 @@ impl<S: StateMachine> Writer<S> {
             self.stages.fsync.record_between(from, ended);
         }
         let length = ended.saturating_duration_since(began);
-        if WRITE_NOTABLE <= length {
+        if length >= WRITE_NOTABLE {
             tracing::debug!(ms = length.as_millis(), "a write to the log was slow");
         }
         match written {

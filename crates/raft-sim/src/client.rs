@@ -163,12 +163,12 @@ impl Client {
             }
             Task::Operation(operation) => {
                 // A node that has not answered may have executed the operation.
-                operation.perhaps |= 0 < operation.attempts;
+                operation.perhaps |= operation.attempts > 0;
                 let repeatable = operation.input == Input::Get || self.session.is_some();
                 if operation.give_up_us <= around.now_us || (operation.perhaps && !repeatable) {
                     return self.give_up(around);
                 }
-                if 0 < operation.attempts {
+                if operation.attempts > 0 {
                     around.sometimes.hit(Mark::Retried);
                     self.target = self.rng.pick(&self.nodes);
                 }

@@ -256,7 +256,7 @@ pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
 /// then.
 pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploration {
     const LOOK: usize = 10_000;
-    assert!(0 < bounds.nodes && bounds.nodes <= 5, "{} nodes", bounds.nodes);
+    assert!(bounds.nodes > 0 && bounds.nodes <= 5, "{} nodes", bounds.nodes);
     let started = Instant::now();
     let mut search = Search::new(bounds);
     let mut violation = None;

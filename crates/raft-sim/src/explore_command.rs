@@ -101,7 +101,7 @@ impl Explore {
             };
         }
         let report = explore(self.bounds(), |progress| {
-            if PROGRESS <= progress.elapsed.saturating_sub(shown) {
+            if progress.elapsed.saturating_sub(shown) >= PROGRESS {
                 shown = progress.elapsed;
                 // If the output is closed, the exploration continues. Writing the result reports
                 // the error.

@@ -265,7 +265,7 @@ impl Host {
         if replica.node().membership().is_joint() {
             env.witness.sometimes.hit(Mark::OpenedJoint);
         }
-        if 0 < report.snapshot.0 && report.snapshot < report.last {
+        if report.snapshot.0 > 0 && report.snapshot < report.last {
             env.witness.sometimes.hit(Mark::OpenedOnSnapshot);
         }
         let view = View { id: self.id, life: self.life, replica };

@@ -66,7 +66,7 @@ impl fmt::Display for MessageLine<'_> {
 fn ids(entries: &[Entry]) -> String {
     let mut ids: Vec<_> =
         entries.iter().take(NAMED_MAX).map(|entry| entry.id.to_string()).collect();
-    if NAMED_MAX < entries.len() {
+    if entries.len() > NAMED_MAX {
         ids.push(format!("and {} more", entries.len() - NAMED_MAX));
     }
     ids.join(" ")

@@ -102,10 +102,10 @@ impl Mutants {
             return Ok(VIOLATED);
         }
         writeln!(out, "without a bug, the same {longest} seeds have no violation")?;
-        if 0 < survivors {
+        if survivors > 0 {
             writeln!(out, "bugs not found: {survivors}")?;
         }
-        Ok(u8::from(0 < survivors))
+        Ok(u8::from(survivors > 0))
     }
 
     fn find(&self, copy: &Copy, bug: &str, finder: &Finder) -> io::Result<Option<Discovery>> {

@@ -118,7 +118,7 @@ impl Network {
                 *cuts -= 1;
             }
         }
-        self.cut.retain(|_, cuts| 0 < *cuts);
+        self.cut.retain(|_, cuts| *cuts > 0);
     }
 
     /// All links between this side and the other nodes.

@@ -265,7 +265,7 @@ impl Scenario {
     /// Draws a machine with a slow disk, and clients that leave it no pause. Most seeds have none.
     fn draw_slow_machine(&mut self) {
         let mut rng = Rng::stream(self.seed, "slow machine");
-        if 3 <= self.nodes && self.write_us.1 <= 5_000 && rng.chance(150) {
+        if self.nodes >= 3 && self.write_us.1 <= 5_000 && rng.chance(150) {
             self.slow_machine = rng.between(1, self.nodes);
             self.think_us = self.think_us.min(20_000);
         }
@@ -323,7 +323,7 @@ impl Scenario {
     /// requests than the cluster can process before they time out, and this never ends.
     fn is_fit_for_many(&self) -> bool {
         let core = &self.template.core;
-        8 <= core.append_entries_max && (8 << 10) <= core.append_bytes_max
+        core.append_entries_max >= 8 && (8 << 10) <= core.append_bytes_max
     }
 
     /// A quiet world: three nodes, a client, no faults, and limits that are never reached. A plan

@@ -90,7 +90,7 @@ impl SeedSearch<'_> {
                     trial::reduce(report.seed, &violation.to_string(), self.dir)?;
                 }
             }
-            if PROGRESS <= shown.elapsed() || sum.done == self.count {
+            if shown.elapsed() >= PROGRESS || sum.done == self.count {
                 shown = Instant::now();
                 self.progress(&mut out, &sum, started)?;
             }
@@ -124,7 +124,7 @@ impl SeedSearch<'_> {
         }
         let texts: Vec<_> = missing.into_iter().map(Mark::text).collect();
         writeln!(out, "not tested, because it never happened: {}", texts.join(", "))?;
-        Ok(u8::from(MEETS_ALL <= self.count))
+        Ok(u8::from(self.count >= MEETS_ALL))
     }
 }
 

@@ -84,9 +84,9 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
     /// actions.
     fn drop_acts(&mut self) {
         let mut stretch = self.best.acts.len();
-        while 0 < stretch {
+        while stretch > 0 {
             let mut end = self.best.acts.len();
-            while 0 < end {
+            while end > 0 {
                 let start = end.saturating_sub(stretch);
                 let mut plan = self.best.clone();
                 drop(plan.acts.drain(start..end));

@@ -53,7 +53,7 @@ impl Word for Span {
         let fault = || format!("invalid time `{word}`: expected seconds, such as 1.250000");
         let (seconds, rest) = word.split_once('.').unwrap_or((word, "0"));
         let digits = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
-        if !digits(seconds) || !digits(rest) || 6 < rest.len() {
+        if !digits(seconds) || !digits(rest) || rest.len() > 6 {
             return Err(fault());
         }
         let micros: u64 = format!("{rest:0<6}").parse().expect("six digits are a number");

@@ -141,7 +141,7 @@ impl World {
             };
             self.happen(event)?;
             self.happened += 1;
-            if HAPPENINGS_MAX < self.happened {
+            if self.happened > HAPPENINGS_MAX {
                 let what = format!("the run has not ended after {HAPPENINGS_MAX} events");
                 return Err(Violation::named("every run ends")(what));
             }

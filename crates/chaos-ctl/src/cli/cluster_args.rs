@@ -201,7 +201,7 @@ fn move_ports(yaml: &mut Value, config: &ClusterConfig, offset: u16) -> Result<(
     runner.insert("logs".into(), Mapping::from_iter([("dir".into(), "logs".into())]).into());
     // The new file is in another directory. So a relative path to the server would no longer be
     // valid.
-    if let Some(bin) = config.runner.bin.as_ref().filter(|bin| 1 < bin.components().count()) {
+    if let Some(bin) = config.runner.bin.as_ref().filter(|bin| bin.components().count() > 1) {
         runner.insert("bin".into(), bin.display().to_string().into());
     }
     let nodes = root.get_mut("nodes").and_then(Value::as_sequence_mut);

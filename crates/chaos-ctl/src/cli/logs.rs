@@ -42,7 +42,7 @@ impl LogsArgs {
     pub(super) async fn run(self) -> Result<Verdict, Failure> {
         let mut sources = self.sources()?;
         let mut output = Output::stdout();
-        let prefixed = 1 < sources.len();
+        let prefixed = sources.len() > 1;
         for source in &mut sources {
             let lines = source.fresh_lines().unwrap_or_default();
             for line in lines.iter().skip(lines.len().saturating_sub(self.lines)) {

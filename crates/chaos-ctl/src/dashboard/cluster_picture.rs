@@ -201,7 +201,7 @@ impl ClusterPicture {
             acts.extend(["kill leader", "pause leader"]);
             acts.extend(self.has_proxies.then_some("partition leader"));
         }
-        acts.extend((self.has_proxies && 2 < self.nodes.len()).then_some("partition minority"));
+        acts.extend((self.has_proxies && self.nodes.len() > 2).then_some("partition minority"));
         let is_broken = self.nodes.values().any(|it| matches!(it.state, "down" | "paused"));
         acts.extend((is_broken || !self.faults.is_empty()).then_some("heal all"));
         acts

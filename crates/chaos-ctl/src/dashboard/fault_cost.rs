@@ -175,7 +175,7 @@ mod tests {
         BenchProgress {
             mono_us: end_ms * 1000,
             length_us: 100_000,
-            writes: u64::from(0 < pause_ms.0),
+            writes: u64::from(pause_ms.0 > 0),
             gap_us: pause_ms.0 * 1000,
             gap_end_us: pause_ms.1 * 1000,
             waiting_us: waiting_ms * 1000,

@@ -102,7 +102,7 @@ impl ClientLogs {
             zero_us: now_us.saturating_sub(elapsed_us),
         });
         self.before = Some(PreviousReport { elapsed_us, failed, unknown, ..before });
-        let length_us = elapsed_us.checked_sub(before.elapsed_us).filter(|it| 0 < *it)?;
+        let length_us = elapsed_us.checked_sub(before.elapsed_us).filter(|it| *it > 0)?;
         let per_s = line.ops_per_s + if other.reading_back { 0 } else { other.ops_per_s };
         Some(LoadSample {
             mono_us: before.zero_us + elapsed_us,
@@ -137,7 +137,7 @@ impl GrowingLog {
             tracing::debug!(%error, path = %self.path.display(), "could not be read");
         }
         let Some(end) = self.rest.iter().rposition(|byte| *byte == b'\n') else {
-            if READ_MAX < self.rest.len() as u64 {
+            if self.rest.len() as u64 > READ_MAX {
                 self.rest.clear();
             }
             return Vec::new();

@@ -38,7 +38,7 @@ pub(super) struct LoadTotal {
 impl LoadTotal {
     /// Whether any load generator has reported.
     pub(super) fn has_benches(&self) -> bool {
-        0 < self.end_us
+        self.end_us > 0
     }
 
     /// Adds the progress of a bench. Returns a sample as soon as it contains all load generators.

@@ -67,8 +67,8 @@ impl StallTimeout {
             sleep(STALL_MAX / 5).await;
             let handed = self.handed_us.load(Ordering::Relaxed);
             let since = Duration::from_micros(monotonic_us().saturating_sub(handed));
-            let stalls = handed != 0 && STALL_MAX < since;
-            let late = !self.reads_events.load(Ordering::Relaxed) && ANSWER_MAX < begun.elapsed();
+            let stalls = handed != 0 && since > STALL_MAX;
+            let late = !self.reads_events.load(Ordering::Relaxed) && begun.elapsed() > ANSWER_MAX;
             if stalls || late {
                 return;
             }
@@ -253,7 +253,7 @@ async fn whole(mut body: Incoming) -> Option<Vec<u8>> {
     let mut all = Vec::new();
     while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
         let data = frame.ok()?.into_data().unwrap_or_default();
-        if WISH_BYTES_MAX < all.len() + data.len() {
+        if all.len() + data.len() > WISH_BYTES_MAX {
             return None;
         }
         all.extend_from_slice(&data);

@@ -58,7 +58,7 @@ impl fmt::Display for Summary {
             let roles = self.kills.iter().map(|(role, count)| format!("{count} {role}"));
             write!(f, " ({})", roles.collect::<Vec<_>>().join(", "))?;
         }
-        if 0 < self.pauses {
+        if self.pauses > 0 {
             write!(f, ", {}", counted(self.pauses, "pause"))?;
         }
         if let Some((median, longest)) = self.election_times() {

@@ -89,7 +89,7 @@ fn flip_in(dir: &Path, lot: u64) -> io::Result<Option<String>> {
     // A crash can tear the end of the last batch, and recovery truncates it. Damage before the end
     // always counts as corruption.
     let end = u64::try_from(used / 2).unwrap_or(0);
-    let Some(span) = end.checked_sub(HEAD).filter(|span| 0 < *span) else { return Ok(None) };
+    let Some(span) = end.checked_sub(HEAD).filter(|span| *span > 0) else { return Ok(None) };
     let chosen = usize::try_from(HEAD + lot % span).unwrap_or_default();
     // Zeros between frames only fill sectors. A flipped bit there would have no effect.
     let place =

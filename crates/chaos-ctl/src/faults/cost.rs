@@ -110,7 +110,7 @@ pub(super) struct StateBefore {
 impl StateBefore {
     /// Whether there were enough writes to measure an outage.
     fn has_load(&self) -> bool {
-        STEPS_MIN <= self.progress.steps
+        self.progress.steps >= STEPS_MIN
     }
 }
 
@@ -138,7 +138,7 @@ impl MeasuredFault {
         }
         let is_normal = progress.silence() <= 3 * self.before.progress.longest;
         let lasted = self.before.began.elapsed();
-        EFFECT_MAX <= lasted && (is_normal && has_leader || !can_elect || OUTAGE_MAX <= lasted)
+        lasted >= EFFECT_MAX && (is_normal && has_leader || !can_elect || lasted >= OUTAGE_MAX)
     }
 }
 

@@ -148,7 +148,7 @@ impl FaultInjector {
         let Undo::Disks(faults) = undo else { return };
         let Some(UnneededSpace { lasts, gives_up }) = faults.unneeded else { return };
         faults.note(&ledgers);
-        if faults.effects.values().any(|count| 0 < count.total) {
+        if faults.effects.values().any(|count| count.total > 0) {
             faults.unneeded = None;
             *ends = Some(Instant::now() + lasts);
         } else {

@@ -49,7 +49,7 @@ impl FaultInjector {
         let ended = self.cut_power(&record.nodes, Some(downtime), view).await?;
         count_kills(record, &ended)?;
         for disk in self.ledgers(&record.nodes).into_values() {
-            self.has_dropped_data |= 0 < disk.unsynced_bytes;
+            self.has_dropped_data |= disk.unsynced_bytes > 0;
             record.count("unsynced bytes dropped", disk.unsynced_bytes);
             record.count("unsynced names dropped", disk.unsynced_names);
             record.count("disks that held back what was not synced", 1);

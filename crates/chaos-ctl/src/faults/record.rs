@@ -102,7 +102,7 @@ impl FaultRecord {
 
     /// Adds to a counter of the evidence. Zero is ignored.
     pub(crate) fn count(&mut self, what: &'static str, more: u64) {
-        if 0 < more {
+        if more > 0 {
             *self.evidence.entry(what).or_default() += more;
         }
     }

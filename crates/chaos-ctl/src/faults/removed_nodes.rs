@@ -85,7 +85,7 @@ impl FaultInjector {
                     self.supervisor.journal().record(&Event::Told { node, after_us });
                     self.removed[place].told = Some(Told::by(status));
                 }
-                (None, _) if TOLD_MAX < removed.since.elapsed() => {
+                (None, _) if removed.since.elapsed() > TOLD_MAX => {
                     let what = format!(
                         "{} did not know after {TOLD_MAX:?} that it was removed",
                         removed.node
@@ -93,19 +93,19 @@ impl FaultInjector {
                     return Err(Failure::new(Verdict::NotRecovered, what));
                 }
                 (Some(told), Some(status)) if told.is_refuted_by(status) => {
-                    if TOLD_MAX < removed.since.elapsed() {
+                    if removed.since.elapsed() > TOLD_MAX {
                         let what =
                             format!("{id} still starts elections {TOLD_MAX:?} after its removal");
                         return Err(Failure::new(Verdict::NotRecovered, what));
                     }
                     self.removed[place].told = Some(Told::by(status));
                 }
-                (Some(told), Some(_)) if WATCHED < told.since.elapsed() => {
+                (Some(told), Some(_)) if told.since.elapsed() > WATCHED => {
                     self.supervisor.retire(removed.node).await?;
                     self.removed.remove(place);
                     continue;
                 }
-                (Some(told), None) if TOLD_MAX < told.since.elapsed() => {
+                (Some(told), None) if told.since.elapsed() > TOLD_MAX => {
                     let what = format!("{} does not answer after it was removed", removed.node);
                     return Err(Failure::new(Verdict::Inconclusive, what));
                 }

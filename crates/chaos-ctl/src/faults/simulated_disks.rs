@@ -128,7 +128,7 @@ impl SimulatedDisks {
         self.ledger(node).is_some_and(|ledger| {
             generation <= ledger.generation
                 && ledger.syncs_running == 0
-                && 0 < ledger.unsynced_bytes
+                && ledger.unsynced_bytes > 0
         })
     }
 
@@ -170,7 +170,7 @@ impl Ledger {
 /// counters are better evidence than its log, which may be incomplete.
 fn ended_by_failed_sync(place: &Path, exit: &Exit) -> bool {
     let ledger = Ledger::read(place).filter(|ledger| ledger.pid == exit.identity.pid);
-    exit.status.code() == Some(1) && ledger.is_some_and(|ledger| 0 < ledger.syncs_failed)
+    exit.status.code() == Some(1) && ledger.is_some_and(|ledger| ledger.syncs_failed > 0)
 }
 
 #[cfg(test)]

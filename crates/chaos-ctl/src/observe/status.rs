@@ -257,7 +257,7 @@ impl View {
             |status: &StatusResponse| status.leader_id == leader.0 && status.term == claim.term;
         let voices = self.answers().filter(|(_, status)| follows(status)).count();
         let nodes = self.nodes.keys().filter(|id| !self.is_removed(**id)).count();
-        0 < claim.commit_index && nodes < 2 * voices
+        claim.commit_index > 0 && nodes < 2 * voices
     }
 
     /// Whether all nodes answered and agree on the leader. Removed nodes must answer, but need not
@@ -328,7 +328,7 @@ impl CatchUp {
 
     /// Takes in the answers of a view.
     pub(crate) fn note(&mut self, view: &View) {
-        let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|it| 0 < *it);
+        let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|it| *it > 0);
         for (id, status) in view.answers() {
             let node = self.nodes.entry(id).or_default();
             let goal = node.goal.or(commit);

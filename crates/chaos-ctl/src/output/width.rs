@@ -30,8 +30,8 @@ impl TextWidth {
 
     fn of_output(output: impl AsFd) -> Self {
         let terminal = rustix::termios::tcgetwinsize(output).ok();
-        let terminal = terminal.map(|size| usize::from(size.ws_col)).filter(|it| 0 < *it);
-        let variable = || std::env::var("COLUMNS").ok()?.parse().ok().filter(|it| 0 < *it);
+        let terminal = terminal.map(|size| usize::from(size.ws_col)).filter(|it| *it > 0);
+        let variable = || std::env::var("COLUMNS").ok()?.parse().ok().filter(|it| *it > 0);
         Self { columns: terminal.or_else(variable) }
     }
 

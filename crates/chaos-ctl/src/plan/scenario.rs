@@ -239,7 +239,7 @@ impl Scenario {
     /// All faults that can take place.
     pub(crate) fn faults(&self) -> impl Iterator<Item = &Fault> {
         let random = self.random.iter().flat_map(|random| &random.faults);
-        random.filter(|step| 0 < step.weight).chain(&self.schedule).map(|step| &step.fault)
+        random.filter(|step| step.weight > 0).chain(&self.schedule).map(|step| &step.fault)
     }
 
     /// Whether the scenario plans no fault.

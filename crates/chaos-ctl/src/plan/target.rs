@@ -219,7 +219,7 @@ impl FromStr for Target {
                 let parts = list.split(',').map(str::trim);
                 let ids = parts.map(|part| {
                     let digits = part.strip_prefix('n').unwrap_or(part);
-                    digits.parse::<u64>().ok().filter(|id| 0 < *id).map(NodeId).ok_or_else(|| {
+                    digits.parse::<u64>().ok().filter(|id| *id > 0).map(NodeId).ok_or_else(|| {
                         format!(
                             "`{part}` is not a target: use leader, follower, any, minority, \
                              majority, all, next, or nodes such as 1,3 or n1"

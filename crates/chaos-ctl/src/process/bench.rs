@@ -175,7 +175,7 @@ impl Verify {
     pub(crate) fn damage(&self) -> Option<String> {
         match self {
             Self::Done { lost, applied_twice, unexpected, findings, .. }
-                if 0 < lost + applied_twice + unexpected =>
+                if lost + applied_twice + unexpected > 0 =>
             {
                 let found = findings.first().map_or("", String::as_str);
                 Some(format!(

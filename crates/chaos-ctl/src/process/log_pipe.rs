@@ -79,7 +79,7 @@ async fn next(
         }
         tokio::select! { biased;
             Ok(()) = gate.changed() => (),
-            read = receiver.read(buffer) => return read.ok().filter(|count| 0 < *count),
+            read = receiver.read(buffer) => return read.ok().filter(|count| *count > 0),
         }
     }
 }

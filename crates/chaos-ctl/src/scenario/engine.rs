@@ -242,7 +242,7 @@ impl Engine {
         }
         if !overlap && !healthy && idle {
             let since = *self.waiting.get_or_insert(now);
-            if RECOVERY_MAX < since.elapsed() {
+            if since.elapsed() > RECOVERY_MAX {
                 return Err(not_whole());
             }
         }

@@ -19,7 +19,7 @@ impl Supervisor {
         let nodes = self.members();
         let revision = loop {
             let all = self.revisions().await;
-            let first = all.values().next().copied().filter(|revision| 0 < *revision);
+            let first = all.values().next().copied().filter(|revision| *revision > 0);
             if let Some(first) = first
                 && all.len() == nodes.len()
                 && all.values().all(|other| *other == first)

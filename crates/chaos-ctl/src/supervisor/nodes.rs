@@ -399,7 +399,7 @@ impl Supervisor {
                 }
                 let next_us = self.fault_timer.left_us();
                 self.journal.record(&Event::Healthy { node: id.0, entries, took_us, next_us });
-            } else if expected && !*complained && RETURN_MAX < since.elapsed() {
+            } else if expected && !*complained && since.elapsed() > RETURN_MAX {
                 *complained = true;
                 let text = format!("{id} has not caught up after {RETURN_MAX:?}");
                 self.journal.record(&Event::note(text));

@@ -57,7 +57,7 @@ impl StateComparison {
     fn note(&mut self, view: &View, nodes: usize) {
         if self.floor.is_none() && view.leader().is_some() && view.answers().count() == nodes {
             let commits = view.answers().map(|(_, status)| status.commit_index);
-            self.floor = commits.max().filter(|commit| 0 < *commit);
+            self.floor = commits.max().filter(|commit| *commit > 0);
         }
         for (id, status) in view.answers() {
             self.hashes.record(status);
@@ -135,7 +135,7 @@ impl Supervisor {
         }
         let index = fresh.compared(nodes.len());
         self.compared = ComparisonResult { index, caught_up: fresh.caught_up(&nodes) };
-        if 0 < self.journal.summary().diverged {
+        if self.journal.summary().diverged > 0 {
             return "hash DIFFERS".to_owned();
         }
         match index {
@@ -175,7 +175,7 @@ impl Supervisor {
         self.cluster.signal_all(Signal::SIGCONT);
         let grace = begun + self.cluster.config().runner.stop_grace;
         let mut killed = false;
-        while 0 < self.cluster.running() {
+        while self.cluster.running() > 0 {
             let out_of_patience = self.hurried
                 || tokio::select! { biased;
                     _signal = self.signals.next() => true,
@@ -216,7 +216,7 @@ impl Supervisor {
     /// sooner may only have been slow: the cluster file can contain a short grace period, and a
     /// second signal ends it.
     pub(super) fn record_hung(&mut self, id: NodeId, since: Instant) {
-        if let Some(pid) = self.cluster.pid(id).filter(|_| HANGS_AFTER <= since.elapsed()) {
+        if let Some(pid) = self.cluster.pid(id).filter(|_| since.elapsed() >= HANGS_AFTER) {
             let after_us = micros(since.elapsed());
             self.journal.record(&Event::Hung { node: id.0, pid, after_us });
         }
@@ -258,9 +258,9 @@ fn judge(
     compared: ComparisonResult,
 ) -> Verdict {
     let seen = [
-        (0 < summary.diverged, Verdict::Unsafe),
-        (0 < summary.crashes + summary.hung, Verdict::Crashed),
-        (0 < leftovers, Verdict::Internal),
+        (summary.diverged > 0, Verdict::Unsafe),
+        (summary.crashes + summary.hung > 0, Verdict::Crashed),
+        (leftovers > 0, Verdict::Internal),
         (recovery == Recovery::Late, Verdict::NotRecovered),
         (recovery == Recovery::Healthy && compared.index.is_none(), Verdict::Inconclusive),
         (!compared.caught_up, Verdict::Degraded),

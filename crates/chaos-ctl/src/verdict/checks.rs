@@ -114,7 +114,7 @@ pub(super) fn lost_of(verify: Option<&Verify>) -> Check {
     let how = "after the last fault, every list must contain all its acknowledged writes";
     let (verdict, evidence) = match verify {
         Some(verify @ Verify::Done { checked, lost, unexpected, .. }) => {
-            let bad = 0 < lost + unexpected;
+            let bad = lost + unexpected > 0;
             let words = match verify.damage() {
                 Some(damage) if bad => damage,
                 _ => format!("0 of {} acknowledged writes lost", grouped(*checked)),

@@ -196,7 +196,7 @@ impl ReadBack {
         if self.unread > 0 || keys == 0 {
             return (CheckResult::Unknown, format!("{} keys could not be read back", self.unread));
         }
-        let enough = super::checks::WRITES_MIN <= self.acknowledged;
+        let enough = self.acknowledged >= super::checks::WRITES_MIN;
         (if enough { CheckResult::Pass } else { CheckResult::Unknown }, words)
     }
 }

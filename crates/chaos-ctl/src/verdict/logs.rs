@@ -110,7 +110,7 @@ pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (L
             logs.unread.get_or_insert(format!("{id}: {error}"));
         }
     }
-    logs.agree = placed.values().map(|held| u64::from(1 < held.copies)).sum();
+    logs.agree = placed.values().map(|held| u64::from(held.copies > 1)).sum();
     (logs, Placed(placed))
 }
 

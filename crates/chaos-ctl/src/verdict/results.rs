@@ -164,7 +164,7 @@ impl Coverage {
             }
         }
         let planned: BTreeSet<&'static str> = scenario.faults().map(Fault::kind).collect();
-        let bit = |kind: &str| kinds.get(kind).is_some_and(|tally| 0 < tally.installed);
+        let bit = |kind: &str| kinds.get(kind).is_some_and(|tally| tally.installed > 0);
         let mut not_exercised: Vec<String> = Vec::new();
         for kind in planned.into_iter().filter(|kind| !bit(kind)) {
             let skipped =

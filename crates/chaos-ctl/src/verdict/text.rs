@@ -61,7 +61,7 @@ impl Results {
         let shown = self.faults.iter().take(LINES_MAX);
         lines.extend(shown.map(|fault| width.fold(&self.fault_line(fault), 25)));
         let more = self.faults.len().saturating_sub(LINES_MAX);
-        if 0 < more {
+        if more > 0 {
             lines.push(format!("      and {more} more, in results.json"));
         }
         if self.faults.iter().any(|fault| fault.overtaken) {
@@ -175,7 +175,7 @@ fn load_text(load: &BenchResult) -> String {
     let mut parts = vec![format!("{operations}, {:.0}/s, p50 {p50}, p99 {p99}", load.ops_per_s)];
     parts.extend(missing.map(|(count, what)| format!("{count} {what}")));
     let text = parts.join(", ");
-    match load.schedule_lag_us.as_ref().filter(|lag| LAG_US_MIN <= lag.p50) {
+    match load.schedule_lag_us.as_ref().filter(|lag| lag.p50 >= LAG_US_MIN) {
         Some(lag) => format!(
             "{text}; the clients could not keep the rate: half of the operations waited {} or longer to be sent",
             Shown(lag.p50)

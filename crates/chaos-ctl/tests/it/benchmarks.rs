@@ -141,7 +141,7 @@ fn ours_and_etcd_are_laid_side_by_side() {
     assert_eq!(cells.len(), 3, "{told:#}");
     for cell in cells {
         let rates = cell["figures"]["raft"]["per_s"].as_array().unwrap();
-        assert!(rates.len() == 2 && 0.0 < rates[0].as_f64().unwrap(), "{cell:#}");
+        assert!(rates.len() == 2 && rates[0].as_f64().unwrap() > 0.0, "{cell:#}");
         assert_eq!(cell["figures"]["other build"].is_null(), cell["what"] != "writes", "{cell:#}");
         assert_eq!(cell["figures"]["etcd"].is_null(), cell["what"] == "streams", "{cell:#}");
     }

@@ -132,7 +132,7 @@ fn the_commands_of_the_page_on_the_client_work() {
     let stage = up();
     let bin = built("raft-client");
     let typed = commands("docs/client.md");
-    assert!(8 <= typed.len(), "{typed:?}");
+    assert!(typed.len() >= 8, "{typed:?}");
     for command in typed {
         let child: Child = shell(&stage, bin.parent().unwrap(), &command);
         let output = finish(child);

@@ -361,7 +361,7 @@ fn a_schedule_waits_for_what_is_ordered() {
     let file = stage.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
     let kills = || of_kind(&seen(), "kill").len();
-    wait_for("a first kill by the schedule", || (0 < kills()).then_some(()));
+    wait_for("a first kill by the schedule", || (kills() > 0).then_some(()));
     // The node must stay down even if a random fault has taken it down at the moment.
     let output = stage.run(&["stop", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");

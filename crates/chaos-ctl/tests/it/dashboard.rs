@@ -175,7 +175,7 @@ fn the_page_says_what_a_fault_has_cost() {
 
     browser.text(wide, "button", |first| first == "start a load");
     browser.click(wide, "#load");
-    browser.text(narrow, "#rate", |text| text.parse::<u64>().is_ok_and(|rate| 0 < rate));
+    browser.text(narrow, "#rate", |text| text.parse::<u64>().is_ok_and(|rate| rate > 0));
     browser.text(wide, "#load", |text| text == "stop the load");
     browser.text(narrow, "#state", |text| text.contains(" leads (term "));
     browser.click(narrow, "[data-do=kill][data-target=leader]");

@@ -133,7 +133,7 @@ fn no_line_is_broken_twice() {
             }
         }
     }
-    assert!(50 < pages, "{pages} pages");
+    assert!(pages > 50, "{pages} pages");
 }
 
 /// Tables and examples are not wrapped, so they must fit into 80 columns.

@@ -91,5 +91,5 @@ fn every_type_has_a_name_of_its_own() {
             }
         }
     }
-    assert!(100 < places.len(), "{places:?}");
+    assert!(places.len() > 100, "{places:?}");
 }

@@ -128,7 +128,7 @@ fn the_commands_of_the_readme_work() {
             }
         }
     }
-    assert!(8 <= typed, "the README shows commands");
+    assert!(typed >= 8, "the README shows commands");
     for process in beside {
         signal(&process, Signal::SIGTERM);
         let output = finish(process);

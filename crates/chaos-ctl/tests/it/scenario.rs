@@ -44,7 +44,7 @@ fn expect_pass(output: &Output, results: &Value) {
         assert_eq!(fault["outcome"], "installed", "{fault:#}");
         assert!(!fault["evidence"].as_object().unwrap().is_empty(), "{fault:#}");
     }
-    assert!(100 < results["judgement"]["operations"].as_u64().unwrap(), "{results:#}");
+    assert!(results["judgement"]["operations"].as_u64().unwrap() > 100, "{results:#}");
 }
 
 fn faults(results: &Value) -> Vec<&Value> {
@@ -163,7 +163,7 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
     let (output, results) = scenario(&stage, &["minority-partition", "--rounds", "2"]);
     expect_pass(&output, &results);
     for fault in faults(&results) {
-        assert!(0 < fault["evidence"]["bytes held back"].as_u64().unwrap_or(0), "{fault:#}");
+        assert!(fault["evidence"]["bytes held back"].as_u64().unwrap_or(0) > 0, "{fault:#}");
     }
     expect_nothing_left(&stage);
 }
@@ -466,7 +466,7 @@ fn what_was_not_synced_goes_with_the_power_and_nothing_else() {
     expect_pass(&output, &results);
     let dropped =
         |fault: &&Value| fault["evidence"]["unsynced bytes dropped"].as_u64().unwrap_or(0);
-    assert!(0 < faults(&results).iter().map(dropped).sum::<u64>(), "{results:#}");
+    assert!(faults(&results).iter().map(dropped).sum::<u64>() > 0, "{results:#}");
     expect_nothing_left(&stage);
 }
 

@@ -197,7 +197,7 @@ async fn a_port_that_was_taken_is_told() {
     let thief = listen(lab.proxy);
     lab.listener = Some(listen(lab.target));
     let status = || lab.net.status(LINK).unwrap();
-    eventually("told", || 0 < status().counters.errors).await;
+    eventually("told", || status().counters.errors > 0).await;
     assert!(!status().open);
     assert!(status().trouble.unwrap().starts_with("could not open 127.0.0.1:"));
     let hung = lab.net.shape(LINK, Shape::hang()).await;

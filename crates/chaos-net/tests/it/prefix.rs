@@ -205,5 +205,5 @@ async fn what_arrives_is_a_prefix_of_what_was_sent() {
         let (more, bytes) = run(seed).await;
         (connections, received) = (connections + more, received + bytes);
     }
-    assert!(50 < connections && 1_000_000 < received, "{connections} {received}: too little");
+    assert!(connections > 50 && received > 1_000_000, "{connections} {received}: too little");
 }

@@ -37,7 +37,7 @@ async fn jitter_keeps_the_order() {
         tokio::task::yield_now().await;
     }
     hears(&mut target, &said).await;
-    assert!(0 < lab.counters().chunks_delayed);
+    assert!(lab.counters().chunks_delayed > 0);
 }
 
 /// If the delay is removed, the link delivers the waiting bytes at once.
@@ -104,7 +104,7 @@ async fn rates_bound() {
     hears(&mut other_target, &load).await;
     // 100 kB at 200 kB/s, minus a burst of 20 ms.
     assert!(Duration::from_millis(470) <= begin.elapsed(), "{:?}", begin.elapsed());
-    assert!(0 < lab.counters().chunks_limited);
+    assert!(lab.counters().chunks_limited > 0);
 }
 
 /// Bytes that arrive during a pause wait for its end.

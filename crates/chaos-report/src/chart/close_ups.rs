@@ -87,7 +87,7 @@ fn bars(out: &mut String, window: &Window) {
     for (place, bin) in window.bins.iter().enumerate() {
         put!(path, "V{:.0}h1", HIGH - real(bin.ok) / real(most) * (HIGH - 4.0));
         for (path, count) in not_ok.iter_mut().zip([bin.unknown, bin.failed]) {
-            if 0 < count {
+            if count > 0 {
                 put!(path, "M{place} 0v7h1v-7z");
             }
         }

@@ -28,7 +28,7 @@ struct Plot {
 pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     let points = || all.iter().flat_map(|it| it.points.iter());
     let right = points().map(|point| point.0).fold(10.0, f64::max).log10().ceil().min(9.0);
-    let least = points().map(|point| point.1).filter(|it| 0.0 < *it).fold(f64::MAX, f64::min);
+    let least = points().map(|point| point.1).filter(|it| *it > 0.0).fold(f64::MAX, f64::min);
     let most = points().map(|point| point.1).fold(least.min(1e9), f64::max);
     let (floor, high) = decades(least * 1e3, most * 1e3);
     let names = [

@@ -109,7 +109,7 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
         let (unknown, failed) = (high(bin.ended.unknown), high(bin.ended.failed));
         let bars = [(unknown, STRIP), (failed, STRIP - unknown)];
         for (path, (high, from)) in paths.iter_mut().zip(bars) {
-            if 0.0 < high {
+            if high > 0.0 {
                 put!(path, "M{place} {}v-{}h1v{}z", px(from), px(high), px(high));
             }
         }
@@ -151,7 +151,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
     frame.grid(&lines.collect::<Vec<_>>());
     let value = |bin: &Bin, of: Percentile| of(&bin.latencies);
     let curves: [(&str, Percentile); 3] = [
-        ("max", |it| (0 < it.max_us).then_some(it.max_us)),
+        ("max", |it| (it.max_us > 0).then_some(it.max_us)),
         ("p99", |it| it.quantile(990)),
         ("p50", |it| it.quantile(500)),
     ];

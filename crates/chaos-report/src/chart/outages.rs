@@ -61,7 +61,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
         px(left + WIDE + RIGHT),
         px(bottom + 24.0)
     );
-    if rows.iter().any(|row| MEDIAN_FROM <= row.faults.len()) {
+    if rows.iter().any(|row| row.faults.len() >= MEDIAN_FROM) {
         let right = px(left + WIDE + RIGHT);
         put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
     }
@@ -100,7 +100,7 @@ impl Row<'_> {
             Escaped(&self.name),
             at = px(y)
         );
-        if MEDIAN_FROM <= outages.len() {
+        if outages.len() >= MEDIAN_FROM {
             let (median_us, _) = outages[outages.len() / 2];
             put!(
                 out,

@@ -117,7 +117,7 @@ pub(crate) fn numbers(run: &Run) -> String {
         list(&|bin| quantile(bin, 990)),
         list(&|bin| bin.latencies.max_us)
     );
-    if 0 < history.total.not_ok() {
+    if history.total.not_ok() > 0 {
         let (failed, unknown) = (list(&|bin| bin.ended.failed), list(&|bin| bin.ended.unknown));
         put!(out, ",\"failed\":[{failed}],\"unknown\":[{unknown}]");
     }

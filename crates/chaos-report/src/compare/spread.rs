@@ -49,7 +49,7 @@ pub(super) fn longest(before: &[u64], after: &[u64]) -> Trend {
     }
     let longer = |these: &[u64], others: &[u64]| {
         let most = others.last().copied().unwrap_or_default();
-        OUTAGES_MIN <= these.iter().filter(|it| most < **it).count()
+        these.iter().filter(|it| most < **it).count() >= OUTAGES_MIN
     };
     if longer(after, before) {
         Trend::Worse

@@ -118,7 +118,7 @@ fn agreement(out: &mut String, run: &Run) {
     let read = [seen.ok, seen.failed, seen.unknown];
     let [ok, failed, unknown] = read.map(count);
     let keys = run.results.judgement.as_ref().map_or(0, |it| it.keys);
-    if read[0].checked_sub(told[0]) == Some(keys) && told[1..] == read[1..] && 0 < keys {
+    if read[0].checked_sub(told[0]) == Some(keys) && told[1..] == read[1..] && keys > 0 {
         put!(
             out,
             "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome. These are the numbers of the clients, and {} final reads of all keys.</p>\n",

@@ -11,7 +11,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
         note(out, &why);
     }
     if let Ok(history) = &run.history
-        && 0 < history.outside
+        && history.outside > 0
     {
         let outside = text::counted(history.outside, "operation");
         note(

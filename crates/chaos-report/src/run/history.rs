@@ -169,6 +169,6 @@ impl History {
             last = Some(place);
         }
         let (at, length) = longest;
-        (0 < length).then_some((at * FINE_US, length * FINE_US))
+        (length > 0).then_some((at * FINE_US, length * FINE_US))
     }
 }

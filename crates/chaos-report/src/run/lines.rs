@@ -58,7 +58,7 @@ pub(crate) fn each<T: DeserializeOwned>(
                 return Ok(tally);
             }
         }
-        if !line.ends_with(b"\n") && LINE_BYTES_MAX <= line.len() as u64 {
+        if !line.ends_with(b"\n") && line.len() as u64 >= LINE_BYTES_MAX {
             tally.damaged += 1;
             if reader.skip_until(b'\n').is_err() {
                 return Ok(tally);

@@ -216,7 +216,7 @@ pub const LAG_US_MIN: u64 = 100_000;
 impl Clients {
     /// The median wait before an operation was sent, if the clients could not keep their rate.
     pub(crate) fn notable_lag_us(&self) -> Option<u64> {
-        self.schedule_lag_us.as_ref()?.get("p50")?.filter(|lag_us| LAG_US_MIN <= *lag_us)
+        self.schedule_lag_us.as_ref()?.get("p50")?.filter(|lag_us| *lag_us >= LAG_US_MIN)
     }
 }
 
@@ -227,7 +227,7 @@ const BUSY_PERCENT_MIN: u32 = 15;
 /// processors for the processes of a run: each node and each of the two clients can use one.
 pub fn is_busy(others: u32, cores: usize, nodes: usize) -> bool {
     let free = cores.saturating_mul(100_usize.saturating_sub(others as usize));
-    BUSY_PERCENT_MIN <= others && free < (nodes + 2) * 100
+    others >= BUSY_PERCENT_MIN && free < (nodes + 2) * 100
 }
 
 impl Results {

@@ -97,7 +97,7 @@ fn request(stream: &TcpStream) -> Option<(String, String)> {
     let mut reader = BufReader::new(stream);
     let mut lines = Vec::new();
     let mut line = String::new();
-    while 0 < reader.read_line(&mut line).ok()? && !line.trim().is_empty() {
+    while reader.read_line(&mut line).ok()? > 0 && !line.trim().is_empty() {
         lines.push(std::mem::take(&mut line).to_ascii_lowercase());
     }
     let length = lines.iter().find_map(|line| line.strip_prefix("content-length:"));

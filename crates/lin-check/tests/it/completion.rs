@@ -118,7 +118,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
             kind,
             key,
             fits,
-            answered: 0 < answered,
+            answered: answered > 0,
             takes_effect,
             before_ns,
             after_ns,

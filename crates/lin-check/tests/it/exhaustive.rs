@@ -214,7 +214,7 @@ fn compare(alphabet: &[Letter], count: usize) -> usize {
         }
         Verdict::Undecided { .. } => panic!("out of budget: {operations:#?}"),
     });
-    assert!(0 < passes && 0 < violations, "{passes} passes, {violations} violations");
+    assert!(passes > 0 && violations > 0, "{passes} passes, {violations} violations");
     histories
 }
 
@@ -281,16 +281,16 @@ fn certificates(alphabet: &[Letter], count: usize) -> usize {
                 proven += 1;
             }
         }
-        assert_eq!(0 < proven, brute_force(operations), "{operations:#?}");
+        assert_eq!(proven > 0, brute_force(operations), "{operations:#?}");
         proofs += proven;
         histories += 1;
     });
-    assert!(0 < proofs && proofs < 6 * histories, "{proofs} proofs of {histories} histories");
+    assert!(proofs > 0 && proofs < 6 * histories, "{proofs} proofs of {histories} histories");
     proofs
 }
 
 #[test]
 fn certificates_of_all_histories_of_up_to_three_operations() {
     let proofs: usize = (1..=3).map(|count| certificates(&guesses(), count)).sum();
-    assert!(10_000 < proofs, "{proofs}");
+    assert!(proofs > 10_000, "{proofs}");
 }

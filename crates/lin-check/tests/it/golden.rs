@@ -47,7 +47,7 @@ fn histories_get_the_verdict_they_are_named_for() {
             other => panic!("{name}: neither good nor bad but {other}"),
         }
     }
-    assert!(7 <= good && 13 <= bad, "only {good} good and {bad} bad histories were found");
+    assert!(good >= 7 && bad >= 13, "only {good} good and {bad} bad histories were found");
 }
 
 #[test]

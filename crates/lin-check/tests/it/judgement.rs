@@ -139,7 +139,7 @@ fn a_violation_in_a_long_history_is_told_in_short() {
     for number in 0..2_000_u64 {
         let now_ns = 100 * number;
         let put = history.invoke(Process(1), "x", Input::put(number.to_string()), now_ns);
-        history.ok(put, Output::Put { replaced: 0 < number }, now_ns + 10);
+        history.ok(put, Output::Put { replaced: number > 0 }, now_ns + 10);
         let get = history.invoke(Process(2), "x", Input::Get, now_ns + 20);
         let seen = if number == 1_500 { 1_490 } else { number };
         history.ok(get, value(&seen.to_string()), now_ns + 30);

@@ -74,7 +74,7 @@ fn unknown_writes_that_nobody_saw_cost_little() {
         let lost = Input::put(format!("lost {number}"));
         history.invoke(Process(1_000 + number), "x", lost, 0);
         let put = history.invoke(Process(1), "x", Input::put(format!("{number}")), 0);
-        history.ok(put, Output::Put { replaced: 0 < number }, 0);
+        history.ok(put, Output::Put { replaced: number > 0 }, 0);
         let get = history.invoke(Process(1), "x", Input::Get, 0);
         history.ok(get, value(&format!("{number}")), 0);
     }

@@ -46,11 +46,11 @@ fn tamper(how: &Tampering, operations: &mut Vec<Operation>, order: &mut Vec<OpId
     let (lines, placed) = (operations.len(), order.len());
     match how {
         Tampering::OrderBeyond => order.push(OpId(lines)),
-        Tampering::OrderSwapped(one, other) if 0 < placed => {
+        Tampering::OrderSwapped(one, other) if placed > 0 => {
             order.swap(one.index(placed), other.index(placed));
         }
-        Tampering::OrderShortened(one) if 0 < placed => drop(order.remove(one.index(placed))),
-        Tampering::OrderRepeated(one) if 0 < placed => order.push(order[one.index(placed)]),
+        Tampering::OrderShortened(one) if placed > 0 => drop(order.remove(one.index(placed))),
+        Tampering::OrderRepeated(one) if placed > 0 => order.push(order[one.index(placed)]),
         Tampering::LineRemoved(one) => drop(operations.remove(one.index(lines))),
         Tampering::LinesSwapped(one, other) => {
             operations.swap(one.index(lines), other.index(lines));
@@ -125,7 +125,7 @@ fn the_script_agrees_with_the_judge() {
         seen.set(seen.get() + 1);
     });
     let (proofs, refused) = (proofs.get(), refused.get());
-    assert!(2 < proofs && 2 < refused, "{proofs} proofs, {refused} refused");
+    assert!(proofs > 2 && refused > 2, "{proofs} proofs, {refused} refused");
 }
 
 #[test]

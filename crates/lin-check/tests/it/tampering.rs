@@ -125,7 +125,7 @@ fn the_run_is_proven() {
     let counts = judgement.counts;
     assert_eq!((counts.operations, counts.keys), (4_000, 10));
     let took_effect = counts.took_effect.unwrap();
-    assert!(10 < took_effect && took_effect + 10 < counts.unknown_writes, "{counts:?}");
+    assert!(took_effect > 10 && took_effect + 10 < counts.unknown_writes, "{counts:?}");
 }
 
 #[test]
@@ -179,7 +179,7 @@ fn a_history_with_holes_does_not_pass() {
     };
     // The loss of a read changes no verdict.
     let times = (0..6).filter(|first| noticed(*first)).count();
-    assert!(3 < times, "noticed {times} times of 6");
+    assert!(times > 3, "noticed {times} times of 6");
 }
 
 /// If a recorder exchanges the call and the return, the operation is invalid. If it exchanges the

@@ -82,7 +82,7 @@ fn load_with(
     let storage = file.storage.unwrap_or_default();
     let mut nodes = Vec::new();
     let listed = file.nodes.unwrap_or_default();
-    if MEMBERS_MAX < listed.len() {
+    if listed.len() > MEMBERS_MAX {
         let what =
             format!("{} nodes are more than the {MEMBERS_MAX} a cluster may have", listed.len());
         return Err(source.error(&[Key("nodes"), Item(MEMBERS_MAX)], what));
@@ -151,7 +151,7 @@ pub(super) fn warnings(config: &ClusterConfig) -> Vec<String> {
         let dir = dir.display();
         warnings.push(format!("{dir} is in a directory that is really called `{word}`"));
     }
-    if 1 < count && config.raft.election_timeout.width() < config.raft.heartbeat {
+    if count > 1 && config.raft.election_timeout.width() < config.raft.heartbeat {
         warnings.push(format!(
             "an election timeout of {} is hardly random: nodes may campaign at once, again and \
              again",
@@ -176,7 +176,7 @@ impl ClusterSection {
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
         let begins_well = |name: &str| !name.starts_with(['.', '-']);
         if name.is_empty()
-            || NAME_LEN_MAX < name.len()
+            || name.len() > NAME_LEN_MAX
             || !name.bytes().all(plain)
             || !begins_well(&name)
         {
@@ -417,7 +417,7 @@ fn shell_word(path: &str) -> Option<&str> {
         let name = word[1..].strip_prefix('{').unwrap_or(&word[1..]);
         let end = name.find(|symbol| !is_name(symbol)).unwrap_or(name.len());
         let braces = word.len() - 1 - name.len();
-        (0 < end).then(|| word.get(..1 + 2 * braces + end).unwrap_or(word))
+        (end > 0).then(|| word.get(..1 + 2 * braces + end).unwrap_or(word))
     })
 }
 

@@ -162,7 +162,7 @@ fn deep_nesting_is_refused_at_once() {
     for nested in notations {
         for before in ["", "nodes:\n  ", "nodes: [id: 1]\n---\n"] {
             let (line, _, what, _) = load_err(&format!("{before}{}a", nested.repeat(100_000)));
-            assert_eq!((what.as_str(), 0 < line), (deep, true), "{before}{nested}");
+            assert_eq!((what.as_str(), line > 0), (deep, true), "{before}{nested}");
         }
     }
     let indented: Vec<String> = (0..300).map(|depth| format!("{}a:", " ".repeat(depth))).collect();

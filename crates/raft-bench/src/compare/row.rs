@@ -63,7 +63,7 @@ impl ComparisonRow {
         let gain = if self.unit == Unit::Rate { change } else { -change };
         if gain.abs() <= noise {
             Trend::Same
-        } else if 0.0 < gain {
+        } else if gain > 0.0 {
             Trend::Better
         } else {
             Trend::Worse

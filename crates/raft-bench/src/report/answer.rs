@@ -35,7 +35,7 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     match reads {
         Some(reads) if writes.is_none() => row("outages", outages(reads, "read")),
-        Some(reads) if 0 < reads.outages => row("outages of reads", outages(reads, "read")),
+        Some(reads) if reads.outages > 0 => row("outages of reads", outages(reads, "read")),
         _ => Ok(()),
     }
 }

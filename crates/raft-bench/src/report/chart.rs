@@ -42,7 +42,7 @@ pub(super) fn histogram(out: &mut String, bins: &[Bin], latency: &Latency) -> fm
         if holds(latency.max) {
             marks.push("max");
         }
-        if MARKS_MAX < marks.len() {
+        if marks.len() > MARKS_MAX {
             marks = vec![marks[0], "to", marks[marks.len() - 1]];
         }
         let to = bound(bin.to_us);
@@ -248,7 +248,7 @@ fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize
     for fault in faults.by_ref().take(faults_max) {
         let mut line = format!("< {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
-            if BESIDE <= line.len() + word.len() {
+            if line.len() + word.len() >= BESIDE {
                 lines.push(std::mem::replace(&mut line, " ".to_owned()));
             }
             line.extend([" ", word]);

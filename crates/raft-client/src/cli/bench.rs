@@ -329,7 +329,7 @@ fn warn_of_debug_builds(bench: &Bench, format: Format) {
 }
 
 fn warn_of_replacement(plan: &Plan, format: Format) {
-    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|about| 0 < about.len());
+    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|about| about.len() > 0);
     if let Some(path) = plan.history.as_ref().filter(|path| is_there(path)) {
         let path = path.display();
         say(format, "warning", &format!("*** this run replaces the history in {path} ***"));

@@ -36,7 +36,7 @@ impl Leadership {
         let reports: Vec<_> = reports.iter().filter(|report| !report.removed).collect();
         let claims = reports.iter().filter(|report| report.role() == Role::Leader);
         let mut claims: Vec<_> = claims.map(|report| (report.node_id, report.term)).collect();
-        if 1 < claims.len() {
+        if claims.len() > 1 {
             claims.sort_by_key(|(_, term)| *term);
             return Self::Several(claims);
         }

@@ -40,7 +40,7 @@ impl Memory {
     pub(super) fn note(&self) -> Option<String> {
         let within = self.0.values().filter(|it| it.state <= it.quota);
         let fullest = within.max_by_key(|it| percent(it.state, it.quota))?;
-        (NOTABLE <= percent(fullest.state, fullest.quota)).then(|| {
+        (percent(fullest.state, fullest.quota) >= NOTABLE).then(|| {
             let used = used_quota(fullest);
             format!("all keys and values need {used}. The cluster refuses writes that would exceed the quota: {REMEDY}\n")
         })

@@ -48,7 +48,7 @@ impl Range {
         let mut left = self.limit.unwrap_or(u32::MAX);
         let mut printer = Printer::begin(context.format);
         let mut complete = false;
-        while 0 < left {
+        while left > 0 {
             let bound = if self.limit.is_some() { left } else { 0 };
             let page = context.client.range(start, end.clone(), bound, consistency).await;
             let page = match page {

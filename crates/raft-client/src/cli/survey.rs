@@ -75,7 +75,7 @@ impl Survey {
             if !health::is_uneven(&reports) || deadline < Instant::now() + BETWEEN_LOOKS + took {
                 break;
             }
-            let enough = health::leader(&reports).is_some_and(|leader| 0 < leader.commit_index);
+            let enough = health::leader(&reports).is_some_and(|leader| leader.commit_index > 0);
             sleep(BETWEEN_LOOKS).await;
             survey.earlier = std::mem::replace(&mut survey.nodes, look().await);
             if enough {

@@ -138,7 +138,7 @@ fn a_pipelined_run_survives_its_leader() {
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| is_progress(&line)), "it makes progress");
     real.kill(leader);
-    assert!(0 < progress.count(), "it goes on");
+    assert!(progress.count() > 0, "it goes on");
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stdout));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -172,7 +172,7 @@ fn a_bench_that_was_stopped_says_so() {
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let stalls = report["stalls"].as_array().unwrap();
     let longest = stalls.iter().map(|it| number(it, "/length_us")).max().unwrap_or(0);
-    assert!(1_400_000 < longest, "{report}");
+    assert!(longest > 1_400_000, "{report}");
     assert!(number(&report, "/longest_gap_us") < longest / 2, "{report}");
     assert!(number(&report, "/latency_us/max") < longest / 2, "{report}");
 }
@@ -316,7 +316,7 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
         let output = real.run(&[&load[..], &more].concat());
         assert_eq!(output.status.code(), Some(4), "{}", String::from_utf8_lossy(&output.stderr));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        assert!(50 < number(&report, "/ok"), "{report}");
+        assert!(number(&report, "/ok") > 50, "{report}");
         let all = ["/ok", "/failed", "/unknown", "/dropped"].map(|path| number(&report, path));
         let wrong = all.iter().sum::<u64>().abs_diff(20_000_000);
         assert!(wrong <= if arrivals == "constant" { 0 } else { 50_000 }, "{all:?}");
@@ -416,7 +416,7 @@ fn a_run_is_verified_and_written_down() {
     for mix in [&[][..], &["--mix", "put=1,get=2,cas=1"]] {
         let report = bench(&real, &[&both[..], mix].concat());
         assert_eq!((number(&report, "/ok"), number(&report, "/verify/lost")), (300, 0));
-        assert!(0 < number(&report, "/verify/checked"));
+        assert!(number(&report, "/verify/checked") > 0);
         let lines = File::open(real.dir.path().join("ops.jsonl")).unwrap();
         let history = lin_check::History::read(BufReader::new(lines)).unwrap();
         assert_eq!(history.operations().len(), 300);

@@ -170,7 +170,7 @@ fn a_run_with_a_rate_lasts_as_long_as_its_duration() {
     let output = run(&[&["--endpoints", &fakes.addr(1), "bench"][..], &load].concat());
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: serde_json::Value = serde_json::from_str(stdout(&output)).unwrap();
-    assert!(1_000_000 <= report["elapsed_us"].as_u64().unwrap(), "{report}");
+    assert!(report["elapsed_us"].as_u64().unwrap() >= 1_000_000, "{report}");
     assert_eq!(report["ok"], 1, "{report}");
 }
 

@@ -257,7 +257,7 @@ async fn a_silent_member_is_avoided_by_reads_from_any() {
         let found = client.query_from(key, level, ReadFrom::Any, within).await.unwrap();
         attempts.push(found.receipt.attempts);
     }
-    let twice = attempts.iter().filter(|count| 1 < **count).count();
+    let twice = attempts.iter().filter(|count| **count > 1).count();
     assert!((1..=2).contains(&twice), "{attempts:?}");
     assert_eq!(client.counters().retries, twice as u64, "a read that is tried again is counted");
 }

@@ -187,7 +187,7 @@ fn a_load_is_carried_out_as_it_is_reported() {
     };
     let writes = fake.0.lock().unwrap().writes;
     assert_eq!(writes, count("put", "ok") + count("cas", "ok") - count("cas", "in_vain"));
-    assert!(0 < count("cas", "in_vain") && count("cas", "in_vain") < count("cas", "ok"));
+    assert!(count("cas", "in_vain") > 0 && count("cas", "in_vain") < count("cas", "ok"));
 }
 
 /// The client repeats a write that etcd refused before it processed it. If etcd refuses the write
@@ -220,9 +220,9 @@ fn what_etcd_says_is_understood() {
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let count = |of: &Value| of.as_u64().unwrap_or(0);
         // On a busy machine, a write may time out before the first answer.
-        assert!(0 < count(&report[outcome]), "{words}: {report}");
+        assert!(count(&report[outcome]) > 0, "{words}: {report}");
         assert_eq!(count(&report["failed"]) + count(&report["unknown"]), 4, "{report}");
-        assert!(0 < count(&report["errors"][attempts]), "{words}: {report}");
+        assert!(count(&report["errors"][attempts]) > 0, "{words}: {report}");
         assert!(report["messages"].to_string().contains(words), "{report}");
     }
 }
@@ -277,7 +277,7 @@ fn idle_connections_are_not_pinged() {
     let output = run(&tapped, &load);
     assert_eq!(output.status.code(), Some(0), "{}", said(&output));
     let frames = frames.lock().unwrap();
-    assert!(4 <= frames[&SETTINGS], "{frames:?}");
+    assert!(frames[&SETTINGS] >= 4, "{frames:?}");
     assert_eq!(frames.get(&PING), None, "{frames:?}");
 }
 
@@ -302,7 +302,7 @@ fn a_connection_that_went_silent_is_replaced() {
     let output = run(&heard_at, &load);
     assert_eq!(output.status.code(), Some(0), "{}", said(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert!(0 < report["errors"]["timed_out"].as_u64().unwrap_or(0), "{report}");
+    assert!(report["errors"]["timed_out"].as_u64().unwrap_or(0) > 0, "{report}");
 }
 
 /// Runs a benchmark with a history, and checks the history.

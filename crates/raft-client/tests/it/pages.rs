@@ -20,7 +20,7 @@ fn commands() -> Vec<String> {
     let listed = page.lines().take_while(|line| *line != "Options:");
     let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let names: Vec<String> = names.filter(|name| !name.is_empty()).map(str::to_owned).collect();
-    assert!(15 < names.len(), "{page}");
+    assert!(names.len() > 15, "{page}");
     names
 }
 

@@ -37,7 +37,7 @@ impl<'a> Check<'a> {
                 "anyOf" | "oneOf" => {
                     let each = wanted.as_array().unwrap().iter();
                     let fitting = each.filter(|one| self.apart(one, json) == 0).count();
-                    fitting == 1 || 1 < fitting && keyword == "anyOf"
+                    fitting == 1 || fitting > 1 && keyword == "anyOf"
                 }
                 "items" => {
                     for (place, item) in json.as_array().into_iter().flatten().enumerate() {

@@ -25,7 +25,7 @@ fn a_shell_tells_a_read_that_was_broken_off_from_a_write() {
         shell.stdin.take().unwrap().write_all(line.as_bytes()).unwrap();
         let mut said = BufReader::new(shell.stderr.take().unwrap());
         let mut all = String::new();
-        assert!(0 < said.read_line(&mut all).unwrap(), "it asks");
+        assert!(said.read_line(&mut all).unwrap() > 0, "it asks");
         let process = shell.id().to_string();
         std::process::Command::new("kill").args(["-INT", &process]).status().unwrap();
         said.read_to_string(&mut all).unwrap();

@@ -9,7 +9,7 @@ use crate::real::Real;
 /// The stages of a node for which there are measurements.
 fn measured(node: &Value) -> Vec<&str> {
     let stages = node["stages"].as_array().unwrap().iter();
-    let stages = stages.filter(|stage| 0 < stage["count"].as_u64().unwrap());
+    let stages = stages.filter(|stage| stage["count"].as_u64().unwrap() > 0);
     stages.map(|stage| stage["name"].as_str().unwrap()).collect()
 }
 
@@ -46,7 +46,7 @@ fn tells_where_the_time_of_writes_goes() {
     let parts = write["stages"].as_array().unwrap().iter().map(|stage| &stage["p50_ns"]);
     let parts: u64 = parts.map(|nanos| nanos.as_u64().unwrap()).sum();
     let wire = write["wire_and_client_ns"].as_u64().unwrap();
-    assert!(0 < wire);
+    assert!(wire > 0);
     assert_eq!(write["sum_ns"], parts + wire, "{write}");
     let followers = nodes.iter().filter(|node| node["id"] != write["leader"]);
     assert!(followers.clone().any(|node| measured(node).contains(&"follow")), "{told}");

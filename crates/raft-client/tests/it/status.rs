@@ -26,7 +26,7 @@ fn a_hash_without_a_node_is_degraded() {
     let hash = ["--endpoints", &addrs, "--timeout", "2s", "hash"];
     let codes = [3, 2, 1, 0].map(|next| {
         let output = run(&hash);
-        if 0 < next {
+        if next > 0 {
             fakes.kill(next);
         }
         output.status.code()

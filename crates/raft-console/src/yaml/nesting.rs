@@ -34,7 +34,7 @@ pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
                 yaml::YAML_STREAM_END_EVENT => break,
                 _ => (),
             }
-            excess = (NESTING_MAX < depth).then_some(start);
+            excess = (depth > NESTING_MAX).then_some(start);
         }
         yaml::yaml_parser_delete(parser);
     }

@@ -55,7 +55,7 @@ fn utf8(bytes: &[u8]) -> Result<String, Unreadable> {
     let byte = rest.first().copied().unwrap_or_default();
     let mut hint = "save the file in UTF-8".to_owned();
     // The bytes from 0x80 to 0x9f are control characters in Latin-1.
-    if 0xa0 <= byte {
+    if byte >= 0xa0 {
         hint.push_str("; it may be in Latin-1 or Windows-1252, where this is `");
         hint.push(char::from(byte));
         hint.push('`');

@@ -65,7 +65,7 @@ fn main() -> ExitCode {
 
 fn alone(payload: &str, batch: &str, entries: &str) -> Result<(), String> {
     let payload = payload.parse().ok().filter(|&bytes| size_of::<u64>() <= bytes);
-    let batch = batch.parse().ok().filter(|&batch| 0 < batch);
+    let batch = batch.parse().ok().filter(|&batch| batch > 0);
     let (Some(payload), Some(batch), Ok(entries)) = (payload, batch, entries.parse()) else {
         return Err(format!("not a cell\n{USAGE}"));
     };

@@ -322,7 +322,7 @@ impl Cluster {
         let mut left = micros;
         let was_quiet = std::mem::replace(&mut self.quiet, true);
         loop {
-            while 0 < self.deliver(|_| true) {
+            while self.deliver(|_| true) > 0 {
                 self.check();
             }
             let until = |(id, node): (&NodeId, &Node)| {

@@ -113,5 +113,5 @@ fn a_crash_at_any_step_of_a_change_leaves_one_membership() {
             }
         }
     }
-    assert!(200 < crashes.len(), "only {} crashes", crashes.len());
+    assert!(crashes.len() > 200, "only {} crashes", crashes.len());
 }

@@ -190,7 +190,7 @@ fn a_torn_recording_is_replayed_as_far_as_it_goes() {
     padded.extend_from_slice(&[0; 4096]);
     let summary = replay(&padded, |_| ()).expect("space that was never written is no damage");
     assert_eq!(summary.steps, whole.steps);
-    assert!(4096 <= summary.torn_bytes);
+    assert!(summary.torn_bytes >= 4096);
 }
 
 /// If the recording contains an input that does not match the recorded effects, the replay reports

@@ -94,7 +94,7 @@ fn every_row_is_shown_by_something() {
         rows().into_iter().map(|row| (row.id, row.scripts.len() + row.tests.len())).collect();
     for (letter, last) in [("E", 15), ("R", 20), ("D", 8), ("M", 13), ("P", 13)] {
         for id in (1..=last).map(|number| format!("{letter}{number}")) {
-            assert!(shown.get(&id).is_some_and(|&count| 0 < count), "nothing shows {id}");
+            assert!(shown.get(&id).is_some_and(|&count| count > 0), "nothing shows {id}");
         }
     }
 }

@@ -170,7 +170,7 @@ impl Script {
             Verb::Deliver { from, to } => {
                 cluster.deliver(matches(from, to));
             }
-            Verb::Stabilize => while 0 < cluster.deliver(|_| true) {},
+            Verb::Stabilize => while cluster.deliver(|_| true) > 0 {},
             Verb::Drop { from, to } => {
                 let matches = matches(from, to);
                 cluster.wires.retain(|message| !matches(message));
@@ -246,7 +246,7 @@ impl Script {
             }
         }
         self.cluster.step(id, Input::Tick);
-        while 0 < self.cluster.deliver(|_| true) {}
+        while self.cluster.deliver(|_| true) > 0 {}
         let log = self.cluster.take_output();
         let leads = self.cluster.nodes[&id].role() == RoleName::Leader;
         let term = self.cluster.nodes[&id].term();

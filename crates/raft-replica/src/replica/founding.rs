@@ -78,7 +78,7 @@ impl Founder {
     }
 
     fn is_absent(&self) -> bool {
-        self.is_not_started() || UNANSWERED_MAX < self.unanswered
+        self.is_not_started() || self.unanswered > UNANSWERED_MAX
     }
 }
 
@@ -148,7 +148,7 @@ impl<S: StateMachine> Replica<S> {
     /// Returns the message if the core may have it now.
     pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
         let answer = match &message.body {
-            Body::PreVoteReply(reply) if QUESTION_TERM_MIN <= reply.asked.0 => Some(reply),
+            Body::PreVoteReply(reply) if reply.asked.0 >= QUESTION_TERM_MIN => Some(reply),
             _ => None,
         };
         let node = &*self.node;

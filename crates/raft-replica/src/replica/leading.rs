@@ -104,7 +104,7 @@ impl<S: StateMachine> Replica<S> {
         if level <= self.state.level && !self.has_new_rules(self.state.level, self.state.rules) {
             return self.answer(token, Outcome::Done);
         }
-        if LEVEL_MAX < level {
+        if level > LEVEL_MAX {
             let text = format!("this program understands levels up to {LEVEL_MAX}, not {level}");
             return self.answer(token, Outcome::Refused(Refused::Invalid(text)));
         }
@@ -147,13 +147,13 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether this program knows newer rules than `rules`, and a cluster at `level` can use them.
     fn has_new_rules(&self, level: u32, rules: u32) -> bool {
-        LEVEL_OF_RULES <= level && rules < self.newest_rules()
+        level >= LEVEL_OF_RULES && rules < self.newest_rules()
     }
 
     fn propose_level(&mut self, now: Instant, token: Token, level: u32) {
         let level = level.max(self.level_of_log());
-        let rules = (LEVEL_OF_RULES <= level).then(|| self.newest_rules().into());
-        let machine = Bytes::from(if LEVEL_OF_NAMES <= level { S::NAME } else { "" });
+        let rules = (level >= LEVEL_OF_RULES).then(|| self.newest_rules().into());
+        let machine = Bytes::from(if level >= LEVEL_OF_NAMES { S::NAME } else { "" });
         let upgrade =
             Upgrade { level: level.into(), cluster_id: self.random.next(), rules, machine };
         let content = Content::Upgrade(upgrade);

@@ -236,7 +236,7 @@ impl<S: StateMachine> Replica<S> {
     /// of the entries, even if some of them first make a value shorter.
     fn growth_of_log(&self) -> u64 {
         let (applied, last) = (self.state.applied.index, self.node.last().index);
-        if COUNTED_MAX < last.0.saturating_sub(applied.0) {
+        if last.0.saturating_sub(applied.0) > COUNTED_MAX {
             return self.log_bytes_with(applied, self.state.machine.item_overhead());
         }
         let growth = (applied.next().0..=last.0).map(|index| {

@@ -79,7 +79,7 @@ impl Kept {
     /// result must be dropped next.
     pub(super) fn excess(&self) -> Option<(u64, u64)> {
         let oldest = self.long.first_key_value().map(|(_, &write)| write);
-        oldest.filter(|_| BYTES_MAX < self.long_bytes)
+        oldest.filter(|_| self.long_bytes > BYTES_MAX)
     }
 
     /// Drops the result of a write. Returns by how many bytes the long results of its session
@@ -94,11 +94,11 @@ impl Kept {
     /// Whether a session with this many unconfirmed answers must wait until its client confirms
     /// some of them, because all sessions together keep too many answers.
     pub(super) fn is_crowded(&self, answers: usize) -> bool {
-        ANSWERS_MANY <= self.answers && ANSWERS_FEW <= answers
+        self.answers >= ANSWERS_MANY && answers >= ANSWERS_FEW
     }
 }
 
 /// The length of a long result. 0 for a short result.
 fn long_bytes(fate: &Fate) -> usize {
-    fate.result.as_ref().map(Bytes::len).filter(|&len| LONG <= len).unwrap_or(0)
+    fate.result.as_ref().map(Bytes::len).filter(|&len| len >= LONG).unwrap_or(0)
 }

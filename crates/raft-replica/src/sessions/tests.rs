@@ -70,12 +70,12 @@ fn log_time_never_goes_back() {
 #[test]
 fn the_table_survives_a_snapshot() {
     for level in 1..=crate::LEVEL_MAX {
-        let is_limited = 1 < level;
+        let is_limited = level > 1;
         let mut sessions = opened();
         if is_limited {
             sessions.limit();
         }
-        let owner = client(if LEVEL_OF_NAMES <= level { "web" } else { "" });
+        let owner = client(if level >= LEVEL_OF_NAMES { "web" } else { "" });
         sessions.look_up(&owner, &header(1, 1), 8);
         sessions.remember(&header(1, 1), at(8), Bytes::from_static(b"one"));
         sessions.remember(&header(2, 1), at(9), Bytes::new());

@@ -117,7 +117,7 @@ impl Staging {
         let at = known.count * RECORD as u64;
         let record = known.push(data.len() as u64, checksum);
         self.pieces.write_at(at, &record).during("write", path)?;
-        if SYNC_EVERY <= known.end - known.durable {
+        if known.end - known.durable >= SYNC_EVERY {
             self.file.sync_data().during("sync", path)?;
             self.pieces.sync_data().during("sync", path)?;
             known.durable = known.end;

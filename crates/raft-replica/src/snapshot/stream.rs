@@ -79,7 +79,7 @@ impl<'a> SnapshotWriter<'a> {
         self.size += count;
         if self.position.is_multiple_of(SYNC_EVERY) && count != 0 {
             self.file.sync_data()?;
-            if CACHED_MAX < self.size {
+            if self.size > CACHED_MAX {
                 self.file.drop_cache();
             }
             self.pace.step();

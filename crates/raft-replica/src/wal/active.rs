@@ -36,7 +36,7 @@ impl Active {
 
     /// Whether the segment is so long that it may not be in the page cache when the log reuses it.
     pub(super) fn is_long(&self) -> bool {
-        QUICK_SEGMENT_BYTES < self.segment_info.len
+        self.segment_info.len > QUICK_SEGMENT_BYTES
     }
 
     /// The number of bytes to write for the next frame, which has `len` bytes. If a write begins a

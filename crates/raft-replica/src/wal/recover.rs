@@ -150,7 +150,7 @@ pub(super) fn numbers(disk: &dyn Disk, dir: &Path) -> Result<Vec<u64>, StorageEr
 pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskError> {
     let file = disk.open(path).during("open", path)?;
     let len = file.len().during("read", path)?;
-    if QUICK_SEGMENT_BYTES < len {
+    if len > QUICK_SEGMENT_BYTES {
         return Ok(false);
     }
     drop(file);

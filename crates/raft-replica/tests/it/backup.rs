@@ -173,12 +173,12 @@ fn a_damaged_backup_is_refused() {
         damaged[position] ^= 1;
         match refused(damaged) {
             BackupError::NotABackup { .. } => assert!(position < 8),
-            BackupError::Storage(StorageError::Damaged(_)) => assert!(8 <= position),
+            BackupError::Storage(StorageError::Damaged(_)) => assert!(position >= 8),
             other => panic!("{position}: {other}"),
         }
         match refused(whole[..position].to_vec()) {
             BackupError::NotABackup { .. } => assert!(position < 8),
-            BackupError::Storage(StorageError::Damaged(_)) => assert!(8 <= position),
+            BackupError::Storage(StorageError::Damaged(_)) => assert!(position >= 8),
             other => panic!("{position}: {other}"),
         }
     }

@@ -61,7 +61,7 @@ fn what_is_shown_is_what_is_opened() {
     assert!(before.problems.is_empty() && before.flaws.is_empty(), "{before:?}");
     let identity = before.identity.as_ref().unwrap();
     assert_eq!((identity.node, identity.incarnation), (options().id, options().fresh_incarnation));
-    assert!(1 < before.log.segments.len(), "{before:?}");
+    assert!(before.log.segments.len() > 1, "{before:?}");
     assert_eq!(before.log.segments.last().unwrap().entries.unwrap().1, before.log.last());
     let [older, newest] = before.snapshots.as_slice() else { panic!("{before:?}") };
     assert_eq!((newest.named, older.named), (Some(true), Some(false)));
@@ -125,7 +125,7 @@ fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
             }
         }
     }
-    assert!(2_000 < refused && 1_000 < harmless && 50 < cut, "{refused} {harmless} {cut}");
+    assert!(refused > 2_000 && harmless > 1_000 && cut > 50, "{refused} {harmless} {cut}");
 }
 
 /// Only a part of the last frame was written. Recovery keeps all entries before it, and the node

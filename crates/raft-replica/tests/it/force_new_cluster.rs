@@ -159,7 +159,7 @@ fn an_interruption_leaves_no_half_cluster() {
             }
         }
     }
-    assert!(3 <= whole && 3 <= homeless, "{whole} {homeless}");
+    assert!(whole >= 3 && homeless >= 3, "{whole} {homeless}");
 }
 
 fn look(disk: &MemDisk, dir: &Path) -> (u64, usize) {

@@ -213,7 +213,7 @@ fn every_version_can_be_upgraded() {
         let open = || Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         let mut node = open();
         let before = node.replica.cluster_id();
-        assert_eq!(before != 0, 1 < known.level);
+        assert_eq!(before != 0, known.level > 1);
         assert!(!matches!(node.upgrade(LEVEL_MAX), Outcome::Refused(_)), "{name}");
         let id = node.replica.cluster_id();
         assert!(id != 0 && (before == 0 || before == id), "{name}: {before} {id}");

@@ -46,7 +46,7 @@ impl StateMachine for Lines {
             self.0.clear();
             return Bytes::new();
         }
-        let is_marked = 2 <= self.1;
+        let is_marked = self.1 >= 2;
         self.0.push(if is_marked {
             [b"new ", &command[..]].concat().into()
         } else {

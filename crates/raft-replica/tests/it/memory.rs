@@ -72,7 +72,7 @@ fn a_small_budget_shortens_the_log() {
     };
     let (usual, tight) = (run(None), run(Some(0)));
     assert!((1..=3).contains(&usual), "{usual} snapshots");
-    assert!(50 < tight, "{tight} snapshots");
+    assert!(tight > 50, "{tight} snapshots");
 }
 
 /// After many failures, the replica waits a minute before its next snapshot, unless it exceeds its

@@ -140,6 +140,6 @@ fn a_log_that_no_snapshot_can_shorten_has_room() {
     cluster.stop(2);
     cluster.stop(3);
     assert_eq!(cluster.write(1, "count"), None);
-    assert!(100 < cluster.replica(1).memory_use().total());
+    assert!(cluster.replica(1).memory_use().total() > 100);
     assert_eq!(cluster.replica(1).room(), 1);
 }

@@ -382,7 +382,7 @@ fn a_power_loss_leaves_what_it_may() {
             }
         }
     }
-    assert!(0 < partly, "nothing was lost at all");
+    assert!(partly > 0, "nothing was lost at all");
 }
 
 fn begin(below: &MemDisk) -> Model {
@@ -433,5 +433,5 @@ fn the_log_survives_power_losses() {
             sure = found;
         }
     }
-    assert!(100 < cut_short, "{cut_short}");
+    assert!(cut_short > 100, "{cut_short}");
 }

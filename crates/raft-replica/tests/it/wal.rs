@@ -149,7 +149,7 @@ fn a_batch_larger_than_a_segment_is_written_whole() {
     wal.prepared(job.run().unwrap());
     let entries: Vec<_> = (3..=30).map(|index| entry(index, 1, 1000)).collect();
     wal.run(vec![Persist { seq: 3, entries: entries.into(), ..Persist::default() }]).unwrap();
-    assert!(28_000 < disk.bytes(&segment(2)).len());
+    assert!(disk.bytes(&segment(2)).len() > 28_000);
     fill(&mut wal, 31, 33);
     let (_, found, report) = open(&disk).unwrap();
     assert_eq!((found.entries.len(), report.segments), (33, 3));

@@ -277,7 +277,7 @@ where
         request: Request<RecvStream>,
         mut respond: SendResponse<Bytes>,
     ) {
-        if self.leaving.is_some_and(|since| LEAVING_MAX <= since.elapsed()) {
+        if self.leaving.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
             // This code tells the client that it can repeat the call on a new connection.
             return respond.send_reset(h2::Reason::REFUSED_STREAM);
         }
@@ -455,7 +455,7 @@ struct Rest {
 fn respond_with(mut respond: SendResponse<Bytes>, message: Bytes) -> Option<Rest> {
     // Errors are ignored: the client has cancelled the call.
     let mut stream = respond.send_response(head(), false).ok()?;
-    if AT_ONCE < message.len() {
+    if message.len() > AT_ONCE {
         return Some(Rest { stream, message });
     }
     stream.send_data(message, false).ok()?;

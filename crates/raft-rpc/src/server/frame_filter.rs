@@ -160,7 +160,7 @@ fn read_head(bytes: &[u8]) -> Head<'_> {
         let Some(frame) = FrameHead::read(&bytes[length..]) else { return Head::Incomplete };
         let stream = *first.get_or_insert(frame.stream);
         let is_next = length == 0 || frame.kind == CONTINUATION && frame.stream == stream;
-        if !is_next || HEAD_MAX < length + frame.length {
+        if !is_next || length + frame.length > HEAD_MAX {
             return Head::Strange;
         }
         let begin = length + FRAME_HEAD;

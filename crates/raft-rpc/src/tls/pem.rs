@@ -109,7 +109,7 @@ impl Blocks {
 fn is_part_of_block(line: &str) -> bool {
     let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/".contains(&byte);
     let is_fingerprint = line.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let is_data = 64 <= line.len() && line.bytes().all(is_base64) && !is_fingerprint;
+    let is_data = line.len() >= 64 && line.bytes().all(is_base64) && !is_fingerprint;
     is_data || (!line.starts_with('#') && (line.contains("--BEGIN") || line.contains("--END")))
 }
 

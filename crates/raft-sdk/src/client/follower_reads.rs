@@ -17,7 +17,7 @@ impl Client {
         let mut links = self.0.directory.members();
         if let Some(leader) = self.0.directory.leader() {
             let leads = |link: &Arc<Link>| link.addr() == leader.link.addr();
-            if from == ReadFrom::Followers && 1 < links.len() {
+            if from == ReadFrom::Followers && links.len() > 1 {
                 links.retain(|link| !leads(link));
             } else if !links.iter().any(leads) {
                 links.push(leader.link); // Its address is not in the configuration.
@@ -71,7 +71,7 @@ impl Client {
             let count = links.len();
             for (place, link) in links.into_iter().enumerate() {
                 tries.attempts += 1;
-                if 1 < tries.attempts {
+                if tries.attempts > 1 {
                     self.0.tally.retry();
                 }
                 let (began, mut ends) = (Instant::now(), tries.attempt_ends());

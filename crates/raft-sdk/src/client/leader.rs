@@ -65,7 +65,7 @@ impl Client {
             }
             directory.redial_stand_ins(tries.started);
             let mut watch = directory.watch();
-            let had_leader = 0 < tries.attempts;
+            let had_leader = tries.attempts > 0;
             let pause =
                 if had_leader { tries.backoff.pause_for_election() } else { tries.backoff.pause() };
             tries.tell(&Step::Pause(pause));
@@ -90,7 +90,7 @@ impl Client {
                 if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
             let leader = self.find(known, tries).await.map_err(RequestError::Over)?;
             tries.attempts += 1;
-            if 1 < tries.attempts {
+            if tries.attempts > 1 {
                 self.0.tally.retry();
             }
             tries.under_way = ask.is_write();

@@ -26,7 +26,7 @@ impl Client {
     pub(super) fn probe_leader(&self, relay: &Leader, term: u64) {
         let mut probe = self.0.probe.lock().unwrap_or_else(PoisonError::into_inner);
         drop(probe.task.try_join_next());
-        let is_due = INTERVAL <= probe.last.get_or_insert_with(Instant::now).elapsed();
+        let is_due = probe.last.get_or_insert_with(Instant::now).elapsed() >= INTERVAL;
         if probe.task.is_empty() && (is_due || relay.term < term) {
             probe.last = Some(Instant::now());
             let (client, link) = (self.clone(), Arc::clone(&relay.link));

@@ -77,7 +77,7 @@ impl Directory {
     /// Lets the next search open new connections to the stand-ins, for an operation that began at this
     /// time and has found no leader. A load balancer may then choose a node that leads or knows more.
     pub(crate) fn redial_stand_ins(&self, began: Instant) {
-        if REDIAL <= began.elapsed() {
+        if began.elapsed() >= REDIAL {
             self.links().iter().for_each(|link| link.redial(REDIAL));
         }
     }

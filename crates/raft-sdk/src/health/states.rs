@@ -39,7 +39,7 @@ impl StateHashes {
             other: (*other, *other_hash),
         });
         at_index.insert(node, hash);
-        while Self::INDEXES_MAX < self.hashes.len() {
+        while self.hashes.len() > Self::INDEXES_MAX {
             self.hashes.pop_first();
         }
         divergence

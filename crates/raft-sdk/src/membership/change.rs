@@ -351,7 +351,7 @@ impl RunningChange<'_> {
     /// complete.
     fn over(&mut self, error: ClientError) -> ChangeError {
         match error {
-            ClientError::Failed(failed) if 0 < self.attempts && !failed.kind.is_refusal() => {
+            ClientError::Failed(failed) if self.attempts > 0 && !failed.kind.is_refusal() => {
                 self.tries.reasons = failed.reasons;
                 self.unfinished()
             }

@@ -122,7 +122,7 @@ fn cast(members: &mut BTreeMap<u64, Member>, id: u64, role: MemberRole) -> Resul
 
 /// Checks whether a cluster can consist of these members.
 pub(super) fn check(members: &[Member]) -> Result<(), PlanError> {
-    if MEMBERS_MAX < members.len() {
+    if members.len() > MEMBERS_MAX {
         return Err(PlanError::TooMany { count: members.len() });
     }
     let mut ids = BTreeSet::new();

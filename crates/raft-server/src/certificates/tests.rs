@@ -212,7 +212,7 @@ fn only_the_owner_can_read_a_key() {
         .chain([("admin.pem", true)])
     {
         let mode = fs::metadata(dir.path().join(name)).unwrap().permissions().mode();
-        assert_eq!(6 <= mode.trailing_zeros(), is_secret, "{name}: {mode:o}");
+        assert_eq!(mode.trailing_zeros() >= 6, is_secret, "{name}: {mode:o}");
     }
 }
 

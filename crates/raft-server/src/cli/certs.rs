@@ -158,7 +158,7 @@ fn told(wanted: &Wanted, done: &Done, change: Change) -> String {
     let name = |path: &PathBuf| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let names: Vec<String> = done.written.iter().map(name).collect();
     line(format!("wrote to {dir}: {}", names.join(" ")));
-    if 1 < wanted.nodes.len()
+    if wanted.nodes.len() > 1
         && done.written.iter().any(|path| path.extension() == Some("crt".as_ref()))
     {
         line("If the nodes run on other machines, copy to each of them:".to_owned());
@@ -173,7 +173,7 @@ fn told(wanted: &Wanted, done: &Done, change: Change) -> String {
              `raft-server certs` again."
                 .to_owned(),
         );
-    } else if change == Change::Renew && 1 < done.authorities {
+    } else if change == Change::Renew && done.authorities > 1 {
         line(
             "The old authority is still trusted. When all nodes and clients have their new files, run \
              `raft-server certs --remove-old-authority`."

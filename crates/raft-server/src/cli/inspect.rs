@@ -102,7 +102,7 @@ fn look<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
         }
         looks += 1;
         let whole = inspection.as_ref().is_ok_and(|inspection| inspection.problems.is_empty());
-        if whole || user.is_none() || LOOKS <= looks {
+        if whole || user.is_none() || looks >= LOOKS {
             let inspection = inspection?;
             let cluster_id = inspection.cluster_id(&disk, data_dir);
             return Ok(Report { data_dir: data_dir.to_owned(), user, inspection, cluster_id });

@@ -67,7 +67,7 @@ impl<S: StateMachine> Driver<S> {
         let hears_node =
             |leader| self.outlets.peers.reachability(leader) == Reachability::Connected;
         let follows =
-            HEARTBEATS_MIN <= self.hearsay.heartbeats && status.leader.is_some_and(hears_node);
+            self.hearsay.heartbeats >= HEARTBEATS_MIN && status.leader.is_some_and(hears_node);
         let NodeView { is_member, has_lost_data, .. } = self.view;
         let vitals = Vitals {
             stopping: self.stopping.is_some(),

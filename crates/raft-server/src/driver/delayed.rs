@@ -69,7 +69,7 @@ impl Default for DelayedWrites {
 pub(super) fn large_bytes(operation: &Operation) -> usize {
     match operation {
         Operation::Propose(RequestKind::Command { command, .. }, _)
-            if SMALL_MAX < command.len() =>
+            if command.len() > SMALL_MAX =>
         {
             command.len()
         }

@@ -51,7 +51,7 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn on_stop(&mut self) {
         let now = self.clock.now();
         let hands_over =
-            self.view.role == RoleName::Leader && 1 < self.replica.node().membership().voters.len();
+            self.view.role == RoleName::Leader && self.replica.node().membership().voters.len() > 1;
         let hands_over = hands_over.then_some(now);
         self.stopping = Some(Stopping { since: now, until: now.after(HAND_OVER_MAX), hands_over });
     }

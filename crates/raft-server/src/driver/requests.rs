@@ -109,7 +109,7 @@ impl Requests {
     /// Lets a request wait for a leader, or refuses it if too many requests wait.
     pub(super) fn park(&mut self, now: Instant, request: ClientRequest) {
         let bytes = request.operation.bytes();
-        if PARKED_MAX <= self.parked.len() || PARKED_BYTES_MAX < self.parked_bytes + bytes {
+        if self.parked.len() >= PARKED_MAX || self.parked_bytes + bytes > PARKED_BYTES_MAX {
             request.reply_channel.tell(Err(Rejection::Replica(Refused::Overloaded)));
             return;
         }

@@ -65,7 +65,7 @@ impl Watchdog {
         }
         self.stalled += now.since(self.checked).min(STEP + STEP / 2);
         self.checked = now;
-        !self.unfinished.is_empty() && STALL_MAX <= self.stalled
+        !self.unfinished.is_empty() && self.stalled >= STALL_MAX
     }
 
     /// Number of jobs the writer has not finished.

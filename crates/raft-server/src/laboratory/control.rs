@@ -160,7 +160,7 @@ impl fmt::Display for Control {
             let file = file.display();
             said.push(format!("byte {offset} of {file} is read with bits {bits:#010b} flipped"));
         }
-        if 0.0 < self.writeback {
+        if self.writeback > 0.0 {
             said.push(format!("a share of {} is written back", self.writeback));
         }
         if said.is_empty() { f.write_str("nothing") } else { f.write_str(&said.join(", ")) }

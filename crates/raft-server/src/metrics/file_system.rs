@@ -56,7 +56,7 @@ mod tests {
         let system = FileSystem::default();
         let until = Instant::now() + std::time::Duration::from_mins(1);
         let size = system.size(Path::new("/"), until).await;
-        assert!(0 < size.total && size.free <= size.total, "{size:?}");
+        assert!(size.total > 0 && size.free <= size.total, "{size:?}");
         assert_eq!(system.size(Path::new("/no such file"), until).await, size);
     }
 }

@@ -465,7 +465,7 @@ impl Sending {
                 let frame = OutgoingFrame::new(batch);
                 self.talk.put_with(frame.encoded_len(), |out| frame.encode(out));
             }
-            let full = UNSENT_MAX <= self.talk.unsent();
+            let full = self.talk.unsent() >= UNSENT_MAX;
             match self.talk.poll_flush(context) {
                 Poll::Ready(Ok(())) if full => (),
                 // The code below receives the reason.

@@ -72,7 +72,7 @@ impl Outbox {
         let cost = cost(&message);
         self.pushed.fetch_add(1, Ordering::Relaxed);
         let mut state = self.lock();
-        let full = MESSAGES_MAX <= state.messages.len() || BYTES_MAX < state.bytes + cost;
+        let full = state.messages.len() >= MESSAGES_MAX || state.bytes + cost > BYTES_MAX;
         if !state.open || full {
             if !state.open {
                 self.missed.notify_one();
@@ -203,7 +203,7 @@ impl Stream for Batches {
         let mut batch = Vec::new();
         while let Some(message) = state.messages.front() {
             let cost = cost(message);
-            if !batch.is_empty() && BATCH_BYTES_MAX < bytes + cost {
+            if !batch.is_empty() && bytes + cost > BATCH_BYTES_MAX {
                 break;
             }
             bytes += cost;

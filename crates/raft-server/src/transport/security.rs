@@ -107,7 +107,7 @@ impl Security {
         let Some(tls) = self.0 else { return };
         let (mut warned, mut reminded) = (None, Instant::now());
         loop {
-            if REMINDER < reminded.elapsed() {
+            if reminded.elapsed() > REMINDER {
                 reminded = Instant::now();
                 tls.expiring.lock().unwrap_or_else(PoisonError::into_inner).clear();
             }

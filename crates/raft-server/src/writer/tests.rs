@@ -72,7 +72,7 @@ fn jobs_keep_their_order_on_a_full_disk() {
     }
     jobs.close();
     thread.join().unwrap();
-    assert!(durable.is_sorted() && 1 < durable.len(), "{durable:?}");
+    assert!(durable.is_sorted() && durable.len() > 1, "{durable:?}");
     drop(completed);
     let (_, found, _) = Wal::open(disk, dir.path(), &options).unwrap();
     assert_eq!(found.entries.len(), 6);

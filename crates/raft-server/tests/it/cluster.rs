@@ -153,13 +153,13 @@ async fn catches_up_by_snapshot() {
         cluster.put(&format!("key {number}"), &[b'v'; 1000]).await;
     }
     let first = cluster.status(leader).await.first_index;
-    assert!(100 < first, "the log was not compacted: {first}");
+    assert!(first > 100, "the log was not compacted: {first}");
     cluster.start(away);
     let index = cluster.status(leader).await.applied_index;
     until("the snapshot", async || index <= cluster.status(away).await.applied_index).await;
     let status = cluster.status(away).await;
     assert_eq!(status.keys, 201);
-    assert!(100 <= status.snapshot_index, "{status:?}");
+    assert!(status.snapshot_index >= 100, "{status:?}");
     assert!(cluster.log(away).contains("installed snapshot"), "{}", cluster.log(away));
 }
 
@@ -233,7 +233,7 @@ async fn every_node_serves_writes_through_changes_of_leader() {
     let mut counting = tokio::task::JoinSet::new();
     counting.spawn(count(nodes, stop.clone()));
     until("some writes", async || {
-        cluster.get("counter").await.is_some_and(|value| 20 < number(&value))
+        cluster.get("counter").await.is_some_and(|value| number(&value) > 20)
     })
     .await;
     cluster.kill(first);

@@ -76,7 +76,7 @@ async fn a_counter_is_replicated() {
     assert_eq!(unknown.code(), Code::Unimplemented);
 
     // After a restart, the node begins with its snapshot.
-    until("a snapshot", async || 0 < cluster.status(3).await.snapshot_index).await;
+    until("a snapshot", async || cluster.status(3).await.snapshot_index > 0).await;
     cluster.signal(3, Signal::SIGKILL);
     cluster.ended(3).await;
     cluster.run(3, node(&cluster, 3));

@@ -72,7 +72,7 @@ async fn peers_are_dialled_where_it_is_said() {
         })
         .await;
     }
-    assert!(relays.iter().all(|relay| 0 < relay.count.load(Ordering::Relaxed)));
+    assert!(relays.iter().all(|relay| relay.count.load(Ordering::Relaxed) > 0));
     let others = cluster.ids().filter(|&id| id != leader);
     let mut follower = cluster.management(others.last().unwrap()).await;
     let told = follower.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();

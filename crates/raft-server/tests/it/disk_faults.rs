@@ -122,7 +122,7 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     cluster.put("first", b"value").await;
     disk.fill();
     let count = put_until_full(&cluster, 1, 0).await;
-    assert!(10 < count, "the segments it has are used: {count}");
+    assert!(count > 10, "the segments it has are used: {count}");
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Short);
     assert_eq!(cluster.get("key 0").await.map(|value| value.len()), Some(10_000));
     for _ in 0..5 {
@@ -335,7 +335,7 @@ async fn a_read_error_is_refused_at_the_start() {
             break;
         }
     }
-    assert!(1 <= failed, "nothing was read");
+    assert!(failed >= 1, "nothing was read");
     cluster.kill(1);
     cluster.start(1);
     assert_eq!(cluster.get("key").await.as_deref(), Some(&b"value"[..]));

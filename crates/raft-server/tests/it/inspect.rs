@@ -244,7 +244,7 @@ async fn the_log_is_shown_entry_by_entry() {
         let head: serde_json::Value = lines.next().unwrap();
         assert_eq!((&head["schema"], &head["node"]), (&"raft-log/1".into(), &id.into()));
         assert_eq!((&head["last"]["index"], &head["whole"]), (&last.into(), &true.into()));
-        assert!(0 < head["hard_state"]["term"].as_u64().unwrap(), "{head}");
+        assert!(head["hard_state"]["term"].as_u64().unwrap() > 0, "{head}");
         logs.push(lines.collect::<Vec<serde_json::Value>>());
     }
     assert!(logs[0] == logs[1] && logs[1] == logs[2], "{logs:?}");

@@ -74,7 +74,7 @@ async fn acknowledged_before_the_power_went(cluster: &mut Cluster) -> Vec<String
     for writer in 0..8 {
         writers.spawn(write_until_gone(cluster.kv(leader).await, writer));
     }
-    until("there is some load", async || 512 < cluster.status(leader).await.entries_persisted)
+    until("there is some load", async || cluster.status(leader).await.entries_persisted > 512)
         .await;
     for id in cluster.ids() {
         cluster.signal(id, Signal::SIGSTOP);
@@ -116,7 +116,7 @@ async fn survives(size: usize, writeback: f64) {
         let acknowledged = acknowledged_before_the_power_went(&mut cluster).await;
         for id in cluster.ids() {
             let ledger = ledger(&cluster, id);
-            assert!(ledger["generation"] == 7 && 0 < ledger["syncs"].as_u64().unwrap(), "{ledger}");
+            assert!(ledger["generation"] == 7 && ledger["syncs"].as_u64().unwrap() > 0, "{ledger}");
             cluster.run(id, laboratory(&cluster, id));
         }
         assert_eq!(lost(&cluster, &acknowledged).await, 0, "of {}", acknowledged.len());
@@ -142,7 +142,7 @@ async fn three_nodes_lose_nothing_acknowledged_with_all_their_power() {
 #[tokio::test]
 async fn slow_syncs_only_take_longer() {
     let cluster = waited_for(&json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]})).await;
-    assert!(0 < ledger(&cluster, 1)["syncs_slowed"].as_u64().unwrap());
+    assert!(ledger(&cluster, 1)["syncs_slowed"].as_u64().unwrap() > 0);
 }
 
 /// While a sync hangs, no write is acknowledged, because its data could still be lost.
@@ -163,7 +163,7 @@ async fn waited_for(trouble: &Value) -> Cluster {
     let put = pb::PutRequest { key: "a".into(), value: "b".into(), session: None };
     let put = tokio::time::timeout(Duration::from_millis(300), kv.put(put)).await;
     assert!(put.is_err(), "acknowledged before it was durable: {put:?}");
-    assert!(0 < ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap(), "nothing would be lost");
+    assert!(ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap() > 0, "nothing would be lost");
     control(&cluster, 1, &json!({"generation": 2}));
     in_force(&cluster, 1, 2).await;
     cluster.put("after", b"value").await;
@@ -186,7 +186,7 @@ async fn a_failed_sync_ends_the_node() {
     assert_eq!(acknowledged, [""; 0]);
     assert_eq!(cluster.ended(1).await.code(), Some(1));
     assert!(cluster.log(1).contains("(os error 5); exiting"), "{}", cluster.log(1));
-    assert!(0 < ledger(&cluster, 1)["syncs_failed"].as_u64().unwrap());
+    assert!(ledger(&cluster, 1)["syncs_failed"].as_u64().unwrap() > 0);
     control(&cluster, 1, &json!({"generation": 2}));
     cluster.run(1, laboratory(&cluster, 1));
     assert_eq!(cluster.get("key").await.as_deref(), Some(&b"value"[..]));
@@ -202,7 +202,7 @@ async fn a_full_disk_refuses_until_there_is_space() {
     in_force(&cluster, 1, 1).await;
     let acknowledged = write_until_gone(cluster.kv(1).await, 1).await;
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Short);
-    assert!(0 < ledger(&cluster, 1)["refused_full"].as_u64().unwrap());
+    assert!(ledger(&cluster, 1)["refused_full"].as_u64().unwrap() > 0);
     control(&cluster, 1, &json!({"generation": 2}));
     cluster.put("later", b"value").await;
     assert_eq!(lost(&cluster, &acknowledged).await, 0);
@@ -222,7 +222,7 @@ async fn what_is_read_wrong_is_noticed() {
     cluster.run(1, laboratory(&cluster, 1));
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
     assert!(cluster.log(1).contains("is damaged at byte 1024"), "{}", cluster.log(1));
-    assert!(0 < ledger(&cluster, 1)["reads_flipped"].as_u64().unwrap());
+    assert!(ledger(&cluster, 1)["reads_flipped"].as_u64().unwrap() > 0);
 }
 
 /// A node does not start with an invalid control. A running node ignores an invalid control.

@@ -201,7 +201,7 @@ async fn bad_changes_are_refused() {
     cluster.kill(followers[0]);
     until("the leader to miss it", async || {
         let peers = cluster.status(leader).await.peers;
-        peers.iter().any(|peer| peer.id == followers[0] && 1000 < peer.heard_ms)
+        peers.iter().any(|peer| peer.id == followers[0] && peer.heard_ms > 1000)
     })
     .await;
     let two = [leader, followers[0]].map(|id| cluster.member(id, Voter)).to_vec();
@@ -284,7 +284,7 @@ async fn a_leader_waits_until_it_can_be_done_without() {
     cluster.kill(away);
     until("the leader to notice", async || {
         let status = cluster.status(leader).await;
-        status.peers.iter().any(|peer| peer.id == away && 200 < peer.heard_ms)
+        status.peers.iter().any(|peer| peer.id == away && peer.heard_ms > 200)
     })
     .await;
     cluster.signal(leader, Signal::SIGTERM);
@@ -321,7 +321,7 @@ async fn a_killed_leader_is_noticed_by_its_sockets() {
         cluster.kill(dead);
         cluster.put("key", b"other").await;
         let (lost, silent) = campaigns(&cluster).await;
-        assert_eq!(0 < lost, fast, "lost {lost}, silent {silent}, before {before:?}");
+        assert_eq!(lost > 0, fast, "lost {lost}, silent {silent}, before {before:?}");
         assert!(fast || before.1 < silent);
     }
 }
@@ -375,7 +375,7 @@ async fn a_removed_node_is_not_dialled_any_more() {
             seen.fetch_add(1, Ordering::Relaxed);
         }
     });
-    until("a call to the stopped member", async || 0 < calls.load(Ordering::Relaxed)).await;
+    until("a call to the stopped member", async || calls.load(Ordering::Relaxed) > 0).await;
 
     let members = [leader, other].map(|id| cluster.member(id, Voter));
     cluster.reconfigure(members.into()).await;

@@ -46,7 +46,7 @@ async fn a_used_up_quota_stops_only_writes_that_need_space() {
     let memory = cluster.memory(1).await;
     assert_eq!((memory.data_bytes, memory.quota_bytes), (6001, 10 << 10));
     assert_eq!(memory.budget_bytes, 100 << 20);
-    assert!(6001 < memory.state_bytes && 20_000 < memory.log_bytes, "{memory:?}");
+    assert!(memory.state_bytes > 6001 && memory.log_bytes > 20_000, "{memory:?}");
     assert!(1 << 20 < memory.process_bytes, "{memory:?}");
 }
 

@@ -99,7 +99,7 @@ async fn histograms_are_consistent() {
             assert_eq!((count, stage.count), (WRITES, WRITES), "{name}");
         }
         let sum = scrape.value("raft_stage_seconds_sum", &labels);
-        assert_eq!(0.0 < sum, 0 < count, "{name}");
+        assert_eq!(sum > 0.0, count > 0, "{name}");
         // Each time is longer than the limit of the bucket before its own.
         let least: f64 = buckets
             .windows(2)
@@ -123,7 +123,7 @@ async fn gauges_tell_the_state() {
     until("the leader to miss the other node", async || {
         let scrape = Scrape::of(&cluster, leader).await;
         scrape.count("raft_peer_connected", &of_down) == 0
-            && 0.0 < scrape.value("raft_peer_heard_seconds", &of_down)
+            && scrape.value("raft_peer_heard_seconds", &of_down) > 0.0
     })
     .await;
     cluster.put("key", b"other").await;
@@ -147,11 +147,11 @@ async fn gauges_tell_the_state() {
         assert_eq!(value("raft_applied_index"), status.applied_index);
         assert_eq!(value("raft_disk_short"), 0);
         let size = value("raft_disk_size_bytes");
-        assert!(0 < size && value("raft_disk_free_bytes") <= size);
-        assert!(1 <= value("raft_leader_changes_total"));
-        assert!(1 <= scrape.count("raft_connections", &[("port", "client")]));
+        assert!(size > 0 && value("raft_disk_free_bytes") <= size);
+        assert!(value("raft_leader_changes_total") >= 1);
+        assert!(scrape.count("raft_connections", &[("port", "client")]) >= 1);
         let behind = scrape.count("raft_peer_behind_entries", &of_down);
-        assert_eq!(0 < behind, id == leader, "{behind}");
+        assert_eq!(behind > 0, id == leader, "{behind}");
         let other = if id == leader { follower } else { leader }.to_string();
         assert_eq!(scrape.count("raft_peer_connected", &[("peer", &other)]), 1);
         drop(client);

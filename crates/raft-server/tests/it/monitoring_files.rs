@@ -64,7 +64,7 @@ async fn alerts_and_dashboard_use_existing_series() {
     let expressions = alerts.split("expr:").skip(1).map(|rest| rest.split("labels:").next());
     let expressions: Vec<String> =
         expressions.map(|expression| expression.unwrap().to_owned()).chain(queries()).collect();
-    assert!(25 < expressions.len(), "{expressions:?}");
+    assert!(expressions.len() > 25, "{expressions:?}");
     for expression in &expressions {
         for (name, labels) in mentioned(expression) {
             let has = |(series, own): &(String, LabelSet)| {

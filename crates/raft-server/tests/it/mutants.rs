@@ -126,11 +126,11 @@ async fn a_log_that_is_cut_before_its_snapshot_is_durable() {
         cluster.put(&format!("{number}"), b"value").await;
     }
     until("the log is cut", async || {
-        0 < inspect::json(&cluster.data_dir(1))["log"]["snapshot"]["index"].as_u64().unwrap_or(0)
+        inspect::json(&cluster.data_dir(1))["log"]["snapshot"]["index"].as_u64().unwrap_or(0) > 0
     })
     .await;
     cluster.kill(1);
-    assert!(0 < ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap());
+    assert!(ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap() > 0);
     let command = laboratory(&cluster, 1);
     cluster.run(1, command);
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
@@ -218,7 +218,7 @@ async fn what_was_never_synced_is_really_lost() {
     for id in cluster.ids() {
         cluster.kill(id);
         let ledger = ledger(&cluster, id);
-        assert!(0 < ledger["unsynced_bytes"].as_u64().unwrap(), "{ledger}");
+        assert!(ledger["unsynced_bytes"].as_u64().unwrap() > 0, "{ledger}");
     }
     for id in cluster.ids() {
         control(&cluster, id, &json!({"generation": 2}));

@@ -45,7 +45,7 @@ fn what_is_measured_is_told_and_nothing_is_left() {
     for figures in all.into_iter().chain(two) {
         let [p50, p99, max] = ["p50_us", "p99_us", "max_us"].map(|name| number(&figures[name]));
         assert!(
-            0.0 < p50 && p50 <= p99 && p99 <= max && 0.0 < number(&figures["per_s"]),
+            p50 > 0.0 && p50 <= p99 && p99 <= max && number(&figures["per_s"]) > 0.0,
             "{told:#}"
         );
     }

@@ -188,7 +188,7 @@ async fn the_new_directory_has_the_owner_of_the_old_one() {
         assert_eq!(done.status.code(), Some(0), "{}", String::from_utf8_lossy(&done.stderr));
         assert_eq!(owner_and_mode(dir), expected);
         let files = all_files(dir);
-        assert!(3 <= files.len(), "{files:?}");
+        assert!(files.len() >= 3, "{files:?}");
         for path in files.iter().flat_map(|(file, _)| [file.as_path(), file.parent().unwrap()]) {
             let (owner, mode) = owner_and_mode(path);
             assert_eq!((owner, mode & 0o077), (expected.0, 0), "{}", path.display());
@@ -225,7 +225,7 @@ async fn load(cluster: &Cluster, node: u64, written: &AtomicU64) -> pb::StatusRe
             written.store(number + 1, Ordering::Relaxed);
         }
     };
-    let enough = until("some writes", async || 200 <= written.load(Ordering::Relaxed));
+    let enough = until("some writes", async || written.load(Ordering::Relaxed) >= 200);
     tokio::select! {
         () = load => unreachable!("it never ends"),
         () = enough => (),

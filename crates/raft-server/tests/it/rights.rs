@@ -285,7 +285,7 @@ async fn only_the_owner_can_read_the_data() {
     for key in ["a", "b", "c"] {
         cluster.put(key, b"1").await;
     }
-    until("a snapshot", async || 0 < cluster.status(1).await.snapshot_index).await;
+    until("a snapshot", async || cluster.status(1).await.snapshot_index > 0).await;
     cluster.kill(1);
     assert_eq!(open_paths(), [] as [PathBuf; 0]);
 

@@ -112,7 +112,7 @@ async fn ends_cleanly_when_asked_to() {
     let mut cluster = Cluster::new(1);
     for (round, signal) in [Signal::SIGTERM, Signal::SIGINT].into_iter().enumerate() {
         cluster.start(1);
-        assert_eq!(cluster.get("key").await, (0 < round).then(|| b"value".to_vec()));
+        assert_eq!(cluster.get("key").await, (round > 0).then(|| b"value".to_vec()));
         cluster.put("key", b"value").await;
         cluster.signal(1, signal);
         let status = cluster.ended(1).await;

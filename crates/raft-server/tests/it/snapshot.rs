@@ -64,7 +64,7 @@ async fn one_is_behind() -> (Cluster, u64) {
         cluster.put(&format!("key {number}"), &value).await;
     }
     for id in cluster.ids().filter(|&id| id != behind) {
-        until("a snapshot", async || 0 < cluster.status(id).await.snapshot_index).await;
+        until("a snapshot", async || cluster.status(id).await.snapshot_index > 0).await;
     }
     (cluster, behind)
 }

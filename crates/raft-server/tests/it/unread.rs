@@ -98,7 +98,7 @@ async fn unread_responses_have_a_limit() {
     };
     let (reads, swaps) = tokio::time::timeout(PATIENCE, all).await.unwrap();
     for (status, length) in reads {
-        assert!(status == "0" && VALUE_BYTES < length, "{status}, {length} bytes");
+        assert!(status == "0" && length > VALUE_BYTES, "{status}, {length} bytes");
     }
     for (status, length) in swaps {
         assert!(status == "0" || status == "8" && length == 0, "{status}, {length} bytes");

@@ -43,7 +43,7 @@ impl Cluster {
         for id in self.ids() {
             until("a node to use the level", async || {
                 let identity = self.identity(id).await;
-                identity.level == level && (identity.cluster_id != 0) == (1 < level)
+                identity.level == level && (identity.cluster_id != 0) == (level > 1)
             })
             .await;
             ids.push(self.identity(id).await.cluster_id);
@@ -124,7 +124,7 @@ async fn an_old_cluster_is_upgraded_under_load() {
         }
     };
     let upgrade = async {
-        until("some writes", async || 20 <= written.load(Ordering::Relaxed)).await;
+        until("some writes", async || written.load(Ordering::Relaxed) >= 20).await;
         let leader = cluster.leader().await;
         let follower = cluster.ids().find(|&id| id != leader).unwrap();
         let header = cluster.upgrade(follower).await.header.unwrap();

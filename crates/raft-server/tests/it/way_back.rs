@@ -63,7 +63,7 @@ async fn an_older_copy_of_a_disk_is_noticed() {
     }
     let leader = cluster.leader().await;
     let victim = cluster.ids().find(|&id| id != leader).unwrap();
-    until("a snapshot", async || 0 < cluster.status(victim).await.snapshot_index).await;
+    until("a snapshot", async || cluster.status(victim).await.snapshot_index > 0).await;
     cluster.kill(victim);
     let copy = cluster.data_dir(victim).with_extension("copy");
     let is_done = |command: &mut Command| command.status().unwrap().success();
@@ -85,7 +85,7 @@ async fn an_older_copy_of_a_disk_is_noticed() {
 
     let told = "its data directory is an old copy";
     until("it to say so", async || cluster.log(victim).contains(told)).await;
-    until("more heartbeats", async || 10 < cluster.status(victim).await.messages_dropped).await;
+    until("more heartbeats", async || cluster.status(victim).await.messages_dropped > 10).await;
     assert_eq!(cluster.log(victim).matches(told).count(), 1, "{}", cluster.log(victim));
     assert!(cluster.log(victim).contains(&format!(
         "set-config --config {} --remove {victim}",

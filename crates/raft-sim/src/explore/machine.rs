@@ -284,8 +284,8 @@ impl Machine {
 
     /// Whether it makes no difference when the node hears of its durable writes: see [`super`].
     fn hears_at_once(&self, bounds: &Bounds) -> bool {
-        let is_asked = 0 < bounds.heartbeats || 0 < bounds.reads;
-        bounds.reduction != Reduction::Nothing && !is_asked && 1 < bounds.nodes && !self.is_leader()
+        let is_asked = bounds.heartbeats > 0 || bounds.reads > 0;
+        bounds.reduction != Reduction::Nothing && !is_asked && bounds.nodes > 1 && !self.is_leader()
     }
 }
 

@@ -163,7 +163,7 @@ impl Search {
             let before = state.machines[usize::from(action.at)];
             let outcome = self.tables.try_out(before, action).map_err(|found| (action, found))?;
             self.step(waiting, action, outcome, &mut done)?;
-            let may_lose = 0 < state.left.crashes && self.bounds.reduction != Reduction::Nothing;
+            let may_lose = state.left.crashes > 0 && self.bounds.reduction != Reduction::Nothing;
             if may_lose && self.tables.outcome(outcome).wrote && !self.view(before).is_doomed {
                 let action = Action { loses: true, ..action };
                 let outcome = self.tables.try_out(before, action);
@@ -266,17 +266,17 @@ impl Search {
             let leads = view.role == RoleName::Leader;
             let follows = view.role == RoleName::Follower;
             let campaigns = view.term.0 < self.bounds.terms;
-            may(0 < state.left.timeouts && (leads || campaigns), ActionKind::Timeout, 0);
+            may(state.left.timeouts > 0 && (leads || campaigns), ActionKind::Timeout, 0);
             may(self.bounds.lapses && follows, ActionKind::Lapse, 0);
-            may(0 < state.left.hints && follows && campaigns, ActionKind::Hint, 0);
-            may(leads && 0 < state.left.heartbeats, ActionKind::Beat, 0);
+            may(state.left.hints > 0 && follows && campaigns, ActionKind::Hint, 0);
+            may(leads && state.left.heartbeats > 0, ActionKind::Beat, 0);
             may(view.is_writing, ActionKind::Sync, 0);
             may(view.is_synced, ActionKind::Told, 0);
-            may(0 < state.left.crashes || view.is_doomed, ActionKind::Crash, 0);
+            may(state.left.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
             let (entries, reads) = (u32::from(state.left.entries), u32::from(state.left.reads));
-            may(leads && 0 < entries, ActionKind::Propose, entries);
+            may(leads && entries > 0, ActionKind::Propose, entries);
             // The numbers of reads and of proposals do not overlap.
-            may(leads && 0 < reads, ActionKind::Read, u32::from(self.bounds.entries) + reads);
+            may(leads && reads > 0, ActionKind::Read, u32::from(self.bounds.entries) + reads);
         }
         let mut network = Bits::default();
         network.become_set(self.sets.words(state.network));
@@ -390,7 +390,7 @@ impl Search {
     /// lost without a trace. The node still answers pre-vote requests, but its answers are the same
     /// as those of the same node with an intact disk.
     fn pointless(&self, state: &ClusterState) -> Option<Action> {
-        if 0 < state.left.timeouts || 0 < self.bounds.heartbeats || 0 < self.bounds.reads {
+        if state.left.timeouts > 0 || self.bounds.heartbeats > 0 || self.bounds.reads > 0 {
             return None;
         }
         if self.bounds.broken_rule.is_some() {
@@ -494,10 +494,10 @@ impl Search {
 
     /// Records the view of a state, and checks the rules that concern all nodes.
     fn check(&mut self, state: &ClusterState) -> Result<(), Violation> {
-        let sights = state.machines[..self.nodes()].iter();
-        let sights: Vec<&NodeView> = sights.map(|&number| self.view(number)).collect();
-        let view = sights.iter().fold(0, |view: u64, view| view.wrapping_add(view.view()));
-        self.tables.history(state.history).it.check(&sights)?;
+        let node_views = state.machines[..self.nodes()].iter();
+        let node_views: Vec<&NodeView> = node_views.map(|&number| self.view(number)).collect();
+        let view = node_views.iter().fold(0, |sum: u64, it| sum.wrapping_add(it.view()));
+        self.tables.history(state.history).it.check(&node_views)?;
         self.views.insert(view);
         Ok(())
     }

@@ -68,7 +68,7 @@ impl Host {
             return self.wait_for_space(env, error);
         }
         let jobs = std::mem::take(&mut process.writes);
-        if 1 < jobs.len() {
+        if jobs.len() > 1 {
             env.witness.sometimes.hit(Mark::WritesMerged);
         }
         if env.faulty && env.scenario.has(Fault::Fuse) && self.rng.chance(8) {

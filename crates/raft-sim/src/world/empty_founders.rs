@@ -135,6 +135,6 @@ impl World {
 
     /// Whether the drivers of this scenario tell their replicas about connections.
     fn knows_connections(&self) -> bool {
-        0 < self.env.scenario.hints_permille
+        self.env.scenario.hints_permille > 0
     }
 }

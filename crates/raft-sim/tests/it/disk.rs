@@ -169,5 +169,5 @@ fn bits_flip_where_something_old_stands() {
         disk.mend(&flip);
         assert_eq!(read(&disk), before);
     }
-    assert!(30 < flipped, "{flipped}");
+    assert!(flipped > 30, "{flipped}");
 }

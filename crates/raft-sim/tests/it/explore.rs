@@ -32,7 +32,7 @@ fn explore_all(bounds: Bounds) -> Exploration {
 #[test]
 fn an_election_two_entries_and_a_crash() {
     let report = explore_all(Bounds { entries: 1, crashes: 1, ..SMALL });
-    assert!(1_000 < report.states, "{report:?}");
+    assert!(report.states > 1_000, "{report:?}");
     explore_all(Bounds { entries: 2, timeouts: 2, ..SMALL });
 }
 

@@ -39,7 +39,7 @@ fn an_opened_directory_survives_whatever_came_before() {
         }
         interrupted += 1;
     }
-    assert!(10 < interrupted, "{interrupted}");
+    assert!(interrupted > 10, "{interrupted}");
 }
 
 /// A process creates the directory, and the power fails after any number of changes. The next

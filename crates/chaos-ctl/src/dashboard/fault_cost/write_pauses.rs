@@ -100,7 +100,7 @@ impl WriteEffect {
 impl WriteRhythm {
     pub(super) fn note(&mut self, progress: &BenchProgress) {
         self.heard_us = progress.mono_us;
-        self.writes = 0 < progress.writes + progress.waiting_us;
+        self.writes = progress.writes + progress.waiting_us > 0;
         if self.longest_us.len() == USUAL_MAX {
             self.longest_us.pop_front();
         }
@@ -127,7 +127,7 @@ impl WritePauses {
         }
         self.heard_us = progress.mono_us;
         let pause = |length_us: u64, end_us: u64| {
-            let is_later = 0 < length_us && fault_us < end_us;
+            let is_later = length_us > 0 && fault_us < end_us;
             is_later.then(|| (end_us.saturating_sub(length_us), end_us))
         };
         self.current = pause(progress.waiting_us, progress.mono_us);

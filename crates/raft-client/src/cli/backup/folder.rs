@@ -115,7 +115,7 @@ mod tests {
         let deleted = delete_old(&newest, "prod", 2).unwrap();
         assert_eq!(deleted, [files[0].0, files[1].0].map(|name| dir.path().join(name)));
         for (number, (name, _)) in files.iter().enumerate() {
-            assert_eq!(dir.path().join(name).exists(), 2 <= number, "{name}");
+            assert_eq!(dir.path().join(name).exists(), number >= 2, "{name}");
         }
         assert_eq!(delete_old(&newest, "prod", 7).unwrap(), [] as [PathBuf; 0]);
     }

@@ -250,7 +250,7 @@ impl Baselines<'_> {
                 Ok(()) => {
                     after.name_place(&format!("saved as {name}{again}:"), &path);
                     let undone = summary.failed + summary.unknown + summary.dropped;
-                    if 0 < undone {
+                    if undone > 0 {
                         after.say(format_args!(
                             "  warning: {undone} operations of this run did not succeed. Every comparison with \
                              it will say so"

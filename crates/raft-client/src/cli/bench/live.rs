@@ -111,7 +111,7 @@ fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
         now.retries,
         now.in_flight,
     );
-    if 0 < now.dropped {
+    if now.dropped > 0 {
         push(&mut line, format_args!(" dropped={}", now.dropped));
     }
     if let Some([p50, p99, max]) = now.recent {
@@ -175,7 +175,7 @@ fn picture(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -
         push(&mut text, format_args!(" p50 {p50}  p99 {p99}  max {max} ms "));
     }
     push(&mut text, format_args!(" in flight {}", now.in_flight));
-    if 0 < now.dropped {
+    if now.dropped > 0 {
         push(&mut text, format_args!("  dropped {}", now.dropped));
     }
     let cells: Vec<u64> =
@@ -254,7 +254,7 @@ fn back(lines: usize) -> String {
 
 impl Drop for Region {
     fn drop(&mut self) {
-        if 0 < self.lines.get() {
+        if self.lines.get() > 0 {
             let erase = back(self.lines.get()) + ERASE_BELOW;
             drop(io::Write::write_all(&mut Stderr, erase.as_bytes()));
         }

@@ -374,7 +374,7 @@ impl BenchArguments {
         Options {
             endpoints: self.endpoints(target),
             connections: connections.min(plan.concurrency),
-            pipelined: 1 < plan.pipeline,
+            pipelined: plan.pipeline > 1,
             attempt_timeout: self.attempt_timeout.0,
             operation_timeout: self.op_deadline.0,
             ..target.options()
@@ -400,8 +400,8 @@ impl BenchArguments {
         if self.concurrency == 0 {
             return usage("--concurrency must be at least 1");
         }
-        if 1 < self.pipeline
-            && IN_FLIGHT_MAX < usize::from(self.concurrency) * usize::from(self.pipeline)
+        if self.pipeline > 1
+            && usize::from(self.concurrency) * usize::from(self.pipeline) > IN_FLIGHT_MAX
         {
             return usage(
                 "--concurrency times --pipeline must be at most 4096, the limit of a session",
@@ -413,10 +413,10 @@ impl BenchArguments {
         if self.keys.0 == 0 {
             return usage("--keys must be at least 1");
         }
-        if VALUE_BYTES_MAX < self.value_size.max {
+        if self.value_size.max > VALUE_BYTES_MAX {
             return usage(&format!("--value-size must be at most {VALUE_BYTES_MAX} bytes"));
         }
-        if self.rate.is_some_and(|Count(rate)| rate == 0 || 10_000_000 < rate) {
+        if self.rate.is_some_and(|Count(rate)| rate == 0 || rate > 10_000_000) {
             return usage("--rate must be from 1 to 10 million");
         }
         let bounded = self.duration.is_some() || self.until_faults.is_some();

@@ -169,7 +169,7 @@ impl View {
 
     fn draw(&self, frame: &mut Frame<'_>, moment: &Moment<'_>) {
         let area = frame.area();
-        let is_wide = 80 <= area.width;
+        let is_wide = area.width >= 80;
         let figures = if is_wide { wide_figures(moment) } else { self.narrow_figures(moment) };
         // In a narrow window, the first line may need a second row.
         let headline_rows = if is_wide { 1 } else { 2 };

@@ -73,7 +73,7 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
         if !is_longer(&held, &leader) {
             return None;
         }
-        if PATIENCE <= waited {
+        if waited >= PATIENCE {
             return Some(held.last_index);
         }
         sleep(BETWEEN_LOOKS).await;

@@ -195,7 +195,7 @@ mod tests {
         for columns in [60, 70, 80, 90, 120] {
             let table = table_of(&nodes, columns, false);
             assert!(table.lines().all(|line| line.chars().count() <= columns), "{table}");
-            assert_eq!(table.contains("SNAPSHOT"), 90 <= columns, "{table}");
+            assert_eq!(table.contains("SNAPSHOT"), columns >= 90, "{table}");
             assert!(table.contains("pre-candidate") && table.contains("LAG"), "{table}");
         }
     }

@@ -69,7 +69,7 @@ impl Voters {
             let report = known.iter().find(|(report, _)| report.node_id == id);
             let group = match report {
                 None => &mut voters.silent,
-                Some((report, _)) if 0 < report.last_index => &mut voters.with_data,
+                Some((report, _)) if report.last_index > 0 => &mut voters.with_data,
                 Some(_) if took_part.contains(&id) => &mut voters.replaced,
                 Some(_) => &mut voters.new,
             };

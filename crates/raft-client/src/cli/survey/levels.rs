@@ -67,7 +67,7 @@ fn level_with_access(survey: &Survey) -> Option<u32> {
 /// know the level.
 fn leader(survey: &Survey) -> Option<&NodeIdentity> {
     let reports = survey.reports();
-    let leader = raft_sdk::health::leader(&reports).filter(|it| 0 < it.applied_index)?;
+    let leader = raft_sdk::health::leader(&reports).filter(|it| it.applied_index > 0)?;
     let node =
         survey.nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it == leader))?;
     survey.identities.at(&node.addr)

@@ -129,7 +129,7 @@ impl Identities {
         }
         let mut groups: Vec<String> = groups.values().map(names).collect();
         groups.sort();
-        (1 < groups.len()).then(|| {
+        (groups.len() > 1).then(|| {
             format!(
                 "clients have other rights on {}: write the same section `access` into the cluster file of \
                  every node",

@@ -217,7 +217,7 @@ fn shown_above(
 /// The message if a node has entries in its log, but has applied none of them since its start. Only a
 /// leader can tell the node which entries are committed.
 fn without_state(node: &StatusResponse, leader: Option<u64>) -> Option<String> {
-    let waits = node.applied_index == 0 && 0 < node.last_index && node.leader_id == 0;
+    let waits = node.applied_index == 0 && node.last_index > 0 && node.leader_id == 0;
     let id = node.node_id;
     let until = match leader {
         Some(leader) => format!(
@@ -286,7 +286,7 @@ fn judgement(
         if different.contains(&index) {
             words.push(format!("STATES DIFFER at index {index}"));
             health = Health::Unsafe;
-        } else if 1 < count {
+        } else if count > 1 {
             words.push(format!(
                 "the {count} nodes at index {index} applied the same entries with the same results"
             ));

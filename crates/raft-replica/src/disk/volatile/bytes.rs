@@ -118,7 +118,7 @@ impl Bytes {
         let mut start = 0;
         for (number, sector) in std::mem::take(&mut self.unsynced) {
             let position = number * SECTOR;
-            if start + run.len() as u64 != position || RUN_MAX <= run.len() {
+            if start + run.len() as u64 != position || run.len() >= RUN_MAX {
                 self.put(start, &run)?;
                 run.clear();
                 start = position;

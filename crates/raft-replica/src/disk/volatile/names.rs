@@ -63,7 +63,7 @@ impl Names {
             }
             directory.live.retain(|name, inode| {
                 inode.as_ref().is_some_and(|inode| {
-                    let used = 1 < Arc::strong_count(inode);
+                    let used = Arc::strong_count(inode) > 1;
                     used || !guard(&inode.bytes).is_clean() || inode.home() != path.join(name)
                 })
             });

@@ -137,7 +137,7 @@ fn put_command(fields: &mut Map<String, Value>, command: &Command) {
 fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
     let (name, value) = match bytes {
         None => (name.to_owned(), Value::Null),
-        Some(bytes) if SHOWN_MAX < bytes.len() => (format!("{name}_bytes"), bytes.len().into()),
+        Some(bytes) if bytes.len() > SHOWN_MAX => (format!("{name}_bytes"), bytes.len().into()),
         Some(bytes) => match std::str::from_utf8(bytes) {
             Ok(text) => (name.to_owned(), text.into()),
             Err(_) => (format!("{name}_hex"), hex(bytes).into()),

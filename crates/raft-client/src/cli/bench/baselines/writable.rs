@@ -18,7 +18,7 @@ const NAME_BYTES_MAX: usize = 250;
 /// reason if not.
 pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
     let words = |error: io::Error| error.to_string();
-    if path.components().any(|part| NAME_BYTES_MAX < part.as_os_str().len()) {
+    if path.components().any(|part| part.as_os_str().len() > NAME_BYTES_MAX) {
         return Err("a name in it is too long".to_owned());
     }
     match fs::metadata(path) {

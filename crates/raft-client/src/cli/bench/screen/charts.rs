@@ -55,7 +55,7 @@ impl<'a> Charts<'a> {
         if area.height < THROUGHPUT || area.width <= LABELS {
             return;
         }
-        let all = u16::from(ALL <= area.height);
+        let all = u16::from(area.height >= ALL);
         let latency_rows = all * area.height.saturating_sub(5) * 2 / 3;
         let [speed, outages, latency_title, latency, faults, leaders, time] = Layout::vertical([
             Constraint::Fill(1),
@@ -69,7 +69,7 @@ impl<'a> Charts<'a> {
         .areas(area);
         self.throughput(frame, speed);
         self.outages(frame, outages);
-        if 0 < all {
+        if all > 0 {
             self.latencies(frame, latency_title, latency);
             let named = |fault: &raft_bench::FaultEvent| (fault.at, fault.label());
             self.marks(frame, faults, "faults", self.view.faults.iter().map(named));
