@@ -15,6 +15,7 @@ mod plan;
 pub mod process;
 mod scenario;
 mod supervisor;
+mod system;
 mod verdict;
 
 pub use raft_api::NodeId;

@@ -21,9 +21,6 @@ use crate::events::{Format, Shown, micros, monotonic_us};
 use crate::exit::{Failure, Verdict};
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
-use crate::observe::contents::{self, Contents};
-use crate::observe::etcd::Etcd;
-use crate::observe::system::{self, System, node_of};
 use crate::output::TextWidth;
 use crate::plan::{Fault, MembershipChange, Plan, Scenario};
 use crate::process::cpu_time::CpuTime;
@@ -34,6 +31,11 @@ use crate::process::signals::Signals;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{COMPARE_MAX, Ending, ReadyNodes, Recovery, Supervisor};
+use crate::system;
+use crate::system::etcd::Etcd;
+use crate::system::raft::contents;
+use crate::system::raft::contents::Contents;
+use crate::system::{System, node_of};
 use crate::verdict::check_text::ResultDetail;
 use crate::verdict::findings::{ClientResults, Findings, Identity};
 use crate::verdict::logs;
@@ -122,7 +124,7 @@ impl Run {
         })?;
         let lock = self.config.as_ref().map(|_| lock_run_dir(&dir, &config)).transpose()?;
         let system = System::of(self.system, &config);
-        let etcd = system.foreign().map(|_| Etcd::endpoints(&config));
+        let etcd = system.as_etcd().map(|_| Etcd::endpoints(&config));
         let mut capabilities =
             Capabilities::prepare(prepared_for, &config, ids, (self.seed, &dir, system)).await?;
         for id in 1..=u64::from(ids) {
@@ -143,7 +145,7 @@ impl Run {
         // From here on, this run can begin. Before, the files of an earlier run in the directory
         // stay intact.
         new_files.into_iter().for_each(NewFiles::keep);
-        if setup.system.foreign().is_some() {
+        if setup.system.as_etcd().is_some() {
             system::clear_logs(supervisor.cluster().config())?;
         }
         self.write_scenario(&dir)?;
@@ -226,7 +228,7 @@ impl Run {
             engine.faults.supervisor.observe().await.answers().any(|(_, it)| it.debug_build);
         let (clients, unreported) = end_clients(&mut engine).await;
         let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
-        let ours = engine.faults.capabilities.system.foreign().is_none();
+        let ours = engine.faults.capabilities.system.as_etcd().is_none();
         let contents = if ours {
             contents::read(
                 engine.faults.supervisor.cluster().config(),
@@ -364,7 +366,7 @@ impl Run {
 
     fn announce(&self, supervisor: &mut Supervisor, took: Duration) {
         let (leader, term) = supervisor.leader().expect("a cluster that is ready has a leader");
-        let ours = supervisor.cluster().system().foreign().is_none();
+        let ours = supervisor.cluster().system().as_etcd().is_none();
         let opening = Opening {
             scenario: &self.scenario,
             seed: self.seed,

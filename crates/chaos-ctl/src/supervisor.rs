@@ -40,7 +40,7 @@ pub(crate) use nodes::{EndedNode, ExitCause, Shutdown};
 pub(crate) use shutdown::{COMPARE_MAX, Recovery, left_over};
 
 /// How long a node may take to answer when all nodes are asked at once.
-const PATIENCE: Duration = Duration::from_millis(100);
+const TIME_LIMIT: Duration = Duration::from_millis(100);
 
 /// The same during the start, when nothing else is due. A busy machine must not make the nodes look dead.
 const START_PATIENCE: Duration = Duration::from_secs(1);

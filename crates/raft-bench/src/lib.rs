@@ -8,35 +8,12 @@
 //! previous operation. With a rate, the loop is open: operations have due times, and their
 //! latencies begin at these times (see [`ArrivalRate`]).
 
-mod arrivals;
-mod calibration;
-mod compare;
-mod cpu;
-mod etcd;
-mod expect;
-mod failover;
-mod files;
-mod history;
-mod intervals;
-mod json;
-mod keys;
-mod latency;
-mod live_report;
-mod operation;
-mod outages;
-mod progress;
-mod queue;
-mod recorder;
-mod registers;
+mod check;
+mod load;
+mod measure;
 mod report;
 mod run;
-mod stall;
-mod summary;
 mod target;
-mod verdict;
-mod verify;
-mod worker;
-mod workload;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -46,23 +23,23 @@ use std::time::Duration;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-pub use arrivals::{ArrivalRate, Arrivals};
-pub use compare::{CompareError, Comparison, Ending, Run};
-pub use cpu::{Cpu, NodeCpu};
-pub use expect::{Expectation, Judged, Kept};
-pub use failover::{Failover, FaultEvent};
-pub use files::write_whole;
-pub use keys::{KeyChoice, Sizes};
-pub use latency::{Bin, Latency};
-pub use operation::{Kind, Mix, MixError};
-pub use progress::Progress;
+pub use check::verify::VerifyResult;
+pub use load::arrivals::{ArrivalRate, Arrivals};
+pub use load::keys::{KeyChoice, Sizes};
+pub use load::operation::{Kind, Mix, MixError};
+pub use load::workload::Shape;
+pub use measure::failover::{Failover, FaultEvent};
+pub use measure::latency::{Bin, Latency};
+pub use measure::stall::Stall;
+pub use report::compare::{CompareError, Comparison, Ending, Run};
+pub use report::expect::{Expectation, Judged, Kept};
+pub use report::files::write_whole;
+pub use report::summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};
 pub use report::{brief, detailed, sparkline, text};
 pub use run::Bench;
-pub use stall::Stall;
-pub use summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};
+pub use run::progress::Progress;
 pub use target::Reads;
-pub use verify::VerifyResult;
-pub use workload::Shape;
+pub use target::cpu::{Cpu, NodeCpu};
 
 /// The former name of [`ArrivalRate`].
 #[deprecated(note = "renamed to `ArrivalRate`")]

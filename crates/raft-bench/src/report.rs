@@ -3,23 +3,28 @@
 mod answer;
 mod brief;
 mod chart;
+pub(crate) mod compare;
 #[cfg(test)]
 pub(crate) mod example;
+pub(crate) mod expect;
+pub(crate) mod files;
+pub(crate) mod summary;
 #[cfg(test)]
 mod tests;
+pub(crate) mod verdict;
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
 use raft_console::fold::fold;
 
-use crate::cpu::NodeCpu;
-use crate::expect::carries;
-use crate::failover::Failover;
-use crate::latency::Latency;
-use crate::summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};
-use crate::verdict::show_lost_entries;
-use crate::verify::VerifyResult;
+use self::expect::carries;
+use self::summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};
+use self::verdict::show_lost_entries;
+use crate::check::verify::VerifyResult;
+use crate::measure::failover::Failover;
+use crate::measure::latency::Latency;
+use crate::target::cpu::NodeCpu;
 use raft_console::numbers::{
     as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
 };

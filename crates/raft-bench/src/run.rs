@@ -1,5 +1,8 @@
 //! A run of the benchmark, from its preparation to its summary.
 
+pub(crate) mod live_report;
+pub(crate) mod progress;
+
 use std::convert::Infallible;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,23 +15,23 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::calibration::calibrate;
-use crate::cpu::Meter;
-use crate::etcd::Etcd;
-use crate::failover::{FaultEvent, FaultLog};
-use crate::history::{CallSpan, HistoryRecord, Journal};
-use crate::live_report;
-use crate::operation::{Kind, OpResult};
-use crate::outages::LeaderTerm;
-use crate::progress::Progress;
-use crate::queue::{Due, Queue, Taken};
-use crate::recorder::{Frame, OpError, Recorder, Success};
-use crate::stall;
-use crate::summary::{Cluster, Summary, Verification};
+use self::progress::Progress;
+use crate::check::history::{CallSpan, HistoryRecord, Journal};
+use crate::check::verify;
+use crate::check::verify::Doubt;
+use crate::check::worker::{Task, Worker};
+use crate::load::operation::{Kind, OpResult};
+use crate::load::queue::{Due, Queue, Taken};
+use crate::load::workload::{Sharing, Workload};
+use crate::measure::failover::{FaultEvent, FaultLog};
+use crate::measure::outages::LeaderTerm;
+use crate::measure::recorder::{Frame, OpError, Recorder, Success};
+use crate::measure::stall;
+use crate::report::summary::{Cluster, Summary, Verification};
+use crate::target::calibration::calibrate;
+use crate::target::cpu::Meter;
+use crate::target::etcd::Etcd;
 use crate::target::{Answered, Raft, Reads, Target};
-use crate::verify::{self, Doubt};
-use crate::worker::{Task, Worker};
-use crate::workload::{Sharing, Workload};
 use crate::{GRACE, Plan, StopHandle, System};
 use raft_console::numbers::micros;
 use raft_sdk::{
@@ -496,7 +499,7 @@ impl RunState {
             seed: plan.shape.seed,
             requests,
             duration,
-            patience: plan.operation_timeout,
+            time_limit: plan.operation_timeout,
         };
         let queue = Queue::new(started, due, self.stop.clone());
         Some(queue.expect("a timer costs one file descriptor"))

@@ -1,16 +1,20 @@
 //! The cluster under load. It runs an operation and returns the result.
 
+pub(crate) mod calibration;
+pub(crate) mod cpu;
+pub(crate) mod etcd;
+
 use std::fmt::Display;
 use std::time::Duration;
 
 use raft_kv::{Answer, Command, Query, Reply};
 use tokio_util::sync::CancellationToken;
 
-use crate::etcd::Etcd;
-use crate::operation::{OpResult, Operation};
-use crate::outages::LeaderTerm;
-use crate::recorder::OpError;
-use crate::summary::Cluster;
+use self::etcd::Etcd;
+use crate::load::operation::{OpResult, Operation};
+use crate::measure::outages::LeaderTerm;
+use crate::measure::recorder::OpError;
+use crate::report::summary::Cluster;
 use raft_sdk::{Applied, Client, ClientError, Consistency, Counters, Found, ReadFrom, Receipt};
 
 /// Settings for gets.

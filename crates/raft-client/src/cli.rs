@@ -55,7 +55,7 @@ use tracing_subscriber::EnvFilter;
 
 use bytes::{bytes_of, printable, quoted, shortened, value_alone, value_of};
 use failure::Failure;
-use format::{Format, Wish};
+use format::{Format, RequestedFormat};
 use output::{Done, complain, emit, finish, say};
 use target::ClusterTarget;
 
@@ -274,10 +274,10 @@ fn obey() -> ExitCode {
         Ok((
             arguments.map_err(|error| error.format(&mut program()))?,
             format::chosen(&matches, Format::Text),
-            format::wish(&matches),
+            format::requested_format(&matches),
         ))
     });
-    let (arguments, format, wish) = match parsed {
+    let (arguments, format, requested_format) = match parsed {
         Ok(parsed) => parsed,
         Err(error) if error.use_stderr() && format::words_ask_for_json(&words) => {
             return finish(Err(Failure::misuse(&error)), Format::Json).into();
@@ -295,7 +295,10 @@ fn obey() -> ExitCode {
     match format {
         Ok(format) => finish(run(arguments, format), format).into(),
         Err(failure) => {
-            let is_json = matches!(wish, Wish::Said(Format::Json) | Wish::Preferred(Format::Json));
+            let is_json = matches!(
+                requested_format,
+                RequestedFormat::Said(Format::Json) | RequestedFormat::Preferred(Format::Json)
+            );
             finish(Err(failure), if is_json { Format::Json } else { Format::Text }).into()
         }
     }
@@ -393,7 +396,7 @@ impl Command {
             | Self::Cas(_)
             | Self::Shell(_) => true,
             Self::Bench(command) => command.runs(),
-            Self::SetConfig(command) => command.manner.writes(),
+            Self::SetConfig(command) => command.change_options.writes(),
             Self::Member(command) => command.writes(),
             Self::Config(command) => command.writes(),
             Self::GetLeader(_)

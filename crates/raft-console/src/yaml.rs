@@ -21,10 +21,10 @@ use serde::de::{DeserializeOwned, DeserializeSeed as _};
 
 use common_mistakes::Slip;
 pub use error::ConfigError;
-use error::Place;
+use error::Position;
 use nesting::NESTING_MAX;
 use text::Unreadable;
-use visitors::{Complaint, PlaceFinder, Reviewer};
+use visitors::{Complaint, PositionFinder, Reviewer};
 
 /// The text of a YAML file.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ impl Source {
     pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
         let text = text::decode(bytes).map_err(|Unreadable { before, what, hint }| {
             let shown = before.rsplit('\n').next().unwrap_or_default();
-            let place = Place {
+            let place = Position {
                 line: before.matches('\n').count() + 1,
                 column: shown.chars().count() + 1,
                 text: shown.to_owned(),
@@ -88,7 +88,7 @@ impl Source {
         if let Some((line, column)) = nesting::find_excess(&self.text) {
             let what = format!("lists and maps are nested more than {NESTING_MAX} levels deep");
             let text = self.lines().nth(line - 1).unwrap_or_default().to_owned();
-            return Err(ConfigError::new(&self.path, Some(Place { line, column, text }), &what));
+            return Err(ConfigError::new(&self.path, Some(Position { line, column, text }), &what));
         }
         // This check comes first, because the actual parser reports a duplicate key at the wrong
         // position.
@@ -135,9 +135,9 @@ impl Source {
         matches!(first, Some('"' | '\''))
     }
 
-    fn find(&self, at: &[Part<'_>]) -> Option<Place> {
+    fn find(&self, at: &[Part<'_>]) -> Option<Position> {
         let arrived = Cell::new(false);
-        let finder = PlaceFinder { path: at, arrived: &arrived };
+        let finder = PositionFinder { path: at, arrived: &arrived };
         let error = finder.deserialize(serde_yaml::Deserializer::from_str(&self.text)).err()?;
         if arrived.get() { self.place(&error) } else { None }
     }
@@ -147,19 +147,19 @@ impl Source {
         self.text.split(['\n', '\u{85}', '\u{2028}', '\u{2029}'])
     }
 
-    fn place(&self, error: &serde_yaml::Error) -> Option<Place> {
+    fn place(&self, error: &serde_yaml::Error) -> Option<Position> {
         let location = error.location()?;
         let (line, column) = (location.line().max(1), location.column().max(1));
         let is_there = |text: &&str| column <= text.chars().count() + 1;
         if let Some(text) = self.lines().nth(line - 1).filter(is_there).filter(|it| !it.is_empty())
         {
-            return Some(Place { line, column, text: text.to_owned() });
+            return Some(Position { line, column, text: text.to_owned() });
         }
         // Something is missing at the end of the file, so the error shows the last non-empty line.
         let lines = self.lines().enumerate().take(line);
         let (last, text) = lines.filter(|(_, text)| !text.is_empty()).last()?;
         let (line, column) = (last + 1, text.chars().count() + 1);
-        Some(Place { line, column, text: text.to_owned() })
+        Some(Position { line, column, text: text.to_owned() })
     }
 
     /// Explains why the text is not valid YAML.
@@ -174,7 +174,7 @@ impl Source {
         let what = messages::without_place(error);
         let begun = messages::where_it_began(&what).and_then(|(line, column)| {
             let text = (*lines.get(line.checked_sub(1)?)?).to_owned();
-            Some(Place { line, column, text })
+            Some(Position { line, column, text })
         });
         let place = begun.or(place);
         match messages::syntax(&what, place.as_ref()) {
@@ -207,6 +207,6 @@ impl Source {
     fn slip(&self, lines: &[&str], slip: Slip) -> ConfigError {
         let Slip { line, column, what, hint } = slip;
         let text = lines.get(line - 1).copied().unwrap_or_default().to_owned();
-        ConfigError::new(&self.path, Some(Place { line, column, text }), &what).with_hint(hint)
+        ConfigError::new(&self.path, Some(Position { line, column, text }), &what).with_hint(hint)
     }
 }

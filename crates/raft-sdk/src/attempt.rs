@@ -17,7 +17,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
 use crate::link::{Connection, Link};
-use crate::pipe::Loss;
+use crate::propose_stream::Loss;
 use crate::session::Ticket;
 use crate::trace::Told;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};

@@ -16,7 +16,7 @@ use raft_api::pb;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
-use crate::identity::Allegiance;
+use crate::identity::ClusterBinding;
 use crate::link::Link;
 use crate::{ClientCertificate, Fault, LeaderInfo, Options, Reasons};
 
@@ -71,7 +71,7 @@ impl Leader {
 pub(crate) struct Directory {
     options: Options,
     /// The cluster that the client works with.
-    allegiance: Arc<Allegiance>,
+    binding: Arc<ClusterBinding>,
     links: RwLock<Vec<Arc<Link>>>,
     known: watch::Sender<Known>,
     /// Held during a search. Contains the time at which the last search ended, and why it failed.
@@ -109,21 +109,21 @@ pub(crate) struct Known {
 
 impl Directory {
     pub(crate) fn new(options: Options, certificate: Option<ClientCertificate>) -> Self {
-        let allegiance = Arc::new(Allegiance::to(options.cluster.clone(), certificate));
-        Self::of_cluster(options, allegiance)
+        let binding = Arc::new(ClusterBinding::to(options.cluster.clone(), certificate));
+        Self::of_cluster(options, binding)
     }
 
     /// Makes the directory of another client for the same cluster.
     pub(crate) fn sibling(&self, options: Options) -> Self {
-        Self::of_cluster(options, Arc::clone(&self.allegiance))
+        Self::of_cluster(options, Arc::clone(&self.binding))
     }
 
-    fn of_cluster(options: Options, allegiance: Arc<Allegiance>) -> Self {
-        let link = |addr: &String| Arc::new(Link::new(addr, &options, &allegiance));
+    fn of_cluster(options: Options, binding: Arc<ClusterBinding>) -> Self {
+        let link = |addr: &String| Arc::new(Link::new(addr, &options, &binding));
         let links = options.endpoints.iter().map(link).collect();
         Self {
             links: RwLock::new(links),
-            allegiance,
+            binding,
             known: watch::Sender::new(Known::default()),
             searching: tokio::sync::Mutex::new(None),
             born: Instant::now(),
@@ -135,7 +135,7 @@ impl Directory {
 
     /// Whether the client knows which cluster it works with.
     pub(crate) fn knows_cluster(&self) -> bool {
-        self.allegiance.is_chosen()
+        self.binding.is_chosen()
     }
 
     /// The nodes known so far.
@@ -164,7 +164,7 @@ impl Directory {
         if let Some(link) = known(&links) {
             return link; // Another task has created it meanwhile.
         }
-        let link = Arc::new(Link::new(addr, &self.options, &self.allegiance));
+        let link = Arc::new(Link::new(addr, &self.options, &self.binding));
         links.push(Arc::clone(&link));
         link
     }
@@ -205,8 +205,8 @@ impl Directory {
             if failed.is_behind_relay() {
                 known.relay.take_if(|relay| same(relay));
             } else if known.leader.as_ref().is_some_and(same) {
-                let patience = failed.link.was_reached().then_some(relay::PATIENCE);
-                known.relay_from = Some(Instant::now() + patience.unwrap_or_default());
+                let time_limit = failed.link.was_reached().then_some(relay::TIME_LIMIT);
+                known.relay_from = Some(Instant::now() + time_limit.unwrap_or_default());
                 known.leader = None;
                 known.suspect = Some((Arc::clone(failed.link.addr()), failed.term));
             }
@@ -367,7 +367,7 @@ impl Directory {
             if own_word && known.members_term <= answer.term {
                 let members = answer.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));
-                self.allegiance.note_members(members.collect());
+                self.binding.note_members(members.collect());
                 known.members_term = answer.term;
                 known.members.clone_from(&addrs);
                 keep = known.leader.as_ref().map(|leader| Arc::clone(&leader.link));

@@ -159,7 +159,7 @@ pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
 
 /// The nodes that have answered, while the client does not know its cluster yet.
 #[derive(Debug)]
-pub(crate) struct Heard {
+pub(crate) struct Responders {
     /// The addresses that the client knows. Their nodes should all belong to the client's cluster.
     told: Vec<String>,
     nodes: Vec<(Arc<str>, Arc<NodeIdentity>)>,
@@ -176,7 +176,7 @@ pub(crate) enum ClusterChoice {
     Open,
 }
 
-impl Heard {
+impl Responders {
     pub(crate) fn new(told: Vec<String>) -> Self {
         Self { told, nodes: Vec::new() }
     }
@@ -267,7 +267,7 @@ impl Heard {
 
 /// The cluster with which the client works. All connections of the client share it.
 #[derive(Debug, Default)]
-pub(crate) struct Allegiance {
+pub(crate) struct ClusterBinding {
     /// The cluster's name, if the user has named it.
     name: Option<String>,
     /// The certificate of the client, if the cluster uses TLS.
@@ -278,7 +278,7 @@ pub(crate) struct Allegiance {
     members: Mutex<BTreeMap<u64, String>>,
 }
 
-impl Allegiance {
+impl ClusterBinding {
     /// The client may use any cluster with this name, or any cluster at all if it has no name.
     pub(crate) fn to(name: Option<String>, certificate: Option<ClientCertificate>) -> Self {
         Self { name, certificate, ..Self::default() }
@@ -448,11 +448,11 @@ mod tests {
         for (what, nodes, clusters, choice) in table {
             let found = by_cluster(&nodes.iter().collect::<Vec<_>>());
             assert_eq!(found, clusters, "{what}");
-            let mut heard = Heard::new(["n1", "n2", "n3"].map(str::to_owned).to_vec());
+            let mut responders = Responders::new(["n1", "n2", "n3"].map(str::to_owned).to_vec());
             for node in nodes {
-                heard.add(&format!("n{}", node.node).into(), &Arc::new(node));
+                responders.add(&format!("n{}", node.node).into(), &Arc::new(node));
             }
-            assert_eq!(heard.choice(), choice, "{what}");
+            assert_eq!(responders.choice(), choice, "{what}");
         }
     }
 
@@ -467,22 +467,22 @@ mod tests {
 
     #[test]
     fn a_client_stays_with_its_cluster() {
-        let allegiance = Allegiance::default();
+        let binding = ClusterBinding::default();
         let stranger = node(3, 8, &[3]);
-        allegiance.check(&stranger).expect("nothing is known yet");
-        allegiance.choose(&node(1, 0, &[1, 2, 3]));
-        let says = allegiance.check(&stranger).unwrap_err().to_string();
+        binding.check(&stranger).expect("nothing is known yet");
+        binding.choose(&node(1, 0, &[1, 2, 3]));
+        let says = binding.check(&stranger).unwrap_err().to_string();
         assert!(
             says.contains("n3 belongs to another cluster that is also called 'shop'"),
             "{says}"
         );
-        allegiance.check(&node(2, 0, &[1, 2])).expect("it knows n1");
+        binding.check(&node(2, 0, &[1, 2])).expect("it knows n1");
         // The cluster has been upgraded meanwhile.
-        allegiance.choose(&node(2, 7, &[1, 2, 3]));
-        allegiance.choose(&stranger);
-        assert_eq!(allegiance.cluster_id(), 7);
-        allegiance.check(&node(3, 7, &[3])).expect("the id decides");
-        let says = allegiance.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
+        binding.choose(&node(2, 7, &[1, 2, 3]));
+        binding.choose(&stranger);
+        assert_eq!(binding.cluster_id(), 7);
+        binding.check(&node(3, 7, &[3])).expect("the id decides");
+        let says = binding.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
         assert!(says.contains("n1 does not know the id of this cluster"), "{says}");
     }
 }

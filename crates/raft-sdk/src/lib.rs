@@ -29,7 +29,7 @@ mod link;
 mod membership;
 mod observer;
 mod options;
-mod pipe;
+mod propose_stream;
 mod retry;
 mod session;
 mod store;

@@ -16,8 +16,8 @@ use tonic::Code;
 use crate::attempt::fault_at;
 use crate::choice::ConnectionChoice;
 use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
-use crate::identity::{Allegiance, NodeIdentity};
-use crate::pipe::Pipe;
+use crate::identity::{ClusterBinding, NodeIdentity};
+use crate::propose_stream::Pipe;
 use crate::trace::Span;
 use crate::{Fault, FaultKind, Options, Tracer};
 
@@ -30,7 +30,7 @@ pub(crate) struct Link {
     addr: Arc<str>,
     connect_timeout: Duration,
     /// The cluster that the client works with.
-    allegiance: Arc<Allegiance>,
+    binding: Arc<ClusterBinding>,
     /// Whether writes share a stream.
     pub(crate) pipelined: bool,
     tracer: Option<Tracer>,
@@ -109,11 +109,11 @@ fn clock_ahead(clock_ms: u64, asked: SystemTime) -> Option<i64> {
 }
 
 impl Link {
-    pub(crate) fn new(addr: &str, options: &Options, allegiance: &Arc<Allegiance>) -> Self {
+    pub(crate) fn new(addr: &str, options: &Options, binding: &Arc<ClusterBinding>) -> Self {
         Self {
             addr: addr.into(),
             connect_timeout: options.connect_timeout,
-            allegiance: Arc::clone(allegiance),
+            binding: Arc::clone(binding),
             pipelined: options.pipelined,
             tracer: options.tracer.clone(),
             greeting: Arc::default(),
@@ -184,7 +184,7 @@ impl Link {
     pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, Fault> {
         let slot = self.choice.choose(bytes, self.slots.len());
         let connection = self.connection_at(slot).await?;
-        if connection.trusted_for == Some(self.allegiance.cluster_id()) {
+        if connection.trusted_for == Some(self.binding.cluster_id()) {
             return Ok(connection);
         }
         Box::pin(self.trusted(connection)).await
@@ -260,7 +260,7 @@ impl Link {
                 return Ok((channel, identity?));
             }
         }
-        let security = (&self.greeting, self.allegiance.certificate());
+        let security = (&self.greeting, self.binding.certificate());
         let connecting = channel(&self.addr, self.connect_timeout, security, KEEPALIVE);
         let made = connecting.await?;
         let channel = Arc::clone(unidentified.insert(Arc::new(made)));
@@ -327,12 +327,12 @@ impl Link {
     /// Returns the connection if the node belongs to the client's cluster. If the node had no
     /// cluster id, the client asks again, because it may have got the id meanwhile.
     async fn trusted(&self, connection: Connection) -> Result<Connection, Fault> {
-        let cluster_id = self.allegiance.cluster_id();
+        let cluster_id = self.binding.cluster_id();
         let mut identity = Arc::clone(&connection.identity);
-        if identity.cluster_id == 0 && self.allegiance.check(&identity).is_err() {
+        if identity.cluster_id == 0 && self.binding.check(&identity).is_err() {
             identity = self.identify_again(&connection).await?;
         }
-        self.allegiance.check(&identity)?;
+        self.binding.check(&identity)?;
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
             current.trusted_for = Some(cluster_id);

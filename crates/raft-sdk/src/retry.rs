@@ -69,8 +69,8 @@ impl RetryState {
 
     /// The time limit of an attempt that began at this time.
     pub(crate) fn attempt_begun_ends(&self, began: Instant) -> Instant {
-        let patience = 2_u32.saturating_pow(self.timeouts.min(8));
-        self.deadline.min(began + self.attempt_timeout.saturating_mul(patience))
+        let factor = 2_u32.saturating_pow(self.timeouts.min(8));
+        self.deadline.min(began + self.attempt_timeout.saturating_mul(factor))
     }
 
     /// Waits before the next attempt. Returns an error if no time remains for it.

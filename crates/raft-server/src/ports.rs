@@ -33,7 +33,7 @@ pub(crate) struct Listeners {
 }
 
 /// How long to wait for a port in use, because the previous process may still be exiting.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIME_LIMIT: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// The maximum number of connections that wait to be accepted. After a failover, all clients connect
@@ -47,7 +47,7 @@ impl Port {
         address: &str,
         node: NodeId,
     ) -> Result<Self, StartError> {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let is_last = give_up <= Instant::now();
             let error = match bind(address).await {

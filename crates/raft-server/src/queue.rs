@@ -52,13 +52,13 @@ impl<T> Queue<T> {
         Some(std::mem::take(&mut state.items))
     }
 
-    /// Waits for items, but not longer than `patience`, and takes all of them. The result is empty
+    /// Waits for items, but not longer than `time_limit`, and takes all of them. The result is empty
     /// if none arrived in time, and `None` once the queue is closed and empty.
-    pub(crate) fn take_all_within(&self, patience: Duration) -> Option<VecDeque<T>> {
+    pub(crate) fn take_all_within(&self, time_limit: Duration) -> Option<VecDeque<T>> {
         let state = self.lock();
         let (mut state, _) = self
             .changed
-            .wait_timeout_while(state, patience, |state| state.items.is_empty() && !state.closed)
+            .wait_timeout_while(state, time_limit, |state| state.items.is_empty() && !state.closed)
             .expect("a panic ends the process before it can poison a lock");
         if state.items.is_empty() && state.closed {
             return None;

@@ -159,14 +159,14 @@ impl Shared {
         }
     }
 
-    /// Waits until the buffer is written, but not longer than `patience`. Returns whether it is
+    /// Waits until the buffer is written, but not longer than `time_limit`. Returns whether it is
     /// written.
-    fn flush(&self, patience: Duration) -> bool {
+    fn flush(&self, time_limit: Duration) -> bool {
         let mut buffer = self.buffer();
         buffer.urgent = true;
         self.changed.notify_all();
         let busy = |buffer: &mut Buffer| buffer.writing || !buffer.bytes.is_empty();
-        let waited = self.changed.wait_timeout_while(buffer, patience, busy);
+        let waited = self.changed.wait_timeout_while(buffer, time_limit, busy);
         !waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
     }
 }

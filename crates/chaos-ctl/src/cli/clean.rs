@@ -45,7 +45,7 @@ enum DirState {
 }
 
 #[derive(Debug)]
-struct Found {
+struct FoundRun {
     name: String,
     path: PathBuf,
     standing: DirState,
@@ -92,7 +92,8 @@ impl CleanArgs {
             output.line(&width.fold(&line, 26));
             total += if it.standing == DirState::Dead { it.bytes } else { 0 };
         }
-        let dead: Vec<&Found> = found.iter().filter(|it| it.standing == DirState::Dead).collect();
+        let dead: Vec<&FoundRun> =
+            found.iter().filter(|it| it.standing == DirState::Dead).collect();
         if !self.yes {
             let size = shown(total);
             output.line(&format!("\nremovable {}, {size}; --yes removes them", dead.len()));
@@ -105,7 +106,7 @@ impl CleanArgs {
         Ok(Verdict::Done)
     }
 
-    fn poll(&self) -> Result<Vec<Found>, Failure> {
+    fn poll(&self) -> Result<Vec<FoundRun>, Failure> {
         let entries = match fs::read_dir(&self.dir) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             entries => entries.map_err(|error| {
@@ -117,9 +118,9 @@ impl CleanArgs {
         let found = dirs.map(|entry| {
             let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
             let (bytes, files) = size(&path);
-            Found { name, standing: standing(&path), path, bytes, files }
+            FoundRun { name, standing: standing(&path), path, bytes, files }
         });
-        let mut found: Vec<Found> = found.collect();
+        let mut found: Vec<FoundRun> = found.collect();
         found.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(found)
     }

@@ -35,13 +35,13 @@ pub(super) struct DoctorArgs {
 #[derive(Debug, Serialize)]
 struct Finding {
     about: &'static str,
-    verdict: Fitness,
+    verdict: CheckStatus,
     text: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Fitness {
+enum CheckStatus {
     /// No problem was found.
     Good,
     /// Clusters can run, but some functions are not available or some results are misleading.
@@ -50,7 +50,7 @@ enum Fitness {
     Bad,
 }
 
-use Fitness::{Bad, Good, Less};
+use CheckStatus::{Bad, Good, Less};
 
 impl DoctorArgs {
     pub(super) fn run(&self) -> Result<Verdict, Failure> {
@@ -94,7 +94,7 @@ fn examine(config: Option<&ClusterConfig>) -> Vec<Finding> {
     ]
 }
 
-fn programs(config: Option<&ClusterConfig>) -> (Fitness, String) {
+fn programs(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
     let find = |name: &str| match config {
         Some(config) => find_program(Path::new(name), config).ok(),
         None => programs::find(Path::new(name), programs::own_dir()),
@@ -110,7 +110,7 @@ fn programs(config: Option<&ClusterConfig>) -> (Fitness, String) {
     }
 }
 
-fn ports(config: Option<&ClusterConfig>) -> (Fitness, String) {
+fn ports(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
     let Some(config) = config else {
         return (Good, "no cluster.yaml here; `up` chooses free ports".to_owned());
     };
@@ -125,7 +125,7 @@ fn ports(config: Option<&ClusterConfig>) -> (Fitness, String) {
     }
 }
 
-fn open_files() -> (Fitness, String) {
+fn open_files() -> (CheckStatus, String) {
     const ENOUGH: u64 = 1024;
     let own = i32::try_from(std::process::id()).unwrap_or_default();
     match procfs::file_limit(own) {
@@ -141,7 +141,7 @@ fn open_files() -> (Fitness, String) {
     }
 }
 
-fn cores() -> (Fitness, String) {
+fn cores() -> (CheckStatus, String) {
     match std::thread::available_parallelism().map(usize::from) {
         Ok(1) => (Less, "1: servers and clients share it, so measured times are long".to_owned()),
         Ok(count) => (Good, count.to_string()),
@@ -149,7 +149,7 @@ fn cores() -> (Fitness, String) {
     }
 }
 
-fn disk(config: Option<&ClusterConfig>) -> (Fitness, String) {
+fn disk(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
     let dir = config.map(|config| RunDir::of(config).dir().to_owned());
     let here = std::env::current_dir().unwrap_or_default();
     let dir = dir.unwrap_or_else(|| here.join(".raft"));
@@ -208,7 +208,7 @@ fn file_system(dir: &Path) -> Option<String> {
     mounts.max_by_key(|(place, _)| place.components().count()).map(|(_, kind)| kind.to_owned())
 }
 
-fn clocks() -> (Fitness, String) {
+fn clocks() -> (CheckStatus, String) {
     match faketime() {
         Some(file) => (Good, file.display().to_string()),
         None => (Less, "libfaketime is not installed; needed for clock faults".to_owned()),

@@ -11,10 +11,10 @@ use super::archive::archive;
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, Verdict};
-use crate::observe::system;
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::scenario;
+use crate::system;
 use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result

@@ -21,10 +21,10 @@ use super::status_text;
 use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, Verdict};
-use crate::observe::channel;
 use crate::observe::status::{StatusPoller, View, role_name};
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
+use crate::system::raft::channel;
 
 /// Show the state of all nodes
 ///
@@ -105,8 +105,8 @@ const BETWEEN_REPORTS: Duration = Duration::from_secs(1);
 /// Asks the nodes for their status.
 async fn poll(config: &ClusterConfig) -> Result<(StatusReport, Verdict), Failure> {
     let mut watch = StatusPoller::new(config)?;
-    let joined = watch.follow(PATIENCE).await;
-    let mut view = watch.poll(PATIENCE).await;
+    let joined = watch.follow(TIME_LIMIT).await;
+    let mut view = watch.poll(TIME_LIMIT).await;
     let mut earlier = view.clone();
     for _ in 1..LOOKS_MAX {
         if !view.is_uneven() {
@@ -114,7 +114,7 @@ async fn poll(config: &ClusterConfig) -> Result<(StatusReport, Verdict), Failure
         }
         sleep(BETWEEN_LOOKS).await;
         let enough = view.has_begun();
-        earlier = std::mem::replace(&mut view, watch.poll(PATIENCE).await);
+        earlier = std::mem::replace(&mut view, watch.poll(TIME_LIMIT).await);
         if enough {
             break;
         }
@@ -159,7 +159,7 @@ async fn why_no_leader(
 const LEADERLESS_BY_ORDER: &str = "all nodes answer, but there is no leader";
 
 /// How long a node may take to answer.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// The maximum number of views. Two are enough to distinguish a busy node from a node that makes no
 /// progress, once the leader has committed an entry.

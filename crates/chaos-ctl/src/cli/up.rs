@@ -367,8 +367,8 @@ impl UpArgs {
             return Ok(Verdict::Done);
         }
         let begun = Instant::now();
-        let patience = config.runner.ready_timeout + config.runner.stop_grace;
-        let deadline = begun + patience + Duration::from_secs(5);
+        let time_limit = config.runner.ready_timeout + config.runner.stop_grace;
+        let deadline = begun + time_limit + Duration::from_secs(5);
         loop {
             tokio::select! {
                 status = child.wait() => {
@@ -408,7 +408,7 @@ async fn finish(faults: &mut FaultInjector, ending: Ending) -> Result<Verdict, F
     let lasted = faults.supervisor.journal().elapsed();
     // A user who stops the run does not want to wait.
     let brief = Duration::from_secs(1);
-    let (reason, recovery, patience) = match ending {
+    let (reason, recovery, time_limit) = match ending {
         Ending::Done => ("time is up", faults.recover().await?, COMPARE_MAX),
         Ending::Stopped(signal) => (signal, Recovery::Unknown, brief),
         Ending::GaveUp => ("a node exits repeatedly", Recovery::Unknown, brief),
@@ -418,7 +418,7 @@ async fn finish(faults: &mut FaultInjector, ending: Ending) -> Result<Verdict, F
     }
     faults.end_all_faults().await?;
     let supervisor = &mut faults.supervisor;
-    let hashes = supervisor.compare(patience).await;
+    let hashes = supervisor.compare(time_limit).await;
     let leftovers = supervisor.stop(reason).await?;
     faults.stop_proxies().await;
     let supervisor = &mut faults.supervisor;

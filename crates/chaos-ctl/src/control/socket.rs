@@ -184,7 +184,7 @@ pub(crate) async fn ask(
     let runner = stream.peer_cred().ok().and_then(|runner| runner.pid());
     let mut line = serde_json::to_string(order).map_err(anyhow::Error::from)?;
     line.push('\n');
-    let talk = async {
+    let stream = async {
         let mut connection = BufReader::new(stream);
         connection.get_mut().write_all(line.as_bytes()).await?;
         let mut answer = String::new();
@@ -192,7 +192,7 @@ pub(crate) async fn ask(
     };
     let gone = |what: &str| Failure::new(Verdict::NotReady, format!("the runner {what}"));
     let answered = tokio::select! { biased;
-        answered = timeout(ANSWER_MAX, talk) => answered,
+        answered = timeout(ANSWER_MAX, stream) => answered,
         pid = stands_still(runner) => {
             let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
             let hint = format!("continue it with `kill -CONT {pid}`, and repeat the command");

@@ -118,7 +118,7 @@ mod tests {
     const LINE: &str = "{\"mono_us\":900000,\"length_us\":100000,\"writes\":30,\"reads\":0,\"failed\":0,\
         \"unknown\":0,\"gap_us\":900,\"gap_end_us\":850000,\"waiting_us\":80,\"more\":1}\n";
 
-    async fn talk(path: &std::path::Path, feed: &Feed) {
+    async fn stream(path: &std::path::Path, feed: &Feed) {
         for invalid in [b"{}\n".to_vec(), vec![b' '; 4096]] {
             let mut bench = UnixStream::connect(path).await.unwrap();
             bench.write_all(&invalid).await.unwrap();
@@ -144,7 +144,7 @@ mod tests {
             let feed = Feed::new(RunKind::Cluster);
             tokio::select! {
                 () = serve(socket, &feed) => unreachable!("it serves until it is dropped"),
-                talked = timeout(Duration::from_mins(1), talk(&path, &feed)) => talked.unwrap(),
+                talked = timeout(Duration::from_mins(1), stream(&path, &feed)) => talked.unwrap(),
             }
         });
         assert!(!path.exists());

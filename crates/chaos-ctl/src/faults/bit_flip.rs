@@ -12,11 +12,11 @@ use super::processes::with_roles;
 use super::record::{FaultRecord, NO_FILE, Outcome};
 use crate::exit::{Failure, Verdict};
 use crate::observe::status::View;
-use crate::observe::system::node_of;
 use crate::plan::MembershipChange;
 use crate::process::exit_report::ExitKind;
 use crate::process::node_process::Exit;
 use crate::supervisor::{ExitCause, ExpectedExit, Shutdown, Supervisor};
+use crate::system::node_of;
 
 /// How long a node may take to detect the damage, or to become healthy without detecting it.
 const FOUND_MAX: Duration = Duration::from_secs(20);

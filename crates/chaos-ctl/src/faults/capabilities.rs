@@ -13,10 +13,10 @@ use raft_api::cluster::ClusterConfig;
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::observe::etcd::Etcd;
-use crate::observe::system::{System, node_of};
 use crate::plan::{NodeFault, Scenario};
 use crate::supervisor::cluster::Extra;
+use crate::system::etcd::Etcd;
+use crate::system::{System, node_of};
 
 /// The prepared means of injecting faults.
 #[derive(Debug, Default)]

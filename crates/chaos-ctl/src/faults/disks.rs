@@ -248,13 +248,13 @@ impl FaultInjector {
     ///
     /// A sync can hang although its data has reached the disk early, and then the node writes nothing
     /// more. If no disk has unsynced data, the syncs therefore continue for a moment and hang again,
-    /// until the `patience` is over.
+    /// until the `time_limit` is over.
     pub(super) async fn hang_syncs(
         &mut self,
         nodes: &BTreeSet<NodeId>,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Result<(), Failure> {
-        let gives_up = Instant::now() + patience;
+        let gives_up = Instant::now() + time_limit;
         loop {
             let generations = self.control_disks(nodes, |control| control.sync_hangs = true)?;
             let disks = self.capabilities.disks.as_ref();

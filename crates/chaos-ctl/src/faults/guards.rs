@@ -9,7 +9,7 @@ use crate::plan::{Choice, Draw, Fault, MaxDown, Target, down_max};
 impl FaultInjector {
     /// The nodes that a fault hits now. Empty if no node is possible.
     pub(crate) fn victims(&self, draw: &Draw, leader: Option<NodeId>) -> BTreeSet<NodeId> {
-        let Some(target) = draw.fault.target().map(|aim| aim.pick(0)) else {
+        let Some(target) = draw.fault.target().map(|selector| selector.pick(0)) else {
             return BTreeSet::new();
         };
         let missing = self.missing();

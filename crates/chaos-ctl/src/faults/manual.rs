@@ -178,8 +178,8 @@ impl FaultInjector {
         let mut so_far = record.clone();
         let active = ActiveFault::manual(record, lasts, undo);
         self.active.push(active);
-        let patience = EVIDENCE_MAX.min(lasts.unwrap_or(EVIDENCE_MAX));
-        self.supervisor.wait_until(patience, |_| false).await?;
+        let time_limit = EVIDENCE_MAX.min(lasts.unwrap_or(EVIDENCE_MAX));
+        self.supervisor.wait_until(time_limit, |_| false).await?;
         match self.active.last().map(|active| &active.undo) {
             Some(Undo::Links(links)) => self.measure_links(&mut so_far, links),
             Some(Undo::Disks(disks)) => self.measure_disks(&mut so_far, disks),

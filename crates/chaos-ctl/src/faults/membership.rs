@@ -14,10 +14,10 @@ use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::events::micros;
 use crate::exit::{Failure, Verdict};
-use crate::observe::channel;
 use crate::observe::status::View;
-use crate::observe::system::node_of;
 use crate::plan::MembershipChange;
+use crate::system::node_of;
+use crate::system::raft::channel;
 
 /// How long a membership change may take, including kills of nodes.
 const CHANGE_MAX: Duration = Duration::from_mins(1);

@@ -44,8 +44,8 @@ impl FaultInjector {
         record.what = format!("power loss {}", with_roles(&record.nodes, view));
         // A scenario needs evidence from one power loss. Later ones do not wait for it, because another
         // fault may keep all writes away from their nodes.
-        let patience = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
-        self.hang_syncs(&record.nodes, patience).await?;
+        let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
+        self.hang_syncs(&record.nodes, time_limit).await?;
         let ended = self.cut_power(&record.nodes, Some(downtime), view).await?;
         count_kills(record, &ended)?;
         for disk in self.ledgers(&record.nodes).into_values() {

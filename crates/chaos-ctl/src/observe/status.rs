@@ -11,11 +11,11 @@ use raft_api::status_warnings;
 use raft_sdk::{ClientCertificate, health};
 use tonic::transport::{Channel, Endpoint};
 
-use super::channel;
-use super::etcd_status::Probe;
-use super::system::System;
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::system::System;
+use crate::system::etcd::status::Probe;
+use crate::system::raft::channel;
 
 /// The management client of a node.
 pub(crate) type ManagementClient = ManagementRpcClient<Channel>;
@@ -63,7 +63,7 @@ impl StatusPoller {
 
     /// The clients of the etcd members.
     pub(crate) fn probes(&self) -> impl Iterator<Item = (NodeId, Probe)> {
-        self.clients.iter().filter_map(|(id, voice)| match voice {
+        self.clients.iter().filter_map(|(id, client)| match client {
             NodeClient::Ours(_) => None,
             NodeClient::Etcd(probe) => Some((*id, probe.clone())),
         })
@@ -77,7 +77,7 @@ impl StatusPoller {
 
     /// Asks the nodes for the members of the cluster, and adds the members that are not known yet.
     /// Returns these with their addresses. A removed node reports the last members that it knew.
-    pub(crate) async fn follow(&mut self, patience: Duration) -> Vec<(NodeId, String)> {
+    pub(crate) async fn follow(&mut self, time_limit: Duration) -> Vec<(NodeId, String)> {
         let mut found = Vec::new();
         let mut asked = BTreeSet::new();
         loop {
@@ -91,7 +91,7 @@ impl StatusPoller {
                 let NodeClient::Ours(client) = client else { return None };
                 let mut client = client.clone();
                 let asking = client.get_configuration(GetConfigurationRequest {});
-                tokio::time::timeout(patience, asking).await.ok()?.ok()
+                tokio::time::timeout(time_limit, asking).await.ok()?.ok()
             });
             let answers = join_all(answers).await.into_iter().flatten();
             for member in answers.flat_map(|answer| answer.into_inner().members) {
@@ -135,14 +135,14 @@ impl StatusPoller {
         &self,
         who: impl Fn(NodeId) -> bool,
         lasts: Duration,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Vec<View> {
         let until = Instant::now() + lasts;
         let asked = self.clients.iter().filter(|(id, _)| who(**id));
         let series = asked.map(async |(id, client)| {
             let mut seen = Vec::new();
             while Instant::now() < until {
-                let nodes = BTreeMap::from([(*id, ask(client.clone(), patience).await)]);
+                let nodes = BTreeMap::from([(*id, ask(client.clone(), time_limit).await)]);
                 seen.push(View { at: Instant::now(), nodes });
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
@@ -154,11 +154,11 @@ impl StatusPoller {
     /// Asks all nodes again and again for their commit index, until the future is dropped.
     pub(crate) async fn follow_commits(&self, note: impl Fn(Instant, u64)) {
         const PAUSE: Duration = Duration::from_millis(2);
-        const PATIENCE: Duration = Duration::from_millis(100);
+        const TIME_LIMIT: Duration = Duration::from_millis(100);
         join_all(self.clients.values().map(async |client| {
             let (mut index, mut grew) = (0, Instant::now());
             loop {
-                let answer = ask(client.clone(), PATIENCE).await;
+                let answer = ask(client.clone(), TIME_LIMIT).await;
                 let latest = answer.map_or(index, |status| status.commit_index);
                 let now = Instant::now();
                 note(now, latest);
@@ -166,44 +166,44 @@ impl StatusPoller {
                     (index, grew) = (latest, now);
                 }
                 // A long outage is measured to a hundredth of its length.
-                tokio::time::sleep((grew.elapsed() / 100).clamp(PAUSE, PATIENCE)).await;
+                tokio::time::sleep((grew.elapsed() / 100).clamp(PAUSE, TIME_LIMIT)).await;
             }
         }))
         .await;
     }
 
-    /// Asks all nodes at once, and waits for each answer up to `patience`.
-    pub(crate) async fn poll(&self, patience: Duration) -> View {
-        self.poll_nodes(|_all| true, patience).await
+    /// Asks all nodes at once, and waits for each answer up to `time_limit`.
+    pub(crate) async fn poll(&self, time_limit: Duration) -> View {
+        self.poll_nodes(|_all| true, time_limit).await
     }
 
     /// Asks some of the nodes at once.
     pub(crate) async fn poll_nodes(
         &self,
         who: impl Fn(NodeId) -> bool,
-        patience: Duration,
+        time_limit: Duration,
     ) -> View {
         let asked = self.clients.iter().filter(|(id, _)| who(**id));
-        let answers = asked.map(async |(id, client)| (*id, ask(client.clone(), patience).await));
+        let answers = asked.map(async |(id, client)| (*id, ask(client.clone(), time_limit).await));
         let nodes = join_all(answers).await.into_iter().collect();
         View { at: Instant::now(), nodes }
     }
 }
 
-async fn ask(voice: NodeClient, patience: Duration) -> Result<StatusResponse, String> {
+async fn ask(client: NodeClient, time_limit: Duration) -> Result<StatusResponse, String> {
     let asking = async {
-        match voice {
+        match client {
             NodeClient::Ours(mut client) => {
                 client.status(StatusRequest::default()).await.map(tonic::Response::into_inner)
             }
             NodeClient::Etcd(mut probe) => probe.status().await,
         }
     };
-    match tokio::time::timeout(patience, asking).await {
+    match tokio::time::timeout(time_limit, asking).await {
         Ok(Ok(answer)) => Ok(answer),
         Ok(Err(status)) if status.code() == tonic::Code::Unavailable => Err("not reachable".into()),
         Ok(Err(status)) => Err(status.message().to_owned()),
-        Err(_elapsed) => Err(format!("no answer in {} ms", patience.as_millis())),
+        Err(_elapsed) => Err(format!("no answer in {} ms", time_limit.as_millis())),
     }
 }
 

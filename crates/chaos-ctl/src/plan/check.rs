@@ -5,7 +5,7 @@ use raft_console::yaml::Step::{Item, Key};
 
 use super::fault::Fault;
 use super::scenario::{LoadPlan, MaxDown, Scenario};
-use super::target::Aim;
+use super::target::TargetSelector;
 
 /// An error in a scenario, with its place in the file.
 #[derive(Debug)]
@@ -104,7 +104,7 @@ impl Scenario {
         let schedule = self.schedule.iter().enumerate();
         let schedule = schedule.map(|(place, step)| (vec![Key("schedule"), Item(place)], step));
         for (at, step) in random.chain(schedule) {
-            let named = step.fault.target().map(Aim::named).unwrap_or_default();
+            let named = step.fault.target().map(TargetSelector::named).unwrap_or_default();
             if let Some(id) = named.iter().find(|id| u64::from(self.nodes) < id.0) {
                 let what =
                     format!("a fault has the target {id}, but there are only {} nodes", self.nodes);

@@ -73,10 +73,10 @@ impl Plan {
     }
 
     fn settle(&mut self, delay: Duration, step: Step) -> Draw {
-        let (aim, lot) = (self.stream.next_u64(), self.stream.next_u64());
+        let (selector, lot) = (self.stream.next_u64(), self.stream.next_u64());
         let (time, shape) = (self.stream.next_u64(), self.stream.next_u64());
         let mut fault = step.fault;
-        if let Some(target) = fault.target().map(|target| target.pick(aim)) {
+        if let Some(target) = fault.target().map(|target| target.pick(selector)) {
             fault = fault.aimed_at(target.into());
         }
         if let Some(range) = fault.lasts() {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use raft_console::units::{ByteSize, DurationRange};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::target::{Aim, Target};
+use super::target::{Target, TargetSelector};
 
 /// A fault.
 #[derive(Clone, Debug, PartialEq)]
@@ -55,7 +55,7 @@ pub(crate) enum Fault {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, downtime")]
 pub(crate) struct Kill {
     #[serde(default = "any")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// The time from the kill to the new start.
     #[serde(default = "downtime")]
     pub(crate) downtime: DurationRange,
@@ -67,7 +67,7 @@ pub(crate) struct Kill {
 #[serde(deny_unknown_fields, expecting = "a mapping: target")]
 pub(crate) struct Restart {
     #[serde(default = "next")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
 }
 
 /// See [`Fault::Pause`].
@@ -76,7 +76,7 @@ pub(crate) struct Restart {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, for")]
 pub(crate) struct Pause {
     #[serde(default = "leader")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
@@ -124,7 +124,7 @@ pub(crate) struct Partition {
     pub(crate) shape: Vec<Shape>,
     /// The node, for shapes that concern a single node.
     #[serde(default = "leader")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     #[serde(default)]
     pub(crate) mode: Mode,
     /// How long the fault lasts.
@@ -158,7 +158,7 @@ pub(crate) struct Links {
     #[serde(default)]
     pub(crate) links: LinksOf,
     #[serde(default = "leader")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// The range of the delay of each chunk of data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) delay: Option<DurationRange>,
@@ -195,7 +195,7 @@ pub(crate) struct Swizzle {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, sync, for")]
 pub(crate) struct SlowDisk {
     #[serde(default = "leader")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// The range of the time that each sync takes longer.
     pub(crate) sync: DurationRange,
     /// How long the fault lasts.
@@ -209,7 +209,7 @@ pub(crate) struct SlowDisk {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, for")]
 pub(crate) struct DiskFault {
     #[serde(default = "any")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
@@ -221,7 +221,7 @@ pub(crate) struct DiskFault {
 #[serde(deny_unknown_fields, expecting = "a mapping: target")]
 pub(crate) struct Flip {
     #[serde(default = "follower")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
 }
 
 /// See [`Fault::Clock`].
@@ -230,7 +230,7 @@ pub(crate) struct Flip {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, jump_s, rate_percent, for")]
 pub(crate) struct Clock {
     #[serde(default = "leader")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// The jump of the wall clock in seconds. Negative values set the clock back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) jump_s: Option<i64>,
@@ -248,7 +248,7 @@ pub(crate) struct Clock {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, for")]
 pub(crate) struct FileDescriptors {
     #[serde(default = "any")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
@@ -260,7 +260,7 @@ pub(crate) struct FileDescriptors {
 #[serde(deny_unknown_fields, expecting = "a mapping: target, for")]
 pub(crate) struct LogPipe {
     #[serde(default = "leader")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
@@ -273,7 +273,7 @@ pub(crate) struct LogPipe {
 pub(crate) struct Transfer {
     /// The new leader.
     #[serde(default = "follower")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
 }
 
 /// The kind of a membership change.
@@ -296,7 +296,7 @@ pub(crate) enum MembershipChange {
 pub(crate) struct Membership {
     pub(crate) change: MembershipChange,
     #[serde(default = "any")]
-    pub(crate) target: Aim,
+    pub(crate) target: TargetSelector,
 }
 
 /// The requirement of a fault, returned by [`Fault::needs`]. It must be met before the nodes start.
@@ -318,19 +318,19 @@ pub(crate) enum NodeFault {
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
 pub(crate) struct Percent(pub(crate) f64);
 
-fn any() -> Aim {
+fn any() -> TargetSelector {
     Target::Any.into()
 }
 
-fn leader() -> Aim {
+fn leader() -> TargetSelector {
     Target::Leader.into()
 }
 
-fn follower() -> Aim {
+fn follower() -> TargetSelector {
     Target::Follower.into()
 }
 
-fn next() -> Aim {
+fn next() -> TargetSelector {
     Target::Next.into()
 }
 
@@ -419,7 +419,7 @@ impl Fault {
 
     /// The target, and the duration of the fault or the downtime of its node, as far as the fault has
     /// them.
-    fn parameters(&self) -> (Option<&Aim>, Option<&DurationRange>) {
+    fn parameters(&self) -> (Option<&TargetSelector>, Option<&DurationRange>) {
         match self {
             Self::Kill(it) | Self::PowerLoss(it) => (Some(&it.target), Some(&it.downtime)),
             Self::Restart(it) => (Some(&it.target), None),
@@ -439,7 +439,7 @@ impl Fault {
     }
 
     /// The same as [`Fault::parameters`], to change them.
-    fn parameters_mut(&mut self) -> (Option<&mut Aim>, Option<&mut DurationRange>) {
+    fn parameters_mut(&mut self) -> (Option<&mut TargetSelector>, Option<&mut DurationRange>) {
         match self {
             Self::Kill(it) | Self::PowerLoss(it) => (Some(&mut it.target), Some(&mut it.downtime)),
             Self::Restart(it) => (Some(&mut it.target), None),
@@ -459,14 +459,14 @@ impl Fault {
     }
 
     /// The target. `None` if the fault concerns no single node.
-    pub(crate) fn target(&self) -> Option<&Aim> {
+    pub(crate) fn target(&self) -> Option<&TargetSelector> {
         self.parameters().0
     }
 
     /// The same fault with another target.
-    pub(crate) fn aimed_at(mut self, aim: Aim) -> Self {
+    pub(crate) fn aimed_at(mut self, selector: TargetSelector) -> Self {
         if let (Some(target), _) = self.parameters_mut() {
-            *target = aim;
+            *target = selector;
         }
         self
     }
@@ -518,8 +518,8 @@ impl Fault {
 
     /// Checks the parameters of the fault.
     pub(crate) fn check(&self) -> Result<(), String> {
-        if let Some(aim) = self.target() {
-            aim.check()?;
+        if let Some(selector) = self.target() {
+            selector.check()?;
         }
         match self {
             Self::Link(links)

@@ -299,7 +299,7 @@ schedule:
 mod tests {
     use super::super::Target;
     use super::super::step::Condition;
-    use super::super::target::Aim;
+    use super::super::target::TargetSelector;
     use super::*;
 
     #[test]
@@ -309,7 +309,7 @@ mod tests {
         assert_eq!(scenario.schedule.len(), 2);
         assert_eq!(scenario.schedule[1].until, Some(Condition::SnapshotNeeded));
         let Fault::PowerLoss(kill) = &scenario.schedule[0].fault else { panic!() };
-        assert_eq!(kill.target, Aim::One(Target::All));
+        assert_eq!(kill.target, TargetSelector::One(Target::All));
         assert!(scenario.needs(NodeFault::Net) && scenario.needs(NodeFault::Disk));
         assert!(!scenario.needs(NodeFault::Clock));
     }

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::fault::{Fault, Percent, Shape};
 use super::scenario::Scenario;
 use super::step::{Entry, Step};
-use super::target::Aim;
+use super::target::TargetSelector;
 
 /// The shapes of a partition.
 #[derive(JsonSchema)]
@@ -31,7 +31,7 @@ pub(super) struct Mix {
     cas: Option<u32>,
 }
 
-impl JsonSchema for Aim {
+impl JsonSchema for TargetSelector {
     fn schema_name() -> Cow<'static, str> {
         "Target".into()
     }

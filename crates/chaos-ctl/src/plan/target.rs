@@ -36,20 +36,20 @@ pub(crate) enum Target {
     expecting = "expected a target: leader, follower, any, minority, majority, all, next, nodes as \
                  in 1,3 or n1, or weights as in {leader: 60, follower: 40}"
 )]
-pub(crate) enum Aim {
+pub(crate) enum TargetSelector {
     /// This target for every fault.
     One(Target),
     /// A random target for each fault, with weights: `{leader: 60, follower: 40}`.
     Weighted(BTreeMap<Target, u32>),
 }
 
-impl From<Target> for Aim {
+impl From<Target> for TargetSelector {
     fn from(target: Target) -> Self {
         Self::One(target)
     }
 }
 
-impl Aim {
+impl TargetSelector {
     /// Selects the target with a random number.
     pub(crate) fn pick(&self, random: u64) -> Target {
         match self {
@@ -315,11 +315,14 @@ mod tests {
 
     #[test]
     fn weights_are_shares() {
-        let aim: Aim = serde_yaml::from_str("{leader: 60, follower: 40}").unwrap();
-        let leaders = (0..100).filter(|random| aim.pick(*random) == Target::Leader).count();
+        let selector: TargetSelector = serde_yaml::from_str("{leader: 60, follower: 40}").unwrap();
+        let leaders = (0..100).filter(|random| selector.pick(*random) == Target::Leader).count();
         assert_eq!(leaders, 60);
-        assert!(serde_yaml::from_str::<Aim>("{leader: 0}").unwrap().check().is_err());
-        assert_eq!(serde_yaml::from_str::<Aim>("3").unwrap(), Target::Nodes(ids(&[3])).into());
+        assert!(serde_yaml::from_str::<TargetSelector>("{leader: 0}").unwrap().check().is_err());
+        assert_eq!(
+            serde_yaml::from_str::<TargetSelector>("3").unwrap(),
+            Target::Nodes(ids(&[3])).into()
+        );
     }
 
     #[test]

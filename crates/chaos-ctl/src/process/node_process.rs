@@ -21,6 +21,10 @@ use super::procfs::ProcessIdentity;
 use super::spawner::{Launch, Spawner};
 use crate::NodeId;
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `LaunchSpec`")]
+pub use self::LaunchSpec as Recipe;
+
 /// The number of log lines that are shown when a node exits unexpectedly.
 const TAIL_LINES: usize = 20;
 /// When a node starts and its log is longer than this, the log is renamed first.
@@ -31,7 +35,7 @@ const LISTENS_AFTER: Duration = Duration::from_secs(2);
 
 /// The command line, environment and log of a node.
 #[derive(Clone, Debug)]
-pub struct Recipe {
+pub struct LaunchSpec {
     /// The executable.
     pub program: PathBuf,
     /// The arguments.
@@ -50,7 +54,7 @@ pub struct Recipe {
 #[derive(Debug)]
 pub struct Process {
     id: NodeId,
-    recipe: Recipe,
+    launch_spec: LaunchSpec,
     state: ProcessState,
 }
 
@@ -129,8 +133,8 @@ pub(super) fn exit_cause(status: ExitStatus) -> String {
 
 impl Process {
     /// A node that does not run yet.
-    pub fn new(id: NodeId, recipe: Recipe) -> Self {
-        Self { id, recipe, state: ProcessState::Stopped }
+    pub fn new(id: NodeId, launch_spec: LaunchSpec) -> Self {
+        Self { id, launch_spec, state: ProcessState::Stopped }
     }
 
     /// The id of the node.
@@ -140,12 +144,12 @@ impl Process {
 
     /// The path of the log file.
     pub fn log(&self) -> &Path {
-        &self.recipe.log
+        &self.launch_spec.log
     }
 
     /// The file in which the node says why it exits.
     pub(crate) fn exit_report(&self) -> ExitReport {
-        ExitReport::beside(&self.recipe.log)
+        ExitReport::beside(&self.launch_spec.log)
     }
 
     /// The identity of the process, while the node runs.
@@ -165,17 +169,17 @@ impl Process {
     pub async fn start(&mut self, spawner: &Spawner) -> io::Result<()> {
         assert!(!self.is_running(), "{} is already running", self.id);
         self.exit_report().remove();
-        let log = open_log(&self.recipe.log)?;
+        let log = open_log(&self.launch_spec.log)?;
         let log_start = log.metadata()?.len();
-        let (program, args) = (self.recipe.program.clone(), self.recipe.args.clone());
-        let (pipe, log) = if self.recipe.piped {
+        let (program, args) = (self.launch_spec.program.clone(), self.launch_spec.args.clone());
+        let (pipe, log) = if self.launch_spec.piped {
             let (pipe, end) = BlockablePipe::into_file(log)?;
             (Some(pipe), File::from(end))
         } else {
             (None, log)
         };
         let launch = Launch::logging_to(program, args, log)?;
-        let launch = Launch { env: self.recipe.env.clone(), ..launch };
+        let launch = Launch { env: self.launch_spec.env.clone(), ..launch };
         let child = spawner.spawn(launch).await?;
         let pid = child.id().expect("a child that was not waited for has a pid");
         let pid = i32::try_from(pid).expect("pids are positive and small");
@@ -229,9 +233,9 @@ impl Process {
         if let Some(pipe) = ended.pipe.take() {
             pipe.drained().await;
         }
-        let tail = tail(&self.recipe.log, ended.log_start).unwrap_or_default();
+        let tail = tail(&self.launch_spec.log, ended.log_start).unwrap_or_default();
         let (id, identity, ending) = (self.id, ended.identity, ended.ending);
-        let ends_by_signal = self.recipe.ends_by_signal;
+        let ends_by_signal = self.launch_spec.ends_by_signal;
         let uptime = ended.since.elapsed();
         Ok(Exit { id, identity, status, ending, uptime, ends_by_signal, tail })
     }
@@ -240,7 +244,7 @@ impl Process {
     pub fn tail(&self) -> Vec<String> {
         match &self.state {
             ProcessState::Running(running) => {
-                tail(&self.recipe.log, running.log_start).unwrap_or_default()
+                tail(&self.launch_spec.log, running.log_start).unwrap_or_default()
             }
             // The log file contains only lines of earlier processes.
             ProcessState::Stopped => Vec::new(),

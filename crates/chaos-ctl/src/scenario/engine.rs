@@ -52,7 +52,7 @@ const RECOVERY_MAX: Duration = Duration::from_mins(1);
 /// The time between two attempts to begin a fault that the guards do not allow.
 const AGAIN: Duration = Duration::from_millis(100);
 /// A fault that the guards do not allow for this long is skipped.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIME_LIMIT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
 const TURN: Duration = Duration::from_millis(20);
 
@@ -264,7 +264,7 @@ impl Engine {
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
         let nodes = self.faults.victims(draw, leader.map(|(leader, _)| leader));
         let allowed = self.faults.is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
-        if !allowed && Instant::now() <= due + PATIENCE {
+        if !allowed && Instant::now() <= due + TIME_LIMIT {
             return Ok(false);
         }
         let takes_leader = leader.is_some_and(|(leader, _)| nodes.contains(&leader))

@@ -17,13 +17,13 @@ use tokio::runtime::Handle;
 use crate::NodeId;
 use crate::events::micros;
 use crate::exit::Failure;
-use crate::observe::system::System;
 use crate::process::exit_report::{self, ExitReport};
-use crate::process::node_process::{Exit, Process, Recipe, end_groups};
+use crate::process::node_process::{Exit, LaunchSpec, Process, end_groups};
 use crate::process::procfs::{self, ProcessIdentity};
 use crate::process::programs;
 use crate::process::run_dir::{Lock, NodeState, RunDir, RunState};
 use crate::process::spawner::Spawner;
+use crate::system::System;
 
 /// A cluster whose processes belong to this program.
 #[derive(Debug)]
@@ -99,8 +99,8 @@ impl Cluster {
         })?;
         let processes = config.nodes.iter().map(|node| {
             let extra = setup.extra.get(&node.id);
-            let recipe = recipe((&setup.system, &program), &config, node, extra);
-            (node.id, Process::new(node.id, recipe))
+            let launch_spec = launch_spec((&setup.system, &program), &config, node, extra);
+            (node.id, Process::new(node.id, launch_spec))
         });
         let processes = processes.collect();
         let spawner = Spawner::start(Handle::current()).context("could not start a thread")?;
@@ -130,8 +130,8 @@ impl Cluster {
         wipe(&node.data_dir)?;
         node.args.push("--join".to_owned());
         let extra = self.extra.get(&id);
-        let recipe = recipe((&self.system, &self.program), &self.config, &node, extra);
-        let process = Process::new(id, recipe);
+        let launch_spec = launch_spec((&self.system, &self.program), &self.config, &node, extra);
+        let process = Process::new(id, launch_spec);
         let before = self.processes.insert(id, process);
         assert!(before.is_none_or(|before| !before.is_running()), "{id} is already running");
         Ok(node)
@@ -290,12 +290,12 @@ impl Cluster {
     }
 }
 
-fn recipe(
+fn launch_spec(
     (system, program): (&System, &Path),
     config: &ClusterConfig,
     node: &NodeConfig,
     extra: Option<&Extra>,
-) -> Recipe {
+) -> LaunchSpec {
     let mut args = match system {
         System::Raft => {
             let id = node.id.0.to_string();
@@ -316,8 +316,8 @@ fn recipe(
         env.push((exit_report::VARIABLE.to_owned(), path.to_owned()));
     }
     let piped = extra.is_some_and(|extra| extra.piped);
-    let ends_by_signal = system.foreign().is_some();
-    Recipe { program: program.to_owned(), args, env, log, piped, ends_by_signal }
+    let ends_by_signal = system.as_etcd().is_some();
+    LaunchSpec { program: program.to_owned(), args, env, log, piped, ends_by_signal }
 }
 
 /// Ends the nodes of an earlier runner. The kernel kills the nodes of a runner that dies, so

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use tokio::time::{sleep, timeout};
 
-use super::{PATIENCE, Supervisor, shutdown};
+use super::{Supervisor, TIME_LIMIT, shutdown};
 use crate::NodeId;
 use crate::events::{Event, grouped};
 
@@ -14,8 +14,8 @@ const HASHING_MAX: Duration = Duration::from_secs(30);
 
 impl Supervisor {
     /// Waits until all members have the same revision, and compares their hashes at this revision.
-    pub(super) async fn compare_revisions(&mut self, patience: Duration) -> String {
-        let deadline = Instant::now() + patience;
+    pub(super) async fn compare_revisions(&mut self, time_limit: Duration) -> String {
+        let deadline = Instant::now() + time_limit;
         let nodes = self.members();
         let revision = loop {
             let all = self.revisions().await;
@@ -60,7 +60,7 @@ impl Supervisor {
     async fn revisions(&self) -> BTreeMap<NodeId, i64> {
         let mut revisions = BTreeMap::new();
         for (id, mut probe) in self.watch.probes() {
-            if let Ok(Ok(revision)) = timeout(PATIENCE, probe.revision()).await {
+            if let Ok(Ok(revision)) = timeout(TIME_LIMIT, probe.revision()).await {
                 revisions.insert(id, revision);
             }
         }

@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 
-use super::{MemberStatus, Node, PATIENCE, Phase, Supervisor};
+use super::{MemberStatus, Node, Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::Failure;
 use crate::observe::status::{ManagementClient, StatusPoller, View};
-use crate::observe::system::node_of;
+use crate::system::node_of;
 
 impl Supervisor {
     /// All nodes of the supervisor: members, new nodes and removed nodes.
@@ -79,7 +79,7 @@ impl Supervisor {
             self.nodes[&id].standing == MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        self.watch.poll_nodes(former, PATIENCE).await
+        self.watch.poll_nodes(former, TIME_LIMIT).await
     }
 
     /// Ends a removed node for good.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::Signal;
 use tokio::time::timeout;
 
-use super::{Election, ExpectedExit, MemberStatus, Node, PATIENCE, Phase, Supervisor};
+use super::{Election, ExpectedExit, MemberStatus, Node, Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::{Event, Shown, micros};
 use crate::exit::Failure;
@@ -322,7 +322,7 @@ impl Supervisor {
             self.nodes[&id].standing != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        let view = self.watch.poll_nodes(running, PATIENCE).await;
+        let view = self.watch.poll_nodes(running, TIME_LIMIT).await;
         self.polled = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
@@ -338,7 +338,7 @@ impl Supervisor {
 
     pub(super) fn compare_hashes(&mut self, view: &View) {
         // etcd reports no state hash here. Its members are compared at the end.
-        if self.cluster.system().foreign().is_some() {
+        if self.cluster.system().as_etcd().is_some() {
             return;
         }
         for (_, status) in view.answers() {

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use raft_sdk::health::StateHashes;
 use tokio::time::sleep_until;
 
-use super::{PATIENCE, Phase, Supervisor};
+use super::{Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::Summary;
 use crate::events::{Event, Shown, grouped, micros};
@@ -104,18 +104,19 @@ impl Supervisor {
     /// Searches for an index at which the state hashes of all nodes are known. The index must not
     /// be below the commit index at the start of the search. Returns the result in words. If two
     /// nodes differ, this is also recorded as an event.
-    pub(crate) async fn compare(&mut self, patience: Duration) -> String {
-        if self.cluster.system().foreign().is_some() {
-            return self.compare_revisions(patience).await;
+    pub(crate) async fn compare(&mut self, time_limit: Duration) -> String {
+        if self.cluster.system().as_etcd().is_some() {
+            return self.compare_revisions(time_limit).await;
         }
         let nodes = self.members();
         let among = |id: NodeId| nodes.contains(&id);
         // If a node is missing, a long search has little chance.
-        let patience = if self.is_healthy() { patience } else { patience.min(COMPARE_BRIEFLY) };
-        let deadline = Instant::now() + patience;
+        let time_limit =
+            if self.is_healthy() { time_limit } else { time_limit.min(COMPARE_BRIEFLY) };
+        let deadline = Instant::now() + time_limit;
         let mut fresh = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
-            let view = self.watch.poll_nodes(among, PATIENCE).await;
+            let view = self.watch.poll_nodes(among, TIME_LIMIT).await;
             self.compare_hashes(&view);
             fresh.note(&view, nodes.len());
             if fresh.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
@@ -126,7 +127,7 @@ impl Supervisor {
                     self.hurried = true;
                     break;
                 }
-                views = self.watch.poll_repeatedly(among, BURST, PATIENCE) => views,
+                views = self.watch.poll_repeatedly(among, BURST, TIME_LIMIT) => views,
             };
             for view in views {
                 self.compare_hashes(&view);

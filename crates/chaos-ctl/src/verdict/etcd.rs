@@ -11,12 +11,12 @@ use super::history::CheckedHistory;
 use super::outages::Spread;
 use crate::events::{Shown, counted, grouped};
 use crate::exit::Verdict;
-use crate::observe::leaders;
+use crate::system::etcd::leaders;
 
 /// The check for lost writes. At the end, every key was read back. A key must not show a value that
 /// an acknowledged write had certainly replaced.
 pub(super) fn nothing_lost(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let claim = "no acknowledged write lost";
     let how = "after the last fault, a linearizable read of each key must return its last \
                acknowledged write, or a concurrent one";
@@ -29,7 +29,7 @@ pub(super) fn nothing_lost(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// The number of lost writes that this check finds. `None` if it is unknown.
 pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let CheckedHistory::Said(_, history) = evidence.judged else { return None };
     let found = ReadBack::of(history.operations());
     (found.verdict().0 != CheckResult::Unknown).then_some(found.lost.len() as u64)
@@ -38,7 +38,7 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
 /// etcd has no sessions. So a client must not repeat a write whose result is unknown, and no write
 /// can be applied twice by a retry.
 pub(super) fn nothing_twice(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let claim = "no write applied twice";
     let how = "not checked";
     let evidence = "not exercised: etcd has no sessions, so clients do not repeat writes with an \
@@ -49,7 +49,7 @@ pub(super) fn nothing_twice(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// The check for one leader per term, from the elections in the logs of the members.
 pub(super) fn one_leader(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let claim = "one leader per term";
     let how = "reads all won elections from the logs of the members";
     let (verdict, evidence) = match leaders::read(&evidence.findings.identity.config) {
@@ -79,7 +79,7 @@ pub(super) fn one_leader(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// The check for equal states, from the hashes that the members compute at one revision.
 pub(super) fn equal_states(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let claim = "equal states";
     let how = "compares the members' hashes (HashKV) of all changes up to the same revision at the \
                end";
@@ -94,7 +94,7 @@ pub(super) fn equal_states(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// This program cannot read etcd's log.
 pub(super) fn logs_agree(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let (claim, how) = ("the logs agree", "not checked");
     let evidence = "not exercised: the log of etcd is not read".to_owned();
     Some(Check { claim, verdict: CheckResult::NotExercised, how, evidence, code: Verdict::Unsafe })
@@ -107,7 +107,7 @@ pub(super) fn not_expected(
     claim: &'static str,
     gaps: Option<Spread>,
 ) -> Option<Check> {
-    evidence.findings.identity.system.foreign()?;
+    evidence.findings.identity.system.as_etcd()?;
     let how = "measured, but not checked: the limits apply only to this project's servers";
     let words = gaps.map_or_else(String::new, |gaps| {
         format!("; median {}, longest {}", Shown(gaps.median_us), Shown(gaps.max_us))

@@ -16,10 +16,10 @@ use crate::NodeId;
 use crate::events::{Summary, counted};
 use crate::exit::{Failure, Verdict};
 use crate::faults::record::FaultRecord;
-use crate::observe::contents::Contents;
-use crate::observe::system::System;
 use crate::plan::Scenario;
 use crate::process::bench::BenchResult;
+use crate::system::System;
+use crate::system::raft::contents::Contents;
 
 /// The reports of the clients. If one client was killed and has no report, the other report is
 /// still used.
@@ -222,7 +222,7 @@ impl Findings {
     /// The properties of the machine and of the system under test that matter for the results.
     fn environment(&self) -> BTreeMap<&'static str, String> {
         let mut environment = super::results::environment();
-        if let Some(etcd) = self.identity.system.foreign() {
+        if let Some(etcd) = self.identity.system.as_etcd() {
             environment.insert("etcd", etcd.members().version());
         }
         if let Some(others) = self.identity.others_percent {

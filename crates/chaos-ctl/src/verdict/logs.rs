@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
 use crate::events::grouped;
-use crate::observe::system::node_of;
 use crate::process::programs;
+use crate::system::node_of;
 
 /// The result of reading the logs.
 #[derive(Clone, Debug, Default)]

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 
 use serde_json::{Value, json};
 
-use super::stage::{PATIENCE, wait_for};
+use super::stage::{TIME_LIMIT, wait_for};
 
 /// The path of the browser. `None` if this machine has none.
 pub(crate) fn chromium() -> Option<PathBuf> {
@@ -68,7 +68,7 @@ impl Browser {
         let input = self.child.stdin.as_mut().unwrap();
         write!(input, "{command}\0").unwrap();
         loop {
-            let mut message = self.messages.recv_timeout(PATIENCE).expect("the browser answers");
+            let mut message = self.messages.recv_timeout(TIME_LIMIT).expect("the browser answers");
             if message["id"] == self.number {
                 assert!(message["error"].is_null(), "{method}: {message}");
                 return message["result"].take();

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::browser::{Browser, chromium};
 use super::servers::built;
-use super::stage::{PATIENCE, Stage, events, finish, of_kind, signal, text, wait_for};
+use super::stage::{Stage, TIME_LIMIT, events, finish, of_kind, signal, text, wait_for};
 
 /// The address of a dashboard, and its token.
 struct Page {
@@ -39,7 +39,7 @@ impl Page {
 
     fn send(&self, head: &str, host: &str, body: &str) -> TcpStream {
         let mut stream = TcpStream::connect(self.address).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIME_LIMIT)).unwrap();
         let length = body.len();
         write!(stream, "{head}\r\nHost: {host}\r\nContent-Length: {length}\r\n\r\n{body}").unwrap();
         stream

@@ -6,12 +6,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The modules from the bottom to the top. A module imports only modules above it in this list.
-const LAYERS: [&str; 14] = [
+const LAYERS: [&str; 15] = [
     "exit",
     "output",
     "process",
     "events",
     "plan",
+    "system",
     "observe",
     "control",
     "supervisor",

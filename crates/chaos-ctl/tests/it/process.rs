@@ -6,7 +6,7 @@ use std::future::Future;
 use std::path::PathBuf;
 
 use chaos_ctl::NodeId;
-use chaos_ctl::process::node_process::{Exit, Process, Recipe};
+use chaos_ctl::process::node_process::{Exit, LaunchSpec, Process};
 use chaos_ctl::process::spawner::Spawner;
 use nix::sys::signal::Signal;
 use tokio::runtime::Handle;
@@ -21,7 +21,10 @@ fn shell(stage: &Stage, script: &str) -> Process {
     let args: Vec<OsString> = vec!["-c".into(), script.into()];
     let program = PathBuf::from("/bin/sh");
     let (env, log) = (vec![("WHO".to_owned(), "n1".to_owned())], stage.path("n1.log"));
-    Process::new(NodeId(1), Recipe { program, args, env, log, piped: false, ends_by_signal: false })
+    Process::new(
+        NodeId(1),
+        LaunchSpec { program, args, env, log, piped: false, ends_by_signal: false },
+    )
 }
 
 async fn run(stage: &Stage, script: &str, signals: &[Signal]) -> Exit {
@@ -110,7 +113,7 @@ fn a_program_that_is_not_there_is_an_error_and_no_process() {
         let (args, env, log) = (Vec::new(), Vec::new(), stage.path("n1.log"));
         let mut process = Process::new(
             NodeId(1),
-            Recipe { program, args, env, log, piped: false, ends_by_signal: false },
+            LaunchSpec { program, args, env, log, piped: false, ends_by_signal: false },
         );
         process.start(&spawner).await.unwrap_err();
         assert!(!process.is_running());

@@ -15,7 +15,7 @@ use nix::unistd::Pid;
 use super::servers::{cluster_yaml, free_ports};
 
 /// No step of a test takes longer than this, even on a slow machine.
-pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
+pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 /// A temporary directory with the file of a three-node cluster on free ports.
 pub(crate) struct Stage {
@@ -77,7 +77,7 @@ pub(crate) fn finish(child: Child) -> Output {
     let pid = Pid::from_raw(i32::try_from(child.id()).unwrap());
     let (done, ended) = mpsc::sync_channel(1);
     let waiter = std::thread::spawn(move || done.send(child.wait_with_output().unwrap()).unwrap());
-    let output = ended.recv_timeout(2 * PATIENCE);
+    let output = ended.recv_timeout(2 * TIME_LIMIT);
     if output.is_err() {
         kill(pid, Signal::SIGKILL).unwrap();
     }
@@ -95,7 +95,7 @@ pub(crate) fn signal(child: &Child, signal: Signal) {
 
 /// Repeats a check until it has a result.
 pub(crate) fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIME_LIMIT;
     let (_never, pause) = mpsc::channel::<()>();
     loop {
         if let Some(found) = look() {

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub(crate) const LINK: Link = Link { from: 1, to: 2 };
 
 /// Timeout for any event in a test.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// A net with a link to a target.
 pub(crate) struct Lab {
@@ -110,14 +110,14 @@ pub(crate) fn listen(address: SocketAddr) -> TcpListener {
 
 /// Waits for a result, and fails if it takes too long.
 pub(crate) async fn within<T>(future: impl Future<Output = T>) -> T {
-    timeout(PATIENCE, future).await.expect("it has to come")
+    timeout(TIME_LIMIT, future).await.expect("it has to come")
 }
 
 /// Waits until a condition is true.
 pub(crate) async fn eventually(what: &str, so: impl Fn() -> bool) {
     let begin = Instant::now();
     while !so() {
-        assert!(begin.elapsed() < PATIENCE, "never came about: {what}");
+        assert!(begin.elapsed() < TIME_LIMIT, "never came about: {what}");
         sleep(Duration::from_millis(1)).await;
     }
 }

@@ -14,7 +14,7 @@ use chaos_report::dashboard_page;
 use crate::browser::{chromium, open, visit};
 
 /// Timeout for each step of the test.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIME_LIMIT: Duration = Duration::from_secs(15);
 
 #[test]
 fn a_token_is_not_markup() {
@@ -67,7 +67,7 @@ impl Server {
     /// Answers one request. The answer to `/late` waits until the page has sent its command,
     /// because the browser ends the test as soon as the page has loaded completely.
     fn answer(&self, mut stream: TcpStream) {
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIME_LIMIT)).unwrap();
         let Some((path, body)) = request(&stream) else { return };
         let (kind, reply) = match path.as_str() {
             "POST /do?token=a%26b" => {
@@ -79,7 +79,7 @@ impl Server {
                 ("text/event-stream", lines.concat())
             }
             "GET /late" => {
-                let in_time = self.late.lock().unwrap().recv_timeout(PATIENCE).is_ok();
+                let in_time = self.late.lock().unwrap().recv_timeout(TIME_LIMIT).is_ok();
                 ("text/plain", format!("{in_time}"))
             }
             "GET /" => ("text/html", self.page.clone()),
@@ -123,7 +123,7 @@ fn it_draws_what_it_is_sent_and_says_what_to_do() {
     let (seen, press) = std::thread::scope(|scope| {
         scope.spawn(|| server.run(&listener));
         let waiter = scope.spawn(move || {
-            let press = heard.recv_timeout(PATIENCE);
+            let press = heard.recv_timeout(TIME_LIMIT);
             release.send(()).unwrap();
             press
         });

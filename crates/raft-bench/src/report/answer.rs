@@ -2,8 +2,8 @@
 
 use std::fmt::{self, Write as _};
 
-use super::super::expect::carries;
-use super::super::summary::{Service, Summary};
+use super::expect::carries;
+use super::summary::{Service, Summary};
 use super::{VALUES_ABOVE_MIN, outages_in_words};
 use raft_console::numbers::{as_float, grouped, milliseconds, rounded, three_digits};
 

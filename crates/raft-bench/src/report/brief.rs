@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write as _};
 
-use super::super::summary::Summary;
+use super::summary::Summary;
 use super::{COLUMNS, chart, counts, ending, folded, heading, problems};
 use raft_console::numbers::milliseconds;
 
@@ -48,11 +48,11 @@ fn rows(text: &str) -> usize {
 mod tests {
     use std::time::Duration;
 
-    use super::super::super::failover::FaultEvent;
-    use super::super::super::summary::Verification;
     use super::super::super::{Stall, VerifyResult};
     use super::super::example::{self, MS};
     use super::*;
+    use crate::measure::failover::FaultEvent;
+    use crate::report::summary::Verification;
 
     /// A verified run with a kill in each second, in which nothing went wrong.
     fn chaos() -> Summary {

@@ -3,10 +3,10 @@
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
-use super::super::failover::FaultEvent;
-use super::super::latency::{Bin, Latency};
-use super::super::recorder::SLOT;
-use super::super::summary::{GapSummary, Service, Slices, Summary};
+use super::summary::{GapSummary, Service, Slices, Summary};
+use crate::measure::failover::FaultEvent;
+use crate::measure::latency::{Bin, Latency};
+use crate::measure::recorder::SLOT;
 use raft_console::numbers::{as_float, grouped, rounded, seconds};
 
 /// Length of the longest bar in columns.

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::super::cpu::{Cpu, NodeCpu};
-use super::super::failover::FaultEvent;
-use super::super::latency::Bin;
-use super::super::summary::Slices;
+use super::summary::Slices;
 use super::*;
+use crate::measure::failover::FaultEvent;
+use crate::measure::latency::Bin;
+use crate::target::cpu::{Cpu, NodeCpu};
 
 pub(in super::super) const MS: fn(u64) -> Duration = Duration::from_millis;
 

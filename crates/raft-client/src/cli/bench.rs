@@ -3,8 +3,8 @@
 mod baselines;
 mod explain;
 mod keys;
+mod leader_poller;
 mod live;
-mod lookout;
 mod missed_faults;
 mod options;
 mod screen;
@@ -26,7 +26,7 @@ use super::target::ClusterTarget;
 use super::{Done, Failure, Format, complain, emit, say};
 
 use baselines::{Afterwards, Baselines};
-use lookout::Lookout;
+use leader_poller::LeaderPoller;
 pub(crate) use options::BenchArguments;
 use options::BenchCommand;
 use screen::{Screen, View};
@@ -73,14 +73,14 @@ impl BenchArguments {
         warn_of_strange_endpoints(&bench, format);
         let (stop_handle, watch) = (bench.stop_handle(), bench.watch());
         let screen = self.tui().then(|| self.open_screen(&bench, &mut signals)).transpose()?;
-        let lookout = Lookout::new(bench.client().cloned());
+        let leader_poller = LeaderPoller::new(bench.client().cloned());
         let gaps = bench.watch_gaps();
         let (running, region) = (bench.run(), live::Region::default());
         let told = (!self.tui()).then_some(format);
         let progress = async {
             match screen {
-                Some(screen) => screen.show(watch, goal, lookout).await,
-                None => live::show(watch, goal, lookout, &region, format).await,
+                Some(screen) => screen.show(watch, goal, leader_poller).await,
+                None => live::show(watch, goal, leader_poller, &region, format).await,
             }
         };
         let mut summary = tokio::select! {

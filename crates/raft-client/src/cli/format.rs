@@ -67,7 +67,7 @@ impl Format {
 
 /// The format that the user requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
+pub(crate) enum RequestedFormat {
     /// Requested on the command line.
     Said(Format),
     /// Requested by the environment variable. Applies only if the command has this format.
@@ -129,18 +129,18 @@ fn output(forms: &'static [Format]) -> Arg {
 }
 
 /// The requested format. An option after the command has priority over the same option before it.
-pub(crate) fn wish(matches: &ArgMatches) -> Wish {
+pub(crate) fn requested_format(matches: &ArgMatches) -> RequestedFormat {
     // Some commands do not have these arguments. In a shell, they can only stand after the command.
     let own = match (matches.try_get_one(JSON), matches.try_get_one::<Format>(ID)) {
-        (Ok(Some(&true)), _) => Wish::Said(Format::Json),
+        (Ok(Some(&true)), _) => RequestedFormat::Said(Format::Json),
         (_, Ok(Some(form))) if matches.value_source(ID) == Some(ValueSource::EnvVariable) => {
-            Wish::Preferred(*form)
+            RequestedFormat::Preferred(*form)
         }
-        (_, Ok(Some(form))) => Wish::Said(*form),
-        _ => Wish::Nothing,
+        (_, Ok(Some(form))) => RequestedFormat::Said(*form),
+        _ => RequestedFormat::Nothing,
     };
-    let below = matches.subcommand().map(|(_, below)| wish(below));
-    below.filter(|below| *below != Wish::Nothing).unwrap_or(own)
+    let below = matches.subcommand().map(|(_, below)| requested_format(below));
+    below.filter(|below| *below != RequestedFormat::Nothing).unwrap_or(own)
 }
 
 /// The format in which the command must answer.
@@ -155,9 +155,9 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
         level = below;
     }
     let has = |form: Format| form == Format::Text || forms(&path).unwrap_or(&[]).contains(&form);
-    match wish(matches) {
-        Wish::Said(form) | Wish::Preferred(form) if has(form) => Ok(form),
-        Wish::Said(form) => {
+    match requested_format(matches) {
+        RequestedFormat::Said(form) | RequestedFormat::Preferred(form) if has(form) => Ok(form),
+        RequestedFormat::Said(form) => {
             let hint = match forms(&path) {
                 Some(forms) => {
                     let names: Vec<_> = forms.iter().map(|form| form.name()).collect();
@@ -168,8 +168,8 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
             let message = format!("`{path}` does not support the format {}", form.name());
             Err(Failure::usage(message, Some(&hint)))
         }
-        Wish::Nothing if has(otherwise) => Ok(otherwise),
-        Wish::Preferred(_) | Wish::Nothing => Ok(Format::Text),
+        RequestedFormat::Nothing if has(otherwise) => Ok(otherwise),
+        RequestedFormat::Preferred(_) | RequestedFormat::Nothing => Ok(Format::Text),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::address::{Newcomer, node_id};
 use super::get_config::GetConfig;
-use super::set_config::{Manner, SetConfig};
+use super::set_config::{ChangeOptions, SetConfig};
 use super::{Context, Done, Failure};
 
 #[derive(Debug, clap::Subcommand)]
@@ -36,7 +36,7 @@ pub(crate) struct Add {
     learner: bool,
 
     #[command(flatten)]
-    manner: Manner,
+    change_options: ChangeOptions,
 }
 
 #[derive(Debug, clap::Args)]
@@ -46,7 +46,7 @@ pub(crate) struct Nodes {
     nodes: Vec<u64>,
 
     #[command(flatten)]
-    manner: Manner,
+    change_options: ChangeOptions,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -62,25 +62,31 @@ impl MemberCommand {
     pub(super) fn writes(&self) -> bool {
         match self {
             Self::List(_) => false,
-            Self::Add(Add { manner, .. })
-            | Self::Remove(Nodes { manner, .. })
-            | Self::Promote(Nodes { manner, .. })
-            | Self::Demote(Nodes { manner, .. }) => manner.writes(),
+            Self::Add(Add { change_options, .. })
+            | Self::Remove(Nodes { change_options, .. })
+            | Self::Promote(Nodes { change_options, .. })
+            | Self::Demote(Nodes { change_options, .. }) => change_options.writes(),
         }
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let wish = SetConfig::default();
-        let wish = match self {
+        let requested_format = SetConfig::default();
+        let requested_format = match self {
             Self::List(command) => return command.run(context).await,
-            Self::Add(Add { nodes, learner, manner }) => {
-                SetConfig { add: nodes, learner, manner, ..wish }
+            Self::Add(Add { nodes, learner, change_options }) => {
+                SetConfig { add: nodes, learner, change_options, ..requested_format }
             }
-            Self::Remove(Nodes { nodes, manner }) => SetConfig { remove: nodes, manner, ..wish },
-            Self::Promote(Nodes { nodes, manner }) => SetConfig { promote: nodes, manner, ..wish },
-            Self::Demote(Nodes { nodes, manner }) => SetConfig { demote: nodes, manner, ..wish },
+            Self::Remove(Nodes { nodes, change_options }) => {
+                SetConfig { remove: nodes, change_options, ..requested_format }
+            }
+            Self::Promote(Nodes { nodes, change_options }) => {
+                SetConfig { promote: nodes, change_options, ..requested_format }
+            }
+            Self::Demote(Nodes { nodes, change_options }) => {
+                SetConfig { demote: nodes, change_options, ..requested_format }
+            }
         };
-        wish.run(context).await
+        requested_format.run(context).await
     }
 }
 
@@ -89,7 +95,7 @@ impl ConfigCommand {
     pub(super) fn writes(&self) -> bool {
         match self {
             Self::Get(_) => false,
-            Self::Set(command) => command.manner.writes(),
+            Self::Set(command) => command.change_options.writes(),
         }
     }
 

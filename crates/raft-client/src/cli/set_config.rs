@@ -104,12 +104,12 @@ pub(crate) struct SetConfig {
     pub(super) file: Option<PathBuf>,
 
     #[command(flatten)]
-    pub(super) manner: Manner,
+    pub(super) change_options: ChangeOptions,
 }
 
 /// How a change is made.
 #[derive(Debug, Default, clap::Args)]
-pub(crate) struct Manner {
+pub(crate) struct ChangeOptions {
     /// Print the differences, and change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -125,7 +125,7 @@ pub(crate) struct Manner {
     force: bool,
 }
 
-impl Manner {
+impl ChangeOptions {
     /// Whether the command changes the members.
     pub(super) fn writes(&self) -> bool {
         !self.dry_run
@@ -147,10 +147,10 @@ impl SetConfig {
         if let Some(warning) = moves(&differences) {
             say(format, "warning", &warning);
         }
-        if !self.manner.force {
+        if !self.change_options.force {
             last_copy::check(&client, &differences, format).await?;
         }
-        if self.manner.dry_run {
+        if self.change_options.dry_run {
             let report =
                 Report { change: &change, configuration: &base, done: None, applied: None };
             return Ok(report.shown(format));
@@ -161,7 +161,7 @@ impl SetConfig {
             Ok(done) => done,
             Err(error) => return Err(explained(&client, error, &differences).await),
         };
-        let applied = if self.manner.wait {
+        let applied = if self.change_options.wait {
             let members = awaited(&done.configuration, &differences);
             Some(wait(&client, &members, deadline).await?)
         } else {
@@ -183,7 +183,8 @@ impl SetConfig {
                 edited(&base, &self.edits(&base, target)?).map_err(|error| senseless(&error))?
             }
         };
-        let safeguards = if self.manner.force { Safeguards::Waived } else { Safeguards::Kept };
+        let safeguards =
+            if self.change_options.force { Safeguards::Waived } else { Safeguards::Kept };
         let change = MembershipChange::new(base, members).map_err(|error| senseless(&error))?;
         Ok(change.with_safeguards(safeguards))
     }

@@ -37,7 +37,7 @@ struct Measured {
 }
 
 /// The steps of a write at the leader, with their medians in nanoseconds.
-struct Way {
+struct StageMedians {
     leader: u64,
     /// The round-trip time of an empty request.
     wire: u64,
@@ -109,7 +109,7 @@ impl Measured {
 }
 
 /// The steps of a write, if there is a leader and clients wrote meanwhile.
-async fn way(client: &Client, all: &[Measured]) -> Option<Way> {
+async fn way(client: &Client, all: &[Measured]) -> Option<StageMedians> {
     let leader = all.iter().filter(|it| it.leads()).max_by_key(|it| it.term())?;
     let stages = WAY.iter().map(|stage| Some((*stage, leader.median(stage)?)));
     let stages = stages.collect::<Option<Vec<_>>>()?;
@@ -119,10 +119,10 @@ async fn way(client: &Client, all: &[Measured]) -> Option<Way> {
     }
     knocks.sort_unstable();
     let wire = u64::try_from(knocks[KNOCKS / 2].as_nanos()).unwrap_or(u64::MAX);
-    Some(Way { leader: leader.id?, wire, stages })
+    Some(StageMedians { leader: leader.id?, wire, stages })
 }
 
-impl Way {
+impl StageMedians {
     fn sum(&self) -> u64 {
         self.stages
             .iter()
@@ -131,7 +131,7 @@ impl Way {
     }
 }
 
-fn text(all: &[Measured], way: Option<&Way>) -> String {
+fn text(all: &[Measured], way: Option<&StageMedians>) -> String {
     let rows = rows(all);
     let Some(way) = way else {
         return format!("{rows}\nno leader executed a write in this time\n");
@@ -188,7 +188,7 @@ fn rows(all: &[Measured]) -> String {
     table(["NODE", "ROLE", "STAGE", "COUNT", "P50 \u{b5}s", "P99 \u{b5}s", "MAX \u{b5}s"], rows)
 }
 
-fn json(all: &[Measured], way: Option<&Way>, window: Duration) -> Value {
+fn json(all: &[Measured], way: Option<&StageMedians>, window: Duration) -> Value {
     let nodes = all.iter().map(|it| {
         let report = it.node.status.as_ref().ok();
         let fault = it.node.status.as_ref().err();

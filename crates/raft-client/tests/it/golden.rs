@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 use crate::fake::{Act, Fakes, mute, nobody, other_service};
 
 /// Timeout of the program.
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 pub(crate) fn run(path: &Path) {
     goldenscript::run(&mut Script::new(), path).unwrap();
@@ -130,7 +130,7 @@ impl Script {
 
     fn program(&mut self, words: &[String]) -> Result<String, Box<dyn Error>> {
         let mut command = Command::cargo_bin("raft-client")?;
-        command.current_dir(self.home.path()).timeout(PATIENCE).write_stdin(self.stdin.clone());
+        command.current_dir(self.home.path()).timeout(TIME_LIMIT).write_stdin(self.stdin.clone());
         for name in ["CONFIG", "ENDPOINTS", "TIMEOUT", "OUTPUT", "TRACE", "LOG"] {
             command.env_remove(format!("RAFT_{name}"));
         }

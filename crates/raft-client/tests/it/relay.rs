@@ -8,10 +8,10 @@ use tokio::task::JoinSet;
 
 use crate::fake::{Act, Fakes, mute, nobody};
 
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 fn options(endpoint: String) -> Options {
-    Options { operation_timeout: PATIENCE, ..Options::new([endpoint]) }
+    Options { operation_timeout: TIME_LIMIT, ..Options::new([endpoint]) }
 }
 
 /// Lets the nodes announce this address for a node. Returns its true address.
@@ -51,7 +51,7 @@ async fn a_follower_serves_if_the_leaders_address_does_not() {
         hide(&fakes, 1, &announced);
         let attempt_timeout = Duration::from_millis(300);
         let client = Client::new(Options { attempt_timeout, pipelined, ..options(fakes.addr(2)) });
-        assert_eq!(client.ready(PATIENCE).await.unwrap().addr, announced);
+        assert_eq!(client.ready(TIME_LIMIT).await.unwrap().addr, announced);
         // The first answer is lost, and the repetition is recognised.
         fakes.script(1, [Act::ApplyInDoubt]);
         let receipt = client.put("k".into(), "v".into()).await.unwrap().receipt;
@@ -74,7 +74,7 @@ async fn the_client_returns_to_a_leader_that_it_reaches() {
     let next = 5 - put().await;
     fakes.elect(next);
     let returned = async { while put().await != next {} };
-    tokio::time::timeout(PATIENCE, returned).await.unwrap();
+    tokio::time::timeout(TIME_LIMIT, returned).await.unwrap();
     assert_eq!(put().await, next);
 }
 
@@ -114,7 +114,7 @@ async fn a_load_balancer_serves_all_requests() {
         let (_balancer, addr) = balancer(targets.collect()).await;
         let client = Client::new(Options { connections: 2, ..options(addr) });
         for leader in [3, 2, 1] {
-            let transferred = client.transfer_leadership(Some(leader), PATIENCE).await.unwrap();
+            let transferred = client.transfer_leadership(Some(leader), TIME_LIMIT).await.unwrap();
             assert_eq!(transferred.to.node, leader);
             for value in [vec![1], vec![2; 100_000]] {
                 client.put("k".into(), value.clone().into()).await.unwrap();

@@ -12,7 +12,7 @@ use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
 use crate::real::Real;
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// A pseudoterminal that runs a program.
 struct Terminal {
@@ -64,7 +64,7 @@ impl Terminal {
 
     /// Reads the output until it contains this text.
     fn await_text(&mut self, wanted: &str) {
-        let ends = Instant::now() + PATIENCE;
+        let ends = Instant::now() + TIME_LIMIT;
         while !self.seen.contains(wanted) {
             let piece = self.shown.recv_timeout(ends.saturating_duration_since(Instant::now()));
             let piece = piece.unwrap_or_else(|_| panic!("no {wanted} in {}", self.seen));

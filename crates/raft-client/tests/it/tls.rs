@@ -25,13 +25,13 @@ impl Real {
     /// Runs the client until the result is as expected. Nodes need a moment to start or to read new
     /// files.
     fn until(&self, arguments: &[&str], expected: impl Fn(&Output) -> bool) -> Output {
-        let patience = std::time::Instant::now() + std::time::Duration::from_mins(1);
+        let time_limit = std::time::Instant::now() + std::time::Duration::from_mins(1);
         loop {
             let output = self.run(arguments);
             if expected(&output) {
                 return output;
             }
-            assert!(std::time::Instant::now() < patience, "{arguments:?}: {}", text(&output));
+            assert!(std::time::Instant::now() < time_limit, "{arguments:?}: {}", text(&output));
         }
     }
 

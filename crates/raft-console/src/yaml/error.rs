@@ -14,7 +14,7 @@ use super::{links, pipe};
 pub struct ConfigError {
     /// The path of the file, as given by the user.
     path: PathBuf,
-    place: Option<Place>,
+    place: Option<Position>,
     what: String,
     hint: Option<String>,
     source: Option<io::Error>,
@@ -22,7 +22,7 @@ pub struct ConfigError {
 
 /// A position in a text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct Position {
     /// The line, from 1.
     pub(crate) line: usize,
     /// The column, from 1, in characters.
@@ -35,7 +35,7 @@ pub(crate) struct Place {
 const SHOWN_MAX: usize = 100;
 
 impl ConfigError {
-    pub(crate) fn new(path: &Path, place: Option<Place>, what: &str) -> Self {
+    pub(crate) fn new(path: &Path, place: Option<Position>, what: &str) -> Self {
         // A quoted value may contain a line break, which must not break the line of the message.
         let what = what.replace(char::is_control, "\u{fffd}");
         Self { path: path.to_owned(), place, what, hint: None, source: None }
@@ -128,7 +128,7 @@ impl fmt::Display for ConfigError {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Position {
     /// Prints the line, and a caret below the position.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let before = self.column.saturating_sub(1);

@@ -1,6 +1,6 @@
 //! Translates the parser's errors into terms that the authors of a file know.
 
-use super::error::Place;
+use super::error::Position;
 
 /// Returns the parser's message without the position, which the error already contains.
 pub(super) fn without_place(error: &serde_yaml::Error) -> String {
@@ -67,7 +67,7 @@ const SYNTAX: [(&str, &str, &str); 9] = [
 
 /// Returns a message and a hint for invalid YAML, if the parser's message or the character at this
 /// position explains the error.
-pub(super) fn syntax(what: &str, place: Option<&Place>) -> Option<(String, &'static str)> {
+pub(super) fn syntax(what: &str, place: Option<&Position>) -> Option<(String, &'static str)> {
     if place.is_some_and(|place| place.text.trim_start().starts_with("```")) {
         let what = "a Markdown fence, which is no part of the file".to_owned();
         return Some((what, "remove the lines that begin with ```"));

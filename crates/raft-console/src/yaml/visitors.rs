@@ -28,7 +28,7 @@ struct NewKey<'a> {
 }
 
 /// Follows a path and returns an error at its end.
-pub(super) struct PlaceFinder<'a> {
+pub(super) struct PositionFinder<'a> {
     pub(super) path: &'a [Part<'a>],
     pub(super) arrived: &'a Cell<bool>,
 }
@@ -151,7 +151,7 @@ impl Visitor<'_> for NewKey<'_> {
     }
 }
 
-impl PlaceFinder<'_> {
+impl PositionFinder<'_> {
     fn here<E: serde::de::Error>(&self) -> Result<(), E> {
         if self.path.is_empty() {
             self.arrived.set(true);
@@ -162,7 +162,7 @@ impl PlaceFinder<'_> {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for PlaceFinder<'_> {
+impl<'de> DeserializeSeed<'de> for PositionFinder<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -170,7 +170,7 @@ impl<'de> DeserializeSeed<'de> for PlaceFinder<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for PlaceFinder<'_> {
+impl<'de> Visitor<'de> for PositionFinder<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -185,7 +185,7 @@ impl<'de> Visitor<'de> for PlaceFinder<'_> {
         loop {
             let more = match self.path {
                 [Part::Item(wanted), path @ ..] if *wanted == position => {
-                    items.next_element_seed(PlaceFinder { path, ..self })?.is_some()
+                    items.next_element_seed(PositionFinder { path, ..self })?.is_some()
                 }
                 _ => items.next_element::<IgnoredAny>()?.is_some(),
             };
@@ -201,7 +201,7 @@ impl<'de> Visitor<'de> for PlaceFinder<'_> {
         while let Some(key) = map.next_key::<String>()? {
             match self.path {
                 [Part::Key(wanted), path @ ..] if *wanted == key => {
-                    map.next_value_seed(PlaceFinder { path, ..self })?;
+                    map.next_value_seed(PositionFinder { path, ..self })?;
                 }
                 _ => {
                     map.next_value::<IgnoredAny>()?;

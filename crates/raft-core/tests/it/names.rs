@@ -7,10 +7,11 @@ use super::tidy::{root, sources};
 
 /// The crates in which every type has its own name. In raft-rpc, `client::Options` and
 /// `server::Options` are public.
-const UNIQUE: [&str; 14] = [
+const UNIQUE: [&str; 15] = [
     "chaos-ctl",
     "chaos-net",
     "chaos-report",
+    "chaos-run",
     "lin-check",
     "raft-api",
     "raft-bench",

@@ -7,23 +7,24 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 16] = [
+const IMPORTS: [(&str, &[&str]); 17] = [
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),
     ("raft-rpc", &[]),
     ("lin-check", &[]),
     ("chaos-net", &[]),
-    ("chaos-report", &[]),
+    ("chaos-run", &["raft-console"]),
+    ("chaos-report", &["chaos-run", "raft-console"]),
     ("raft-replica", &["raft-core", "raft-kv"]),
     ("raft-api", &["raft-console", "raft-core"]),
     ("raft-features", &["raft-api", "raft-console", "raft-kv"]),
     ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc"]),
     ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-features", "raft-kv", "raft-replica", "raft-rpc"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
-    ("raft-bench", &["lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
-    ("raft-client", &["raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
-    ("chaos-ctl", &["chaos-net", "chaos-report", "lin-check", "raft-api", "raft-console", "raft-features", "raft-sdk"]),
+    ("raft-bench", &["chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
+    ("raft-client", &["chaos-run", "raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
+    ("chaos-ctl", &["chaos-net", "chaos-report", "chaos-run", "lin-check", "raft-api", "raft-console", "raft-features", "raft-sdk"]),
 ];
 
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.

@@ -17,7 +17,7 @@ const RESET: u8 = 3;
 const SETTINGS: u8 = 4;
 const GO_AWAY: u8 = 7;
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 fn frame(kind: u8, flags: u8, stream: u8, payload: &[u8]) -> Vec<u8> {
     let length = u32::try_from(payload.len()).unwrap().to_be_bytes();
@@ -90,7 +90,7 @@ async fn every_authority_is_served() {
 /// connection must not keep them.
 #[tokio::test]
 async fn a_client_that_ignores_the_end_of_its_connection_is_refused() {
-    let rig = Rig::start_with(KeepAlive { interval: PATIENCE, patience: PATIENCE });
+    let rig = Rig::start_with(KeepAlive { interval: TIME_LIMIT, patience: TIME_LIMIT });
     let mut socket = rig.socket(64 << 10).await;
     socket.write_all(&[PREFACE, &frame(SETTINGS, 0, 0, &[])].concat()).await.unwrap();
     next_frame(&mut socket).await;

@@ -14,7 +14,7 @@ use crate::link::Link;
 
 /// If the client has reached a failed leader before, it waits this long before it uses a relay. Such a
 /// leader has usually ended, and the client finds the next leader sooner by itself.
-pub(super) const PATIENCE: Duration = Duration::from_secs(1);
+pub(super) const TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// After this time without a leader, the client opens another connection to each stand-in.
 const REDIAL: Duration = Duration::from_millis(100);

@@ -16,7 +16,7 @@ use tonic::{Response, Status};
 use super::{Directory, Leader, STRAGGLERS};
 use crate::attempt::ask_whom;
 use crate::connect::Api;
-use crate::identity::{ClusterChoice, Heard, NodeIdentity, foreign};
+use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign};
 use crate::link::Link;
 use crate::trace::Told;
 use crate::{Fault, FaultKind, Reasons};
@@ -32,7 +32,7 @@ struct Search<'a> {
     directory: &'a Directory,
     /// The latest term that is known to have had a leader.
     floor: u64,
-    heard: Heard,
+    responders: Responders,
     /// Possible leaders. The client only has to check that they belong to its cluster.
     candidates: Vec<LeaderCandidate>,
     /// The nodes that name the leader which has failed.
@@ -57,7 +57,7 @@ impl Directory {
         let mut search = Search {
             directory: self,
             floor,
-            heard: Heard::new(self.addresses_of_cluster()),
+            responders: Responders::new(self.addresses_of_cluster()),
             candidates: Vec::new(),
             relays: Vec::new(),
             removed: None,
@@ -91,7 +91,7 @@ impl Directory {
                 search.hear_removed(link, &answer);
                 continue;
             }
-            search.heard.add(link.addr(), &identity);
+            search.responders.add(link.addr(), &identity);
             search.hear(&link, &answer, identity, suspect.as_ref());
             if let Some(leader) = search.certain_leader() {
                 return Ok(leader);
@@ -99,8 +99,7 @@ impl Directory {
             first_answer.get_or_insert_with(Instant::now);
         }
         // A search that the operation's deadline cuts short does not show that the other nodes are gone.
-        if !asked.is_empty() && within < self.options.attempt_timeout && self.allegiance.is_chosen()
-        {
+        if !asked.is_empty() && within < self.options.attempt_timeout && self.binding.is_chosen() {
             let mut candidates = std::mem::take(&mut search.candidates);
             candidates.retain(|(_, identity)| search.is_ours(identity));
             search.candidates = candidates;
@@ -113,7 +112,7 @@ impl Directory {
     /// founded another cluster after they lost their data.
     fn addresses_of_cluster(&self) -> Vec<String> {
         let members = self.known.borrow().members.clone();
-        let has_chosen = self.allegiance.is_chosen();
+        let has_chosen = self.binding.is_chosen();
         if has_chosen && !members.is_empty() { members } else { self.options.endpoints.clone() }
     }
 
@@ -127,7 +126,7 @@ impl Directory {
         let mut names = BTreeSet::new();
         let mut silent = BTreeSet::new();
         let mut reasons = Reasons::default();
-        let mut heard = Heard::new(self.addresses_of_cluster());
+        let mut responders = Responders::new(self.addresses_of_cluster());
         let mut answers: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
         let ends = Instant::now() + within;
         let mut until = ends;
@@ -149,16 +148,16 @@ impl Directory {
                 }
             };
             self.note_removed(&link, answer.removed);
-            let mut patience = within;
+            let mut time_limit = within;
             if !answer.removed {
-                heard.add(link.addr(), &identity);
+                responders.add(link.addr(), &identity);
                 // A node without a leader may be the rest of a cluster that was founded anew.
-                let is_certain = answer.leader_id != 0 && heard.is_backed(&identity);
+                let is_certain = answer.leader_id != 0 && responders.is_backed(&identity);
                 if is_certain {
-                    patience = STRAGGLERS;
+                    time_limit = STRAGGLERS;
                 }
             }
-            until = ends.min(until.min(Instant::now() + patience));
+            until = ends.min(until.min(Instant::now() + time_limit));
             for member in &answer.members {
                 if !member.client_addr.is_empty() {
                     self.link(&member.client_addr);
@@ -169,14 +168,15 @@ impl Directory {
         for addr in &silent {
             reasons.add(addr, Fault::new(FaultKind::TimedOut, ""));
         }
-        let choice = heard.choice();
+        let choice = responders.choice();
         if choice == ClusterChoice::Open {
-            return Err(heard.conflict(reasons));
+            return Err(responders.conflict(reasons));
         }
-        answers.retain(|(answer, node)| answer.removed || is_chosen(&heard, &choice, node));
+        answers.retain(|(answer, node)| answer.removed || is_chosen(&responders, &choice, node));
         // Without an id, only the late answer of another node may show that a node is of another cluster.
-        let has_heard_enough = silent.is_empty() || self.allegiance.cluster_id() != 0;
-        for (answer, _) in answers.iter().filter(|(_, it)| has_heard_enough || heard.is_backed(it))
+        let has_heard_enough = silent.is_empty() || self.binding.cluster_id() != 0;
+        for (answer, _) in
+            answers.iter().filter(|(_, it)| has_heard_enough || responders.is_backed(it))
         {
             self.note_members(answer);
         }
@@ -222,8 +222,8 @@ impl Directory {
                 return Err(Fault::of_other_name(found, &meant));
             }
             // The client may have chosen its cluster after it connected to this node.
-            if self.allegiance.is_chosen() {
-                self.allegiance.check(&identity)?;
+            if self.binding.is_chosen() {
+                self.binding.check(&identity)?;
             }
             Ok((answer, identity))
         };
@@ -239,7 +239,7 @@ impl Directory {
 
     /// Selects this node's cluster, because its leader was found.
     fn choose(&self, identity: &NodeIdentity) {
-        self.allegiance.choose(identity);
+        self.binding.choose(identity);
         self.known.send_if_modified(|known| {
             if known.cluster.is_none() && !identity.cluster.is_empty() {
                 known.cluster = Some(identity.cluster.clone());
@@ -286,7 +286,7 @@ impl Search<'_> {
 
     /// Whether this node's cluster is the client's cluster.
     fn is_ours(&self, identity: &NodeIdentity) -> bool {
-        self.directory.allegiance.cluster_id() != 0 || self.heard.is_backed(identity)
+        self.directory.binding.cluster_id() != 0 || self.responders.is_backed(identity)
     }
 
     /// Whether a node that has not answered yet could show that the answers so far come from another
@@ -296,7 +296,7 @@ impl Search<'_> {
         let is_suspicious = self.candidates.iter().any(|(_, identity)| !self.is_ours(identity));
         // Before the client has chosen a cluster, the first node may be the rest of a cluster that
         // the others have founded anew. Such a node knows no leader.
-        let is_unsure = self.candidates.is_empty() && !self.directory.allegiance.is_chosen();
+        let is_unsure = self.candidates.is_empty() && !self.directory.binding.is_chosen();
         is_suspicious || is_unsure
     }
 
@@ -327,10 +327,10 @@ impl Search<'_> {
 
     /// Decides by the answers so far, because no further answer arrived in time.
     fn end(mut self) -> Result<Leader, Reasons> {
-        let choice = self.heard.choice();
+        let choice = self.responders.choice();
         // Without a leader, one of the clusters may still be electing its first leader.
         if choice == ClusterChoice::Open && !self.candidates.is_empty() {
-            self.reasons = self.heard.conflict(self.reasons);
+            self.reasons = self.responders.conflict(self.reasons);
         }
         for link in self.directory.links() {
             let silent = Fault::new(FaultKind::TimedOut, "");
@@ -339,17 +339,17 @@ impl Search<'_> {
         if choice == ClusterChoice::Open {
             return Err(self.reasons);
         }
-        for (addr, node) in self.heard.nodes() {
-            if !is_chosen(&self.heard, &choice, node) {
+        for (addr, node) in self.responders.nodes() {
+            if !is_chosen(&self.responders, &choice, node) {
                 self.reasons.add(addr, foreign(node));
             }
         }
         // Select the cluster even if it has no leader now, so that the client's writes never reach
         // another cluster that answers later.
-        let nodes = self.heard.nodes();
+        let nodes = self.responders.nodes();
         let known = match &choice {
             ClusterChoice::Most(chosen) => chosen.first().map(|&position| &nodes[position].1),
-            _ => nodes.iter().map(|(_, node)| node).find(|node| self.heard.is_backed(node)),
+            _ => nodes.iter().map(|(_, node)| node).find(|node| self.responders.is_backed(node)),
         };
         if let Some(node) = known {
             self.directory.choose(node);
@@ -357,7 +357,7 @@ impl Search<'_> {
         // A leader of an earlier term is accepted if there is no other leader, because the cluster
         // may have been created again.
         let ours = self.candidates.iter().filter(|(leader, node)| {
-            is_chosen(&self.heard, &choice, node) && !self.contradicts(leader, node)
+            is_chosen(&self.responders, &choice, node) && !self.contradicts(leader, node)
         });
         match ours.max_by_key(|(leader, _)| (self.floor <= leader.term, leader.term)) {
             Some((leader, identity)) => {
@@ -367,7 +367,7 @@ impl Search<'_> {
             None => {
                 // Of equal relays, the one that answered first is used.
                 let relays = self.relays.into_iter().rev();
-                let ours = relays.filter(|(_, node)| is_chosen(&self.heard, &choice, node));
+                let ours = relays.filter(|(_, node)| is_chosen(&self.responders, &choice, node));
                 let best = ours.max_by_key(|(relay, _)| (!relay.link.is_avoided(), relay.term));
                 if let Some((relay, _)) = best {
                     self.directory.offer_relay(relay);
@@ -379,11 +379,11 @@ impl Search<'_> {
 }
 
 /// Whether this node belongs to the selected cluster.
-fn is_chosen(heard: &Heard, choice: &ClusterChoice, node: &Arc<NodeIdentity>) -> bool {
+fn is_chosen(responders: &Responders, choice: &ClusterChoice, node: &Arc<NodeIdentity>) -> bool {
     match choice {
         ClusterChoice::Only => true,
         ClusterChoice::Most(nodes) => {
-            nodes.iter().any(|&at| Arc::ptr_eq(&heard.nodes()[at].1, node))
+            nodes.iter().any(|&at| Arc::ptr_eq(&responders.nodes()[at].1, node))
         }
         ClusterChoice::Open => false,
     }

@@ -31,7 +31,7 @@ const BESIDE_SMALL: Duration = Duration::from_secs(1);
 
 /// A write that has waited for this time is refused as overloaded. This is shorter than the time limit
 /// of the client for its first attempt, so the client learns that the write was not done.
-const PATIENCE: Duration = Duration::from_millis(800);
+const TIME_LIMIT: Duration = Duration::from_millis(800);
 
 /// Delayed writes, and the limits that decide how long they wait. The limit for all requests in
 /// progress also limits their number and size.
@@ -108,7 +108,7 @@ impl DelayedWrites {
     /// Lets a write wait.
     pub(super) fn push(&mut self, now: Instant, request: ClientRequest) {
         let is_large = self.follows_large(&request) || large_bytes(&request.operation) != 0;
-        let delayed = Delayed { until: now.after(PATIENCE), request };
+        let delayed = Delayed { until: now.after(TIME_LIMIT), request };
         if is_large {
             if let Some(stream) = delayed.request.stream {
                 *self.streams.entry(stream).or_default() += 1;
@@ -281,7 +281,7 @@ mod tests {
         assert!(send(&mut writes, 0, &all).is_empty());
         writes.expire(Instant(0));
         assert!(!writes.is_empty());
-        writes.expire(Instant(0).after(PATIENCE));
+        writes.expire(Instant(0).after(TIME_LIMIT));
         assert!(writes.is_empty() && writes.streams.is_empty());
     }
 }

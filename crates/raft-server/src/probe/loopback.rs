@@ -16,7 +16,7 @@ use super::{Figures, ProbeError, Stop};
 pub(crate) const MESSAGE_BYTES: usize = 200;
 
 /// An answer that takes longer counts as a failure.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// The processors on which the two processes run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,8 +118,8 @@ fn connected() -> io::Result<(TcpStream, TcpStream)> {
     let (far, _) = listener.accept()?;
     for end in [&near, &far] {
         end.set_nodelay(true)?;
-        end.set_read_timeout(Some(PATIENCE))?;
-        end.set_write_timeout(Some(PATIENCE))?;
+        end.set_read_timeout(Some(TIME_LIMIT))?;
+        end.set_write_timeout(Some(TIME_LIMIT))?;
     }
     Ok((near, far))
 }

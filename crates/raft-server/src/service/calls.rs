@@ -56,7 +56,7 @@ impl Handler for Calls {
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
             let Self { front, client, stop, .. } = self.clone();
-            StreamHandler::new(|talk| Proposals::new((front, client), talk, stop).serve())
+            StreamHandler::new(|stream| Proposals::new((front, client), stream, stop).serve())
         })
     }
 

@@ -36,7 +36,7 @@ const OPEN_SESSION: PathAndQuery = PathAndQuery::from_static("/raft.v1.Managemen
 const HEADER_KEY: &str = "raft-header-bin";
 
 /// How long the node tries a request without a timeout.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// The maximum time for a request with a longer timeout.
 const PATIENCE_MAX: Duration = Duration::from_hours(1);
@@ -105,11 +105,11 @@ pub(super) struct Setback {
 pub(super) fn until_of<T>(request: &Request<T>) -> Instant {
     let received = request.extensions().get::<Received>();
     let received = received.map_or_else(Instant::now, |received| received.0.into());
-    let patience = timeout_of(request.metadata().as_ref()).map_or(PATIENCE, |timeout| {
+    let time_limit = timeout_of(request.metadata().as_ref()).map_or(TIME_LIMIT, |timeout| {
         let timeout = timeout.min(PATIENCE_MAX);
         timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
     });
-    received + patience
+    received + time_limit
 }
 
 impl Forwarder {

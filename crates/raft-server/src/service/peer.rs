@@ -29,7 +29,7 @@ impl Handler for PeerDesk {
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.PeerRpc/Stream").then(|| {
             let Self { inbound, remote, stop } = self.clone();
-            StreamHandler::new(move |talk| inbound.receive(talk, remote, stop))
+            StreamHandler::new(move |stream| inbound.receive(stream, remote, stop))
         })
     }
 

@@ -38,7 +38,7 @@ pub(crate) struct Proposals {
     client: Owner,
     /// The number of the stream.
     id: u64,
-    talk: BidiStream,
+    stream: BidiStream,
     /// Whether the task has stopped reading requests.
     read_all: bool,
     /// A request that was read when the queue of the driver had no space for it.
@@ -60,7 +60,7 @@ enum Write {
 impl Proposals {
     pub(super) fn new(
         (front, client): (ServiceContext, Owner),
-        talk: BidiStream,
+        stream: BidiStream,
         stop: CancellationToken,
     ) -> Self {
         /// The number of streams so far.
@@ -69,7 +69,7 @@ impl Proposals {
             front,
             client,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
-            talk,
+            stream,
             read_all: false,
             held: None,
             taken_up: VecDeque::new(),
@@ -81,7 +81,7 @@ impl Proposals {
     /// Serves the stream until it ends.
     pub(super) async fn serve(mut self) {
         if let Ok(ended) = poll_fn(|context| self.poll(context)).await {
-            self.talk.finish(ended).await;
+            self.stream.finish(ended).await;
         }
     }
 
@@ -97,7 +97,7 @@ impl Proposals {
                 Ok(answered) => answered,
                 Err(ended) => return Poll::Ready(Ok(ended)),
             };
-            if let Poll::Ready(Err(gone)) = self.talk.poll_flush(context) {
+            if let Poll::Ready(Err(gone)) = self.stream.poll_flush(context) {
                 return Poll::Ready(Err(gone));
             }
             let before = (self.taken_up.len(), self.read_all);
@@ -115,7 +115,7 @@ impl Proposals {
     /// answered any. The error contains the final status of a stream that must end.
     fn answer(&mut self, context: &mut Context<'_>) -> Result<bool, Result<(), Status>> {
         let mut any = false;
-        while self.talk.unsent() < UNSENT_MAX
+        while self.stream.unsent() < UNSENT_MAX
             && let Poll::Ready(first) = self.poll_first(context)
         {
             let Some(ended) = first else {
@@ -125,7 +125,7 @@ impl Proposals {
             if leads_no_longer(&ended) {
                 self.read_no_more();
             }
-            self.talk.put(&self.front.proposed(ended).map_err(Err)?);
+            self.stream.put(&self.front.proposed(ended).map_err(Err)?);
             any = true;
         }
         Ok(any)
@@ -168,7 +168,7 @@ impl Proposals {
         if self.read_all {
             return None;
         }
-        let message = match self.talk.poll_message(context) {
+        let message = match self.stream.poll_message(context) {
             Poll::Pending => return None,
             Poll::Ready(message) => message.map(|message| {
                 pb::ProposeRequest::decode(message?)

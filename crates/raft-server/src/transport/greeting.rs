@@ -62,8 +62,8 @@ pub(crate) async fn ask(security: &Security, address: &str) -> Option<Answer> {
     let answer = async {
         let socket = security.connect(address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;
-        let mut talk = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
-        let Signed { message, process, .. } = next_notice(&mut talk).await?.ok()?;
+        let mut stream = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
+        let Signed { message, process, .. } = next_notice(&mut stream).await?.ok()?;
         let speaker = speaker(&message, &process);
         Some(Answer { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
@@ -81,16 +81,16 @@ pub(super) fn speaker(notice: &pb::PeerNotice, process: &pb::PeerProcess) -> Spe
 
 /// Returns the next notice from the peer.
 pub(super) async fn next_notice(
-    talk: &mut BidiStream,
+    stream: &mut BidiStream,
 ) -> Option<Result<Signed<pb::PeerNotice>, Status>> {
-    poll_fn(|context| poll_notice(talk, context)).await
+    poll_fn(|context| poll_notice(stream, context)).await
 }
 
 pub(super) fn poll_notice(
-    talk: &mut BidiStream,
+    stream: &mut BidiStream,
     context: &mut Context<'_>,
 ) -> Poll<Option<Result<Signed<pb::PeerNotice>, Status>>> {
-    let message = ready!(talk.poll_message(context));
+    let message = ready!(stream.poll_message(context));
     Poll::Ready(message.map(|message| {
         Signed::decode(message?).map_err(|error| Status::internal(error.to_string()))
     }))

@@ -102,28 +102,28 @@ impl Inbound {
     /// ended.
     pub(crate) async fn receive(
         self,
-        mut talk: BidiStream,
+        mut stream: BidiStream,
         remote: Remote,
         stop: CancellationToken,
     ) {
-        talk.put(&self.greeting());
-        if talk.flush().await.is_ok() {
-            let received = stop.run_until_cancelled(self.receive_from(&mut talk, &remote)).await;
+        stream.put(&self.greeting());
+        if stream.flush().await.is_ok() {
+            let received = stop.run_until_cancelled(self.receive_from(&mut stream, &remote)).await;
             if let Some(last_word) = received.flatten() {
-                talk.put(&last_word);
+                stream.put(&last_word);
             }
-            talk.finish(Ok(())).await;
+            stream.finish(Ok(())).await;
         }
     }
 
     async fn receive_from(
         &self,
-        talk: &mut BidiStream,
+        stream: &mut BidiStream,
         remote: &Remote,
     ) -> Option<Signed<pb::PeerNotice>> {
         let (mut caller, mut packer) = (None, BytesArena::default());
         // A stream without any frame would occupy a place that other peers need.
-        let mut next = timeout(FIRST_WORD, talk.message()).await.ok().flatten();
+        let mut next = timeout(FIRST_WORD, stream.message()).await.ok().flatten();
         while let Some(message) = next {
             let decoded = message.and_then(|message| {
                 Signed::decode(message).map_err(|error| Status::internal(error.to_string()))
@@ -154,7 +154,7 @@ impl Inbound {
                     }
                 }
             }
-            next = talk.message().await;
+            next = stream.message().await;
         }
         None
     }

@@ -279,9 +279,9 @@ impl Dialer {
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> Broken {
         self.outbox.forget_refusal();
-        let (mut talk, process, heard) = match self.greet(&self.address).await {
-            Ok((talk, Signed { message, process, .. })) => {
-                (talk, process.clone(), self.floor.reached(speaker(&message, &process)))
+        let (mut stream, process, heard) = match self.greet(&self.address).await {
+            Ok((stream, Signed { message, process, .. })) => {
+                (stream, process.clone(), self.floor.reached(speaker(&message, &process)))
             }
             Err(broken) => match self.take_detour().await {
                 Some(accepted) => accepted,
@@ -291,10 +291,10 @@ impl Dialer {
         let batches = self.outbox.begin();
         self.me.numbers.note_peer(self.peer, Supported::announced(&process));
         self.outbox.open();
-        talk.put(&self.first_word());
+        stream.put(&self.first_word());
         let told = self.me.numbers.cluster_id();
         let (me, peer) = (self.me.clone(), self.peer);
-        self.send(Sending { talk, batches, me, peer, heard, process, told }).await
+        self.send(Sending { stream, batches, me, peer, heard, process, told }).await
     }
 
     /// Opens a stream to this address, and checks that the peer answers there.
@@ -314,10 +314,10 @@ impl Dialer {
         let greeted = timeout(GREETING_TIMEOUT, self.read_greeting(stream, address)).await;
         let port = if greeted.is_err() { Reachability::Silent } else { Reachability::Unknown };
         self.outbox.note_port(port);
-        let (talk, greeting) =
+        let (stream, greeting) =
             greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
         self.check(&greeting).map_err(Broken::Refused)?;
-        Ok((talk, greeting))
+        Ok((stream, greeting))
     }
 
     /// Opens a stream on a new connection, and waits for the peer's first notice.
@@ -332,9 +332,9 @@ impl Dialer {
         };
         let socket = self.me.security.secure(stream, address, Some(self.peer)).await;
         let opened = open(socket.map_err(|it| broken(&it))?, address, self.frame_bytes_max).await;
-        let mut talk = opened.map_err(|it| broken(&*it))?;
-        let why = match next_notice(&mut talk).await {
-            Some(Ok(greeting)) => return Ok((talk, greeting)),
+        let mut stream = opened.map_err(|it| broken(&*it))?;
+        let why = match next_notice(&mut stream).await {
+            Some(Ok(greeting)) => return Ok((stream, greeting)),
             Some(Err(status)) => in_words(&status),
             None => "the peer closed the connection before it identified itself".to_owned(),
         };
@@ -348,7 +348,7 @@ impl Dialer {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
         // A refusal at an outdated address says nothing about the peer.
         self.outbox.forget_refusal();
-        let (talk, Signed { message, process, .. }) =
+        let (stream, Signed { message, process, .. }) =
             self.greet(&address.to_string()).await.ok()?;
         if message.incarnation != incarnation.0 {
             return None;
@@ -365,7 +365,7 @@ impl Dialer {
         if !self.turned_away {
             tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer does not answer at its name, but at the address from which it connected");
         }
-        Some((talk, process, heard))
+        Some((stream, process, heard))
     }
 
     /// Whether an error shows that the peer's process does not listen. If the peer has several
@@ -437,7 +437,7 @@ fn introduction(me: &Identity, to: NodeId) -> pb::PeerFrame {
 
 /// An accepted stream.
 struct Sending {
-    talk: BidiStream,
+    stream: BidiStream,
     batches: Batches,
     me: Identity,
     peer: NodeId,
@@ -453,7 +453,7 @@ impl Sending {
     /// for a refusal.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<Broken> {
         loop {
-            while self.talk.unsent() < UNSENT_MAX
+            while self.stream.unsent() < UNSENT_MAX
                 && let Poll::Ready(batch) = self.batches.poll_next_unpin(context)
             {
                 let Some(batch) = batch else {
@@ -463,17 +463,17 @@ impl Sending {
                     return Poll::Ready(broken);
                 }
                 let frame = OutgoingFrame::new(batch);
-                self.talk.put_with(frame.encoded_len(), |out| frame.encode(out));
+                self.stream.put_with(frame.encoded_len(), |out| frame.encode(out));
             }
-            let full = self.talk.unsent() >= UNSENT_MAX;
-            match self.talk.poll_flush(context) {
+            let full = self.stream.unsent() >= UNSENT_MAX;
+            match self.stream.poll_flush(context) {
                 Poll::Ready(Ok(())) if full => (),
                 // The code below receives the reason.
                 Poll::Ready(Ok(()) | Err(Disconnected)) | Poll::Pending => break,
             }
         }
         loop {
-            return Poll::Ready(match ready!(poll_notice(&mut self.talk, context)) {
+            return Poll::Ready(match ready!(poll_notice(&mut self.stream, context)) {
                 Some(Ok(Signed { message, .. })) if message.refusal.is_empty() => continue,
                 Some(Ok(Signed { message, process, .. })) if process.in_use_at.is_empty() => {
                     Broken::Refused(message.refusal)
@@ -498,7 +498,7 @@ impl Sending {
         if self.told != known {
             self.told = known;
             let message = introduction(&self.me, self.peer);
-            self.talk.put(&self.me.sign(message));
+            self.stream.put(&self.me.sign(message));
         }
         Ok(())
     }

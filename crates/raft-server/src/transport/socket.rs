@@ -46,7 +46,7 @@ struct Preface {
 const PREFACE: usize = 24;
 
 /// The time limit for the preface.
-const PREFACE_PATIENCE: Duration = Duration::from_secs(10);
+const PREFACE_TIME_LIMIT: Duration = Duration::from_secs(10);
 
 impl Socket {
     /// Creates a socket without TLS.
@@ -73,7 +73,7 @@ impl Socket {
 
     /// Completes a socket that was accepted and not dialled.
     pub(crate) fn accepted(self, remote: Remote, place: Place) -> Self {
-        let give_up = Box::pin(timeout(PREFACE_PATIENCE, place.needed()));
+        let give_up = Box::pin(timeout(PREFACE_TIME_LIMIT, place.needed()));
         let preface = Some(Preface { missing: PREFACE, give_up });
         Self { remote, preface, place: Some(place), ..self }
     }

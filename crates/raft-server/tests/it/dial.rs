@@ -104,7 +104,7 @@ fn a_way_that_cannot_be() {
         for way in ways {
             command.args(["--dial", way]);
         }
-        let output = command.timeout(crate::support::PATIENCE).output().unwrap();
+        let output = command.timeout(crate::support::TIME_LIMIT).output().unwrap();
         let said = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(2), "{said}");
         assert!(said.contains(why), "{said}");

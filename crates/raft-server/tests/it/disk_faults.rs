@@ -11,7 +11,7 @@ use raft_api::pb;
 use tokio::time::{Instant, sleep};
 use tonic::transport::Endpoint;
 
-use crate::support::{Cluster, PATIENCE, is_gone, server, until};
+use crate::support::{Cluster, TIME_LIMIT, is_gone, server, until};
 
 /// A small file system. It is unmounted when this value is dropped.
 struct SmallDisk(PathBuf);
@@ -227,7 +227,7 @@ async fn a_leader_with_a_full_disk_makes_way() {
 
 /// Waits until all nodes have applied the same entries, and compares their states.
 async fn agree(cluster: &Cluster) {
-    let give_up = Instant::now() + PATIENCE;
+    let give_up = Instant::now() + TIME_LIMIT;
     loop {
         let mut all = Vec::new();
         for id in cluster.ids() {
@@ -369,7 +369,7 @@ fn a_read_only_disk_is_refused_at_the_start() {
 impl Cluster {
     /// Sets a key through any available node, while nodes stop and start.
     async fn put_anywhere(&self, key: &str) {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             for id in self.ids() {
                 if self.put_if_there(id, key).await {
@@ -392,7 +392,7 @@ impl Cluster {
 
     /// Returns the exit code of a node that failed to start, or `None` if it started.
     async fn ended_or_ready(&mut self, id: u64) -> Option<i32> {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             if let Some(status) = self.has_ended(id) {
                 return status.code();

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
 
-use crate::support::{Cluster, PATIENCE};
+use crate::support::{Cluster, TIME_LIMIT};
 
 /// The program with a cluster file and without `--id`.
 fn program(cluster: &Cluster, id: &str) -> Command {
@@ -51,7 +51,7 @@ async fn the_service_manager_learns_when_a_node_serves_and_stops() {
         (format!("@{path}"), SocketAddr::from_abstract_name(&path)),
     ] {
         let socket = UnixDatagram::bind_addr(&address.unwrap()).unwrap();
-        socket.set_read_timeout(Some(PATIENCE)).unwrap();
+        socket.set_read_timeout(Some(TIME_LIMIT)).unwrap();
         let receive = || {
             let mut message = [0; 64];
             let len = socket.recv(&mut message).unwrap();

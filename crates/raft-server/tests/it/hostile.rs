@@ -14,7 +14,7 @@ use tonic::transport::Channel;
 use tonic::{IntoStreamingRequest as _, Streaming};
 use tonic_prost::ProstCodec;
 
-use crate::support::{Cluster, PATIENCE, connect};
+use crate::support::{Cluster, TIME_LIMIT, connect};
 
 /// A frame that also announces the highest level of formats that the sender supports, like the
 /// first frame of a stream.
@@ -55,7 +55,7 @@ pub(crate) async fn speak(
     let channel = connect(&cluster.peer_address(to)).await;
     let mut notices = stream(channel, tokio_stream::iter(frames)).await;
     let greeting = notices.message().await.unwrap().unwrap();
-    let last = timeout(PATIENCE, notices.message()).await.unwrap().unwrap();
+    let last = timeout(TIME_LIMIT, notices.message()).await.unwrap().unwrap();
     (greeting, last)
 }
 
@@ -83,7 +83,7 @@ async fn whoever_says_nothing_is_hung_up_on() {
     let introduced = tokio_stream::iter([frame(&cluster)]).chain(tokio_stream::pending());
     let mut others = stream(channel, introduced).await;
     others.message().await.unwrap().unwrap();
-    let last = timeout(PATIENCE, notices.message()).await.unwrap().unwrap();
+    let last = timeout(TIME_LIMIT, notices.message()).await.unwrap().unwrap();
     assert_eq!(last, None);
     let kept = timeout(std::time::Duration::from_secs(2), others.message()).await;
     assert!(kept.is_err(), "the other one is heard on: {kept:?}");
@@ -158,7 +158,7 @@ async fn silent_connections_do_not_stop_a_node() {
     let mut answer = Vec::new();
     for mut socket in silent {
         // The node closes or resets the connection.
-        drop(timeout(PATIENCE, socket.read_to_end(&mut answer)).await.unwrap());
+        drop(timeout(TIME_LIMIT, socket.read_to_end(&mut answer)).await.unwrap());
     }
     cluster.put("key", b"somebody new is let in").await;
     let log = cluster.log(1);
@@ -178,7 +178,7 @@ async fn garbage_ends_its_connection() {
         socket.write_all(&[0xa5; 4096]).await.unwrap();
         let mut answer = Vec::new();
         // The node closes or resets the connection.
-        drop(timeout(PATIENCE, socket.read_to_end(&mut answer)).await.unwrap());
+        drop(timeout(TIME_LIMIT, socket.read_to_end(&mut answer)).await.unwrap());
     }
     cluster.put("key", b"value").await;
     assert_eq!(cluster.status(1).await.term, 1);

@@ -15,7 +15,7 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-use crate::support::{Cluster, PATIENCE, connect, server, until};
+use crate::support::{Cluster, TIME_LIMIT, connect, server, until};
 
 #[expect(clippy::unwrap_used, reason = "a test may")]
 impl Cluster {
@@ -31,7 +31,7 @@ impl Cluster {
 
     /// Requests a configuration again and again until the leader accepts it.
     async fn reconfigure(&self, members: Vec<pb::Member>) -> pb::SetConfigurationResponse {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let answer = self.try_reconfigure(members.clone(), Vec::new()).await;
             if answer.header.as_ref().unwrap().success {
@@ -108,7 +108,7 @@ async fn every_founder_is_replaced() {
     let answer = founder.set_configuration(request).await.unwrap().into_inner();
     assert!(answer.header.unwrap().success);
     until("n1 to be told", async || cluster.status(1).await.removed).await;
-    let change = timeout(PATIENCE, changes.message()).await.unwrap();
+    let change = timeout(TIME_LIMIT, changes.message()).await.unwrap();
     assert_eq!(change.unwrap().unwrap().status(), ServingStatus::NotServing);
     // The removed node refuses requests at once. It will never know a leader. If each request
     // waited for a leader, this loop would exceed the time limit.
@@ -119,7 +119,7 @@ async fn every_founder_is_replaced() {
             assert_eq!(header.unwrap().refusal(), pb::Refusal::Removed);
         }
     };
-    timeout(PATIENCE, turned_away).await.expect("nobody waits at a node that was removed");
+    timeout(TIME_LIMIT, turned_away).await.expect("nobody waits at a node that was removed");
     // The removed node reports its removal and the remaining members.
     let answer = founder.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();
     assert!(answer.removed && answer.leader_id == 0, "{answer:?}");

@@ -10,7 +10,7 @@ use tonic::codec::CompressionEncoding;
 use tonic::codegen::http::uri::Authority;
 use tonic::{Code, Request, Status};
 
-use crate::support::{Cluster, PATIENCE, connect, until};
+use crate::support::{Cluster, TIME_LIMIT, connect, until};
 
 fn put(key: &str, value: Vec<u8>) -> bytes::Bytes {
     Command::Put { key: key.to_owned().into(), value: value.into() }.encode()
@@ -112,7 +112,7 @@ async fn without_a_leader() {
     cluster.start(1);
     cluster.kv(1).await;
     let socket = tokio::net::TcpStream::connect(cluster.client_address(1)).await.unwrap();
-    let keepalive = KeepAlive { interval: PATIENCE, patience: PATIENCE };
+    let keepalive = KeepAlive { interval: TIME_LIMIT, patience: TIME_LIMIT };
     let options = client::Options {
         stream_window: 1 << 20,
         connection_window: 1 << 20,

@@ -24,7 +24,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 
-use crate::support::{Cluster, PATIENCE, server, until};
+use crate::support::{Cluster, TIME_LIMIT, server, until};
 use crate::tls::{certs, channel, logged};
 
 const RIGHTS: &str =
@@ -132,7 +132,7 @@ impl Begun {
 
     async fn expect_end(mut self) {
         let answer =
-            timeout(PATIENCE, self.answer.join_next()).await.expect("the call is still open");
+            timeout(TIME_LIMIT, self.answer.join_next()).await.expect("the call is still open");
         answer.unwrap().unwrap().unwrap_err();
     }
 
@@ -210,7 +210,7 @@ async fn a_revocation_ends_the_calls_of_that_client_only() {
     for call in revoked {
         call.expect_end().await;
     }
-    let closed = timeout(PATIENCE, silent.read_to_end(&mut Vec::new())).await;
+    let closed = timeout(TIME_LIMIT, silent.read_to_end(&mut Vec::new())).await;
     assert!(closed.is_ok(), "the connection is still open");
     kept.expect_answer().await;
 }

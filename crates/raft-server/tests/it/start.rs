@@ -13,7 +13,7 @@ use crate::support::{Cluster, server, until};
 /// Runs the program, which must fail to start. Returns the error and the hint.
 fn refused(config: &Path, id: u64) -> (String, String) {
     let mut command = Command::from_std(server(config, id));
-    let output = command.timeout(crate::support::PATIENCE).output().unwrap();
+    let output = command.timeout(crate::support::TIME_LIMIT).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     let said: Vec<_> = stderr.lines().filter(|line| !line.contains("INFO")).collect();

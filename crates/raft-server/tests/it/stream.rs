@@ -8,7 +8,7 @@ use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
-use crate::support::{Cluster, PATIENCE};
+use crate::support::{Cluster, TIME_LIMIT};
 
 /// More writes than a node accepts at the same time.
 const MANY: u64 = 10_000;
@@ -28,7 +28,7 @@ fn count(answer: &pb::ProposeResponse) -> u64 {
 async fn next(
     answers: &mut Streaming<pb::ProposeResponse>,
 ) -> Result<Option<pb::ProposeResponse>, Status> {
-    timeout(PATIENCE, answers.message()).await.expect("an answer, or the end")
+    timeout(TIME_LIMIT, answers.message()).await.expect("an answer, or the end")
 }
 
 /// Opens a stream to a node. Returns the sender of its requests and its answers.

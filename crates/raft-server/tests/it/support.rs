@@ -22,7 +22,7 @@ pub(crate) use servers::server;
 use servers::{Node, cluster_yaml, free_ports};
 
 /// The time limit for every wait. It is long enough for a machine that is busy with other work.
-pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
+pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 /// A cluster file, a directory for the data, and the running nodes. They are killed when this value
 /// is dropped.
@@ -184,7 +184,7 @@ impl Cluster {
 
     /// Waits until a node exits without being killed.
     pub(crate) async fn ended(&mut self, id: u64) -> ExitStatus {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let node = self.nodes[at(id)].as_mut().unwrap();
             if let Some(status) = node.0.try_wait().unwrap() {
@@ -223,7 +223,7 @@ impl Cluster {
 
     /// Waits until a running node leads and the other running nodes know it as their leader.
     pub(crate) async fn leader(&self) -> u64 {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let mut known = Vec::new();
             for id in self.ids().filter(|&id| self.nodes[at(id)].is_some()) {
@@ -246,7 +246,7 @@ impl Cluster {
 
     /// Sets a key on the current leader.
     pub(crate) async fn put(&self, key: &str, value: &[u8]) {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let leader = self.leader().await;
             let request = pb::PutRequest {
@@ -263,7 +263,7 @@ impl Cluster {
 
     /// Reads a key on the current leader.
     pub(crate) async fn get(&self, key: &str) -> Option<Vec<u8>> {
-        let give_up = Instant::now() + PATIENCE;
+        let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let leader = self.leader().await;
             let request = pb::GetRequest { key: key.to_owned().into(), consistency: 0 };
@@ -288,7 +288,7 @@ impl Cluster {
 /// Connects to an address, and tries again until a server answers.
 pub(crate) async fn connect(address: &str) -> Channel {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
-    let give_up = Instant::now() + PATIENCE;
+    let give_up = Instant::now() + TIME_LIMIT;
     loop {
         match endpoint.connect().await {
             Ok(channel) => return channel,
@@ -300,7 +300,7 @@ pub(crate) async fn connect(address: &str) -> Channel {
 
 /// Waits until a condition holds.
 pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
-    let give_up = Instant::now() + PATIENCE;
+    let give_up = Instant::now() + TIME_LIMIT;
     while !condition().await {
         assert!(Instant::now() < give_up, "waited in vain for: {what}");
         sleep(Duration::from_millis(20)).await;

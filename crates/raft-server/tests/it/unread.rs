@@ -12,7 +12,7 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tonic::codegen::http::{Request, Version};
 
-use crate::support::{Cluster, PATIENCE};
+use crate::support::{Cluster, TIME_LIMIT};
 
 /// The number of calls of each kind. The responses to all calls together have 480 MiB.
 const CALLS: usize = 160;
@@ -96,7 +96,7 @@ async fn unread_responses_have_a_limit() {
     let all = async {
         tokio::join!(join_all(reads.into_iter().map(read)), join_all(swaps.into_iter().map(read)))
     };
-    let (reads, swaps) = tokio::time::timeout(PATIENCE, all).await.unwrap();
+    let (reads, swaps) = tokio::time::timeout(TIME_LIMIT, all).await.unwrap();
     for (status, length) in reads {
         assert!(status == "0" && length > VALUE_BYTES, "{status}, {length} bytes");
     }

@@ -15,7 +15,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at};
 use super::super::format::Format;
 use super::super::output::{Stderr, complain};
 use super::super::terminal::{Colour, Terminal};
-use super::lookout::{Headline, Lookout};
+use super::leader_poller::{Headline, LeaderPoller};
 
 /// Time before the first output. Shorter runs show no progress.
 const QUIET: Duration = Duration::from_secs(2);
@@ -50,7 +50,7 @@ pub(super) struct Region {
 pub(super) async fn show(
     watch: impl Fn() -> Progress,
     goal: Goal,
-    mut lookout: Lookout,
+    mut leader_poller: LeaderPoller,
     region: &Region,
     format: Format,
 ) -> Infallible {
@@ -66,7 +66,7 @@ pub(super) async fn show(
             continue;
         }
         let now = watch();
-        let headline = lookout.headline(&now);
+        let headline = leader_poller.headline(&now);
         // The user may have changed the size of the terminal.
         if let Some(terminal) = Terminal::of(&io::stderr()) {
             let drawn = region.draw(&picture(&now, &before, goal, &headline), terminal, &headline);

@@ -25,8 +25,8 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::super::output::Stderr;
 use super::keys::Keys;
+use super::leader_poller::{Headline, LeaderPoller};
 use super::live::{Goal, part, rate};
-use super::lookout::{Headline, Lookout};
 
 /// Interval between two updates.
 const EVERY: Duration = Duration::from_millis(250);
@@ -94,7 +94,7 @@ impl Screen {
         mut self,
         watch: impl Fn() -> Progress,
         goal: Goal,
-        mut lookout: Lookout,
+        mut leader_poller: LeaderPoller,
     ) -> Infallible {
         let mut ticks = interval(EVERY);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
@@ -107,7 +107,7 @@ impl Screen {
             if !Stderr::is_idle() {
                 continue;
             }
-            let headline = lookout.headline(&now);
+            let headline = leader_poller.headline(&now);
             let moment = Moment { now: &now, before: &before, goal, headline: &headline };
             drop(self.terminal.draw(|frame| self.view.draw(frame, &moment)));
             before = now;

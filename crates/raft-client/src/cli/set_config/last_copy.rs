@@ -16,7 +16,7 @@ use super::super::format::Format;
 use super::super::{Failure, say};
 
 /// A node whose log differs from the leader's removes the differing entries within this time.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIME_LIMIT: Duration = Duration::from_millis(500);
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(100);
 
@@ -73,7 +73,7 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
         if !is_longer(&held, &leader) {
             return None;
         }
-        if waited >= PATIENCE {
+        if waited >= TIME_LIMIT {
             return Some(held.last_index);
         }
         sleep(BETWEEN_LOOKS).await;

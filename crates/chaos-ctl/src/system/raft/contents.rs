@@ -1,0 +1,124 @@
+//! Reads all keys and values from every member at the end of a run, and compares them.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::time::Duration;
+
+use raft_api::cluster::ClusterConfig;
+use raft_api::pb::kv_client::KvClient;
+use raft_api::pb::{Consistency, RangeRequest};
+use raft_sdk::ClientCertificate;
+use tokio::time::timeout;
+use tonic::transport::Endpoint;
+
+use super::channel;
+use crate::NodeId;
+use crate::system::node_of;
+
+/// The content of a node: the number of keys, and a hash of all keys and values in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Content {
+    pub(crate) keys: u64,
+    pub(crate) hash: u64,
+}
+
+/// The content of each member, or the reason why it could not be read.
+pub(crate) type Contents = BTreeMap<NodeId, Result<Content, String>>;
+
+/// The maximum number of keys in one answer.
+const PAGE: u32 = 1000;
+/// How long a node may take to answer.
+const ANSWER_MAX: Duration = Duration::from_secs(10);
+
+/// How often the members are read until they are equal. The last committed entries may not have
+/// reached all of them yet.
+const LOOKS: usize = 4;
+/// The time between two attempts.
+const LATER: Duration = Duration::from_millis(300);
+
+/// Reads the content of every member, until all are equal or all attempts are used. A member that
+/// could not be read counts as different.
+pub(crate) async fn read(config: &ClusterConfig, members: &[NodeId]) -> Contents {
+    let mut contents = read_once(config, members).await;
+    for _ in 1..LOOKS {
+        if are_equal(&contents) {
+            break;
+        }
+        tokio::time::sleep(LATER).await;
+        contents = read_once(config, members).await;
+    }
+    contents
+}
+
+/// Whether every member could be read, and all are equal.
+fn are_equal(contents: &Contents) -> bool {
+    let mut held = contents.values().map(|read| read.as_ref().ok());
+    let first = held.next().flatten();
+    first.is_some() && held.all(|other| other == first)
+}
+
+/// Reads the content of every member from its own state.
+async fn read_once(config: &ClusterConfig, members: &[NodeId]) -> Contents {
+    let mut contents = Contents::new();
+    let certificate = channel::certificate(config).map_err(|failure| failure.error.to_string());
+    for &id in members {
+        let read = match (node_of(config, id), &certificate) {
+            (Ok(node), Ok(certificate)) => read_one(&node.client, certificate.as_ref()).await,
+            (Err(error), _) => Err(error.to_string()),
+            (_, Err(why)) => Err(why.clone()),
+        };
+        contents.insert(id, read);
+    }
+    contents
+}
+
+async fn read_one(
+    address: &str,
+    certificate: Option<&ClientCertificate>,
+) -> Result<Content, String> {
+    let endpoint = Endpoint::from_shared(format!("http://{address}"));
+    let endpoint = endpoint.map_err(|error| error.to_string())?;
+    let mut client =
+        KvClient::new(channel::lazy(&endpoint, certificate)).max_decoding_message_size(64 << 20);
+    let (mut keys, mut hasher, mut start) = (0, DefaultHasher::new(), Vec::new());
+    loop {
+        let request = RangeRequest {
+            start: start.into(),
+            limit: PAGE,
+            consistency: Consistency::Stale.into(),
+            ..RangeRequest::default()
+        };
+        let asked = timeout(ANSWER_MAX, client.range(request)).await;
+        let answer = asked.map_err(|_elapsed| format!("no answer within {ANSWER_MAX:?}"))?;
+        let page = answer.map_err(|status| status.message().to_owned())?.into_inner();
+        for pair in &page.pairs {
+            (&pair.key[..], &pair.value[..]).hash(&mut hasher);
+            keys += 1;
+        }
+        match page.pairs.last() {
+            Some(last) if page.more => start = [&last.key[..], &[0]].concat(),
+            Some(_) | None => return Ok(Content { keys, hash: hasher.finish() }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_that_could_not_be_read_is_asked_again() {
+        let content = |hash| Ok(Content { keys: 2, hash });
+        let all = |reads: [Result<Content, String>; 3]| -> Contents {
+            (1..).map(NodeId).zip(reads).collect()
+        };
+        assert!(are_equal(&all([content(1), content(1), content(1)])));
+        assert!(!are_equal(&all([content(1), content(2), content(1)])));
+        for place in 0..3 {
+            let mut reads = [content(1), content(1), content(1)];
+            reads[place] = Err("no answer within 10s".to_owned());
+            assert!(!are_equal(&all(reads)), "node {}", place + 1);
+        }
+        assert!(!are_equal(&all([(); 3].map(|()| Err(String::new())))));
+    }
+}

@@ -1,0 +1,136 @@
+//! Records the request and the answer of every operation for a linearizability checker.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+
+use bytes::Bytes;
+use lin_check::{Input, Operation as Entry, Outcome as Ending, Output, Process};
+
+use super::worker::Task;
+use crate::load::operation::{OpResult, Operation};
+use crate::load::workload::Workload;
+use crate::measure::recorder::OpError;
+use crate::report::files::lock;
+use crate::target::Answered;
+
+/// A history file with JSON lines, in the format of `lin-check`.
+#[derive(Debug)]
+pub(crate) struct Journal {
+    file: Mutex<(BufWriter<File>, Option<io::Error>)>,
+}
+
+/// An operation with its worker and its times.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct HistoryRecord<'a> {
+    pub(crate) worker: usize,
+    pub(crate) task: &'a Task,
+    pub(crate) span: CallSpan,
+}
+
+/// Times of the request and the answer, in nanoseconds since the start of the run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CallSpan {
+    pub(crate) called: u64,
+    pub(crate) returned: u64,
+}
+
+impl Journal {
+    /// Creates the file, and replaces an older history. Fails if another run is writing to the
+    /// file.
+    pub(crate) fn create(path: &Path) -> io::Result<Self> {
+        let file = File::options().write(true).create(true).truncate(false).open(path)?;
+        // Pipes and devices store nothing, so several runs may write to them.
+        if file.metadata()?.is_file() {
+            lock(&file)?;
+            file.set_len(0)?;
+        }
+        Ok(Self { file: Mutex::new((BufWriter::new(file), None)) })
+    }
+
+    /// Adds an operation. After an error, nothing more is written, and [`Journal::finish`] returns
+    /// the error.
+    pub(crate) fn add(
+        &self,
+        workload: &Workload,
+        record: &HistoryRecord<'_>,
+        ended: &Result<Answered, OpError>,
+    ) {
+        let HistoryRecord { worker, task, span } = *record;
+        let Some((key, input)) = asked(workload, &task.operation) else { return };
+        let outcome = match ended {
+            Ok(answered) => Ending::Ok(answer(workload, &answered.outcome)),
+            Err(OpError::Refused(_) | OpError::Failed(_)) => Ending::Fail,
+            Err(OpError::Unknown(_)) => Ending::Unknown,
+        };
+        let answered = ended.as_ref().ok();
+        let index = answered.and_then(|answered| answered.index);
+        let term =
+            answered.and_then(|answered| answered.leader_term).map(|leader_term| leader_term.term);
+        let entry = Entry {
+            process: Process(worker as u64),
+            key,
+            input,
+            called_ns: span.called,
+            returned_ns: Some(span.returned),
+            outcome,
+            index,
+            node: answered.and_then(|answered| answered.node),
+            term,
+        };
+        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let (writer, failed) = &mut *file;
+        if failed.is_none() {
+            let written = serde_json::to_writer(&mut *writer, &entry).map_err(io::Error::from);
+            *failed = written.and_then(|()| writer.write_all(b"\n")).err();
+        }
+    }
+
+    /// Completes the file. Returns an error if an operation is missing in it.
+    pub(crate) fn finish(&self) -> io::Result<()> {
+        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let (writer, failed) = &mut *file;
+        match failed.take() {
+            Some(error) => Err(error),
+            None => writer.flush(),
+        }
+    }
+}
+
+fn asked(workload: &Workload, operation: &Operation) -> Option<(String, Input)> {
+    let name = |value: &Bytes| name_of(workload, value);
+    let (key, input) = match operation {
+        Operation::Put { key, value } => (key, Input::Put { value: name(value) }),
+        Operation::Get { key } => (key, Input::Get),
+        Operation::Cas { key, expected, value } => {
+            let (expected, value) = (expected.as_ref().map(name), Some(name(value)));
+            (key, Input::Cas { expected, value })
+        }
+        Operation::Append { .. } | Operation::Propose { .. } => return None,
+    };
+    Some((String::from_utf8_lossy(key).into_owned(), input))
+}
+
+fn answer(workload: &Workload, outcome: &OpResult) -> Output {
+    match outcome {
+        OpResult::Written => Output::Done,
+        OpResult::Value(value) => Output::Value(value.as_ref().map(|it| name_of(workload, it))),
+        OpResult::Swapped => Output::Swapped,
+        OpResult::Mismatch(there) => {
+            Output::DiffersFrom(there.as_ref().map(|it| name_of(workload, it)))
+        }
+    }
+}
+
+/// A short name for a value: the worker that wrote it, and the number of this write. Values with
+/// equal names are equal.
+fn name_of(workload: &Workload, value: &Bytes) -> String {
+    let author = workload
+        .author(value)
+        .filter(|(worker, number)| workload.payload(*worker, *number) == *value);
+    match author {
+        Some((worker, number)) => format!("{worker}:{number}"),
+        None => value.iter().fold("0x".to_owned(), |name, byte| format!("{name}{byte:02x}")),
+    }
+}

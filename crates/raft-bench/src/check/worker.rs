@@ -1,0 +1,330 @@
+//! A worker runs its operations one after the other. It chooses the next operation and remembers
+//! earlier results.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+
+use super::registers::{ReadCheck, Registers};
+use super::verify::{AppendRecord, Doubt, Judge, VerifyResult};
+use crate::load::operation::{Kind, OpResult, Operation};
+use crate::load::workload::Workload;
+
+/// The state of a worker. It is kept after the warm-up.
+#[derive(Clone, Debug)]
+pub(crate) struct Worker {
+    pub(crate) id: usize,
+    /// Number of operations that were started.
+    turns: u64,
+    /// Number of puts, swaps and proposals that were started.
+    writes: u64,
+    /// The appends and their outcomes.
+    pub(crate) record: AppendRecord,
+    /// The expected content of the worker's own keys.
+    pub(crate) registers: Registers,
+    /// The last known content of shared keys, for the next swap.
+    seen: BTreeMap<u64, LastSeen>,
+    /// The results of the reads that were checked so far.
+    pub(crate) verdict: VerifyResult,
+    /// Numbers of appends and of other writes that were started in the warm-up.
+    warmup: (u64, u64),
+}
+
+/// The last known content of a key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum LastSeen {
+    Nothing,
+    /// The payload of a write, given by its worker and its number.
+    Payload(usize, u64),
+    Other(Bytes),
+}
+
+/// An operation, with the data to check its result.
+#[derive(Clone, Debug)]
+pub(crate) struct Task {
+    pub(crate) operation: Operation,
+    /// The number of the key or of the list.
+    key: u64,
+    /// The number of the write.
+    number: u64,
+}
+
+impl Task {
+    /// Creates a read of this key.
+    pub(crate) fn read(workload: &Workload, worker: usize, number: u64) -> Self {
+        let operation = Operation::Get { key: workload.key(worker, number) };
+        Self { operation, key: number, number: 0 }
+    }
+
+    pub(crate) fn kind(&self) -> Kind {
+        self.operation.kind()
+    }
+}
+
+impl Worker {
+    pub(crate) fn new(id: usize) -> Self {
+        Self {
+            id,
+            turns: 0,
+            writes: 0,
+            record: AppendRecord::default(),
+            registers: Registers::default(),
+            seen: BTreeMap::new(),
+            verdict: VerifyResult::default(),
+            warmup: (0, 0),
+        }
+    }
+
+    /// Records the end of the warm-up.
+    pub(crate) fn end_warmup(&mut self) {
+        self.warmup = (self.record.made, self.writes);
+    }
+
+    /// Number of the acknowledged writes from the warm-up that can be read back: all appends, and
+    /// the last write to each key.
+    pub(crate) fn warmup_writes(&self) -> u64 {
+        let (appends, writes) = self.warmup;
+        let doubtful = self.record.doubtful.range(..appends).count() as u64;
+        let last = self.registers.keys().filter_map(|key| self.registers.last(key));
+        appends - doubtful + last.filter(|number| *number < writes).count() as u64
+    }
+
+    /// Chooses the next operation.
+    pub(crate) fn next(&mut self, workload: &Workload) -> Task {
+        let (worker, turn) = (self.id, self.turns);
+        self.turns += 1;
+        let kind = workload.kind(worker, turn);
+        if kind == Kind::Append {
+            let number = self.record.made;
+            self.record.made += 1;
+            let list = workload.list_of(number);
+            let key = workload.list_key(worker, list);
+            let operation = Operation::Append { key, data: workload.frame(worker, number) };
+            return Task { operation, key: list, number };
+        }
+        if kind == Kind::Get && workload.shape.mix.has(Kind::Append) {
+            // The read returns the list to which the worker currently appends.
+            let list = workload.list_of(self.record.made.saturating_sub(1));
+            let operation = Operation::Get { key: workload.list_key(worker, list) };
+            return Task { operation, key: list, number: 0 };
+        }
+        let chosen = workload.choose(worker, turn);
+        let number = self.writes;
+        self.writes += u64::from(!kind.is_read());
+        let key = workload.key(worker, chosen);
+        let value = || workload.payload(worker, number);
+        let operation = match kind {
+            Kind::Put => Operation::Put { key, value: value() },
+            Kind::Cas => {
+                let expected = self.expected(workload, chosen);
+                Operation::Cas { key, expected, value: value() }
+            }
+            Kind::Propose => Operation::Propose { data: value() },
+            Kind::Get | Kind::Append => Operation::Get { key },
+        };
+        Task { operation, key: chosen, number }
+    }
+
+    /// The value that a compare-and-swap expects.
+    fn expected(&self, workload: &Workload, key: u64) -> Option<Bytes> {
+        if workload.is_owned() {
+            let last = self.registers.last(key)?;
+            return Some(workload.payload(self.id, last));
+        }
+        match self.seen.get(&key)? {
+            LastSeen::Nothing => None,
+            LastSeen::Payload(worker, number) => Some(workload.payload(*worker, *number)),
+            LastSeen::Other(value) => Some(value.clone()),
+        }
+    }
+
+    /// Records a successful operation, and checks its result.
+    pub(crate) fn done(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
+        match (task.kind(), outcome) {
+            (Kind::Get, OpResult::Value(found)) if workload.is_owned() => {
+                self.judge_get(workload, task, found.as_ref());
+            }
+            (Kind::Put, _) if workload.is_owned() => self.registers.wrote(task.key, task.number),
+            (Kind::Cas, OpResult::Swapped) if workload.is_owned() => {
+                self.registers.wrote(task.key, task.number);
+            }
+            (Kind::Cas, OpResult::Mismatch(found)) if workload.is_owned() => {
+                self.judge_mismatch(workload, task, found.as_ref());
+            }
+            (Kind::Cas, outcome) => self.remember(workload, task, outcome),
+            (Kind::Put | Kind::Get | Kind::Append | Kind::Propose, _) => (),
+        }
+    }
+
+    /// Records a write that failed or has an unknown outcome.
+    pub(crate) fn doubt(&mut self, workload: &Workload, task: &Task, doubt: Doubt) {
+        match task.kind() {
+            Kind::Append => drop(self.record.doubtful.insert(task.number, doubt)),
+            Kind::Put | Kind::Cas if workload.is_owned() && doubt == Doubt::Unknown => {
+                self.registers.may_have_written(task.key, task.number);
+            }
+            Kind::Put | Kind::Cas | Kind::Get | Kind::Propose => (),
+        }
+    }
+
+    fn judge_get(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
+        self.verdict.reads += 1;
+        if workload.shape.mix.has(Kind::Append) {
+            // This counts as a single wrong read, however many writes are missing in the list.
+            let content = found.cloned().unwrap_or_default();
+            let shown = Judge::at_once(workload, self.id, &self.record, task.key, &content);
+            self.verdict.wrong_reads += u64::from(!shown.is_clean());
+            self.verdict.note(shown.findings);
+            return;
+        }
+        match self.registers.judge(workload, self.id, task.key, found) {
+            ReadCheck::Expected => (),
+            ReadCheck::UnknownApplied => self.verdict.unknown_applied += 1,
+            ReadCheck::Wrong(what) => {
+                self.verdict.wrong_reads += 1;
+                self.verdict.note([format!("a get returned {what}")]);
+            }
+        }
+    }
+
+    /// Checks the result of a swap that found another value. The worker must not have expected this
+    /// value, and the key must be able to hold it.
+    fn judge_mismatch(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
+        let Operation::Cas { expected, .. } = &task.operation else { return };
+        if expected.as_ref() == found {
+            self.verdict.wrong_reads += 1;
+            self.verdict.note([format!(
+                "worker {}, key {}: a cas was refused, although the key had the expected value",
+                self.id, task.key
+            )]);
+            return;
+        }
+        self.judge_get(workload, task, found);
+    }
+
+    fn remember(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
+        let seen = match outcome {
+            OpResult::Mismatch(None) => LastSeen::Nothing,
+            OpResult::Mismatch(Some(value)) => match workload.author(value) {
+                Some((worker, number)) if workload.payload(worker, number) == *value => {
+                    LastSeen::Payload(worker, number)
+                }
+                _ => LastSeen::Other(value.clone()),
+            },
+            _ => LastSeen::Payload(self.id, task.number),
+        };
+        self.seen.insert(task.key, seen);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::load::keys::{KeyChoice, Sizes};
+    use crate::load::workload::{Shape, Sharing};
+
+    fn workload(mix: &str, sharing: Sharing) -> Workload {
+        let sizes = Sizes { min: 32, max: 32 };
+        let choice = KeyChoice::Sequential;
+        let mix = mix.parse().unwrap();
+        Workload::new(Shape { mix, sizes, keys: 1, choice, key_size: 16, seed: 5 }, 1, sharing, 2)
+    }
+
+    /// Two workers take turns to swap the same key. After a failed swap, a worker expects the value
+    /// that the answer contained.
+    #[test]
+    fn a_swap_expects_what_was_seen_last() {
+        let workload = workload("cas", Sharing::Runs);
+        let mut held: Option<Bytes> = None;
+        let mut workers = [Worker::new(0), Worker::new(1)];
+        let mut swapped = Vec::new();
+        for turn in [0, 0, 1, 1, 0, 0] {
+            let task = workers[turn].next(&workload);
+            let Operation::Cas { expected, value, .. } = &task.operation else { panic!() };
+            let outcome = if *expected == held {
+                held = Some(value.clone());
+                OpResult::Swapped
+            } else {
+                OpResult::Mismatch(held.clone())
+            };
+            swapped.push(outcome == OpResult::Swapped);
+            workers[turn].done(&workload, &task, &outcome);
+        }
+        assert_eq!(swapped, [true, true, false, true, false, true]);
+    }
+
+    #[test]
+    fn a_read_of_an_own_key_is_judged_at_once() {
+        let workload = workload("put=1,get=1", Sharing::Nobody);
+        let mut worker = Worker::new(0);
+        let mut old = None;
+        loop {
+            let task = worker.next(&workload);
+            if let Operation::Put { value, .. } = &task.operation {
+                worker.done(&workload, &task, &OpResult::Written);
+                old.get_or_insert(value.clone());
+                if worker.writes == 2 {
+                    break;
+                }
+            }
+        }
+        while worker.verdict.reads == 0 {
+            let task = worker.next(&workload);
+            match task.kind() {
+                Kind::Get => worker.done(&workload, &task, &OpResult::Value(old.clone())),
+                _ => worker.doubt(&workload, &task, Doubt::Failed),
+            }
+        }
+        assert_eq!(worker.verdict.wrong_reads, 1);
+        assert_eq!(
+            worker.verdict.findings,
+            ["a get returned worker 0, key 0: write 0 instead of write 1"]
+        );
+    }
+
+    /// A later write replaces a write of the warm-up, unless it is an append.
+    #[test]
+    fn writes_of_the_warm_up_are_counted() {
+        for (mix, left) in [("put", 0), ("append", 2)] {
+            let workload = workload(mix, Sharing::Nobody);
+            let mut worker = Worker::new(0);
+            let write = |worker: &mut Worker| {
+                let task = worker.next(&workload);
+                worker.done(&workload, &task, &OpResult::Written);
+            };
+            (0..2).for_each(|_| write(&mut worker));
+            let task = worker.next(&workload);
+            worker.doubt(&workload, &task, Doubt::Unknown);
+            worker.end_warmup();
+            assert_eq!(worker.warmup_writes(), left.max(1), "{mix}");
+            write(&mut worker);
+            assert_eq!(worker.warmup_writes(), left, "{mix}");
+        }
+    }
+
+    #[test]
+    fn a_read_of_an_own_list_is_judged_at_once() {
+        let workload = workload("append=1,get=1", Sharing::Nobody);
+        let mut worker = Worker::new(0);
+        while worker.record.made < 3 {
+            let task = worker.next(&workload);
+            worker.done(&workload, &task, &OpResult::Value(None));
+        }
+        worker.verdict = VerifyResult::default();
+        let task = loop {
+            let task = worker.next(&workload);
+            if task.kind() == Kind::Get {
+                break task;
+            }
+        };
+        let frames = |numbers: &[u64]| {
+            let all: Vec<u8> = numbers.iter().flat_map(|it| workload.frame(0, *it)).collect();
+            OpResult::Value(Some(all.into()))
+        };
+        let made: Vec<u64> = (0..worker.record.made).collect();
+        worker.done(&workload, &task, &frames(&made));
+        assert_eq!((worker.verdict.reads, worker.verdict.wrong_reads), (1, 0));
+        worker.done(&workload, &task, &frames(&made[1..]));
+        assert_eq!((worker.verdict.reads, worker.verdict.wrong_reads), (2, 1));
+    }
+}

@@ -1,0 +1,212 @@
+//! The operations of an open loop. Workers take them in the order of their due times.
+//!
+//! The due time of an operation is calculated when a worker asks for it. So the rate may exceed the
+//! capacity of the cluster by any factor: operations that no worker can send in time are only
+//! counted, and cost neither memory nor processor time.
+
+use std::io;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use tokio::sync::Mutex;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::arrivals::{ArrivalRate, Schedule, Timer};
+
+/// The settings that determine the operations of an open loop.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Due {
+    pub(crate) pace: ArrivalRate,
+    pub(crate) seed: u64,
+    /// Number of operations. `None`: no limit.
+    pub(crate) requests: Option<u64>,
+    /// All operations are due before this time, counted from the start. `None`: no limit.
+    pub(crate) duration: Option<Duration>,
+    /// The queue drops an operation if no worker has taken it for this time after its due time.
+    pub(crate) time_limit: Duration,
+}
+
+/// The operations of an open loop.
+#[derive(Debug)]
+pub(crate) struct Queue {
+    started: Instant,
+    due: Due,
+    /// Cancelled when no more operations may be sent.
+    stop: CancellationToken,
+    /// Time at which the queue noticed the stop. Operations with a later due time do not count as
+    /// dropped.
+    stopped: OnceLock<Instant>,
+    /// The worker that waits for the next operation holds this lock. The other workers wait for the
+    /// lock, which they get in the order of their requests.
+    next: Mutex<Next>,
+}
+
+#[derive(Debug)]
+struct Next {
+    schedule: Schedule,
+    timer: Timer,
+    /// Number of operations that were taken or dropped.
+    passed: u64,
+    /// Number of operations that were dropped since a worker last took an operation.
+    dropped: u64,
+}
+
+/// An operation that a worker has taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Taken {
+    /// Due time of the operation.
+    pub(crate) wanted: Instant,
+    /// Number of operations that were dropped before it.
+    pub(crate) dropped: u64,
+}
+
+impl Queue {
+    pub(crate) fn new(started: Instant, due: Due, stop: CancellationToken) -> io::Result<Self> {
+        let schedule = Schedule::new(due.pace, due.seed);
+        let next = Next { schedule, timer: Timer::new()?, passed: 0, dropped: 0 };
+        Ok(Self { started, due, stop, stopped: OnceLock::new(), next: Mutex::new(next) })
+    }
+
+    /// Waits until the next operation is due. Returns `None` if there are no more operations.
+    pub(crate) async fn take(&self) -> io::Result<Option<Taken>> {
+        let asked = Instant::now();
+        let mut next = self.next.lock().await;
+        if self.stop.is_cancelled() {
+            self.note_stop();
+            return Ok(None);
+        }
+        // A worker that was free before the end may take an operation that was due before the end,
+        // even if the scheduler wakes the worker late. Otherwise a run could lose its last
+        // operation to the scheduler.
+        if self.due.duration.is_some_and(|duration| self.started + duration <= asked) {
+            return Ok(None);
+        }
+        let elapsed = Instant::now().saturating_duration_since(self.started);
+        self.drop_until(&mut next, elapsed.saturating_sub(self.due.time_limit));
+        if self.left(&next) == 0 {
+            return Ok(None);
+        }
+        let at = next.schedule.at();
+        if let Some(duration) = self.due.duration.filter(|duration| *duration <= at) {
+            // The run has its full duration, even if no more operations are due.
+            self.wait(&next, self.started + duration).await?;
+            return Ok(None);
+        }
+        let wanted = self.started + at;
+        if !self.wait(&next, wanted).await? {
+            return Ok(None);
+        }
+        next.schedule.advance();
+        next.passed += 1;
+        Ok(Some(Taken { wanted, dropped: std::mem::take(&mut next.dropped) }))
+    }
+
+    /// Waits until this moment. Returns `false` if the run was stopped first.
+    async fn wait(&self, next: &Next, moment: Instant) -> io::Result<bool> {
+        tokio::select! {
+            biased;
+            () = self.stop.cancelled() => {
+                self.note_stop();
+                Ok(false)
+            }
+            waited = next.timer.at(moment) => waited.map(|()| true),
+        }
+    }
+
+    /// Records the time at which the run is stopped, even if all workers are busy then.
+    pub(crate) async fn watch_stop(&self) {
+        self.stop.cancelled().await;
+        self.note_stop();
+    }
+
+    /// Ends the queue. Returns the number of dropped operations that [`Queue::take`] has not
+    /// reported.
+    pub(crate) async fn finish(&self) -> u64 {
+        let mut next = self.next.lock().await;
+        let end = *self.stopped.get_or_init(Instant::now);
+        let end = end.saturating_duration_since(self.started);
+        self.drop_until(&mut next, self.due.duration.map_or(end, |duration| duration.min(end)));
+        std::mem::take(&mut next.dropped)
+    }
+
+    fn note_stop(&self) {
+        self.stopped.get_or_init(Instant::now);
+    }
+
+    /// Drops the operations that were due before this time, counted from the start.
+    fn drop_until(&self, next: &mut Next, until: Duration) {
+        let until = self.due.duration.map_or(until, |duration| duration.min(until));
+        let dropped = next.schedule.skip(until).min(self.left(next));
+        next.passed += dropped;
+        next.dropped += dropped;
+    }
+
+    fn left(&self, next: &Next) -> u64 {
+        self.due.requests.map_or(u64::MAX, |requests| requests.saturating_sub(next.passed))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::arrivals::Arrivals;
+    use super::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// A run that started ten seconds ago, with a million operations per second.
+    fn late(due: impl FnOnce(Due) -> Due) -> Queue {
+        let pace = ArrivalRate { rate: 1e6, arrivals: Arrivals::Constant };
+        let due =
+            due(Due { pace, seed: 1, requests: None, duration: None, time_limit: 30 * SECOND });
+        Queue::new(Instant::now() - 10 * SECOND, due, CancellationToken::new()).unwrap()
+    }
+
+    async fn take(queue: &Queue) -> Option<(Duration, u64)> {
+        let taken = queue.take().await.unwrap()?;
+        Some((taken.wanted - queue.started, taken.dropped))
+    }
+
+    #[tokio::test]
+    async fn what_is_due_is_given_out_in_order_and_the_rest_is_counted() {
+        let queue = late(|due| Due { duration: Some(60 * SECOND), requests: Some(5), ..due });
+        assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
+        assert_eq!(take(&queue).await, Some((Duration::from_micros(1), 0)));
+        queue.stop.cancel();
+        assert_eq!(take(&queue).await, None);
+        assert_eq!(queue.finish().await, 3);
+        assert_eq!(queue.finish().await, 0);
+    }
+
+    #[tokio::test]
+    async fn an_operation_that_was_due_for_too_long_is_dropped() {
+        let queue = late(|due| Due { time_limit: 9 * SECOND, ..due });
+        let (at, dropped) = take(&queue).await.unwrap();
+        assert!(at >= SECOND, "{at:?}");
+        assert_eq!(u128::from(dropped), at.as_micros());
+    }
+
+    /// Ten million operations were due before the end, and no worker has taken any of them.
+    #[tokio::test]
+    async fn nothing_is_begun_after_the_end() {
+        let queue = late(|due| Due { duration: Some(10 * SECOND), ..due });
+        assert_eq!(take(&queue).await, None);
+        assert_eq!(queue.finish().await, 10_000_000);
+    }
+
+    /// A run is stopped while a worker waits for the next operation. Operations with a later due
+    /// time do not count as dropped.
+    #[tokio::test]
+    async fn a_stop_ends_the_wait_for_an_operation() {
+        let pace = ArrivalRate { rate: 0.001, arrivals: Arrivals::Constant };
+        let queue = late(|due| Due { pace, ..due });
+        assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
+        let stop = async {
+            tokio::task::yield_now().await;
+            queue.stop.cancel();
+        };
+        let (taken, ()) = tokio::join!(take(&queue), stop);
+        assert_eq!(taken, None);
+        assert_eq!(queue.finish().await, 0);
+    }
+}

@@ -1,0 +1,9 @@
+//! Records latencies, rates and outages.
+
+pub(crate) mod failover;
+pub(crate) mod intervals;
+pub(crate) mod json;
+pub(crate) mod latency;
+pub(crate) mod outages;
+pub(crate) mod recorder;
+pub(crate) mod stall;

@@ -1,0 +1,246 @@
+//! The effects of a change of the leader, and the faults that a chaos run reports.
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::json::Micros;
+use super::outages::{Gap, LeaderTerm};
+use raft_console::numbers::micros;
+
+/// A fault from the event log of a chaos run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct FaultEvent {
+    /// Time of the fault, since the start of the run.
+    #[serde(rename = "at_us", with = "Micros")]
+    pub at: Duration,
+    /// Kind of the fault, for example kill or terminate.
+    pub kind: String,
+    /// The affected node, or 0 if the fault affects no particular node.
+    pub node: u64,
+    /// Role of the node. Empty if unknown.
+    pub role: String,
+}
+
+/// The fields of an event that are needed here.
+#[derive(Debug, Deserialize)]
+struct EventLine {
+    mono_ns: u64,
+    kind: String,
+    /// The kind of the fault, if `kind` is [`FAULT`].
+    #[serde(default)]
+    fault: String,
+    #[serde(default)]
+    node: u64,
+    #[serde(default)]
+    role: String,
+}
+
+/// Kinds of events that are faults.
+const FAULTS: [&str; 5] = ["kill", "terminate", "pause", "partition", "crash"];
+
+/// The kind of the events for all other faults.
+const FAULT: &str = "fault";
+
+impl FaultEvent {
+    /// For example `KILL n2`.
+    pub fn label(&self) -> String {
+        let kind = self.kind.replace('_', " ").to_uppercase();
+        if self.node == 0 { kind } else { format!("{kind} n{}", self.node) }
+    }
+}
+
+/// Reads the faults of an event log that happened since the start of the run. The log may still
+/// grow. A missing event log contains no faults.
+#[derive(Debug)]
+pub(crate) struct FaultLog {
+    path: PathBuf,
+    started: Duration,
+    /// Number of bytes that were read.
+    offset: u64,
+    faults: Vec<FaultEvent>,
+}
+
+impl FaultLog {
+    /// `started_us` is the start of the run on the monotonic clock.
+    pub(crate) fn new(path: PathBuf, started_us: u64) -> Self {
+        let started = Duration::from_micros(started_us);
+        Self { path, started, offset: 0, faults: Vec::new() }
+    }
+
+    /// Reads the new lines, and returns all faults so far. Skips lines in another format.
+    pub(crate) fn read(&mut self) -> &[FaultEvent] {
+        let new = self.new_lines().unwrap_or_default();
+        let events = new.lines().filter_map(|line| serde_json::from_str::<EventLine>(line).ok());
+        let faults = events.filter_map(|EventLine { mono_ns, kind, fault, node, role }| {
+            let at = Duration::from_nanos(mono_ns).checked_sub(self.started)?;
+            let kind = if kind == FAULT {
+                fault
+            } else {
+                Some(kind).filter(|it| FAULTS.contains(&&**it))?
+            };
+            Some(FaultEvent { at, kind, node, role })
+        });
+        self.faults.extend(faults);
+        &self.faults
+    }
+
+    /// The complete lines that were added since the last call.
+    fn new_lines(&mut self) -> io::Result<String> {
+        let mut file = File::open(&self.path)?;
+        if file.metadata()?.len() < self.offset {
+            self.offset = 0; // The runner has begun a new log.
+        }
+        file.seek(SeekFrom::Start(self.offset))?;
+        let mut new = Vec::new();
+        file.read_to_end(&mut new)?;
+        new.truncate(new.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1));
+        self.offset += new.len() as u64;
+        Ok(String::from_utf8_lossy(&new).into_owned())
+    }
+}
+
+/// A change of the leader or of its term, as this client saw it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Failover {
+    /// Time at which the old leader was lost, since the start of the run. This is the time of the
+    /// fault if it is known, else the time of the last operation that the old leader served.
+    #[serde(rename = "at_us", with = "Micros")]
+    pub at: Duration,
+    /// The fault that affected the old leader, if it is known.
+    pub fault: Option<String>,
+    /// The old leader, or 0 if unknown.
+    pub leader_before: u64,
+    /// The old leader's term.
+    pub term_before: u64,
+    /// The new leader.
+    pub leader_after: u64,
+    /// The new leader's term.
+    pub term_after: u64,
+    /// Time from the loss to the first failed attempt. `None` if no attempt failed.
+    pub detect_us: Option<u64>,
+    /// Time from the first failed attempt to the first answer with the new term.
+    pub elect_us: u64,
+    /// Time from this answer to the first successful operation.
+    pub redirect_us: u64,
+    /// Time without a successful operation.
+    #[serde(rename = "outage_us", with = "Micros")]
+    pub outage: Duration,
+    /// Number of failed attempts during the outage.
+    pub retries: u64,
+}
+
+/// Maximum time from a fault to the start of the gap that it causes. A fault during a gap belongs
+/// to it, too.
+const BELONGS: Duration = Duration::from_millis(500);
+
+pub(crate) fn failovers(changes: &[Gap], events: &[FaultEvent]) -> Vec<Failover> {
+    changes.iter().map(|change| failover(change, events)).collect()
+}
+
+fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
+    let split = |leader_term: Option<LeaderTerm>| {
+        leader_term.map_or((0, 0), |leader_term| (leader_term.leader, leader_term.term))
+    };
+    let (leader_before, term_before) = split(change.before);
+    let (leader_after, term_after) = split(change.after);
+    let end = change.at + change.length;
+    let at_node = |node: u64| {
+        events
+            .iter()
+            .rfind(|event| event.node == node && change.at <= event.at + BELONGS && event.at <= end)
+    };
+    // Some faults, such as partitions, name no node.
+    let fault = at_node(leader_before).or_else(|| at_node(0));
+    // The last successful operation may have ended shortly before or after the recorded time of the
+    // fault.
+    let lost = fault.map_or(change.at, |fault| fault.at);
+    let failed = change.first_fault.map(|at| at.max(lost));
+    let told = change.first_new_term.unwrap_or(end).max(failed.unwrap_or(lost)).min(end.max(lost));
+    Failover {
+        at: lost,
+        fault: fault.map(|fault| fault.kind.clone()),
+        leader_before,
+        term_before,
+        leader_after,
+        term_after,
+        detect_us: failed.map(|at| micros(at.saturating_sub(lost))),
+        elect_us: micros(told.saturating_sub(failed.unwrap_or(lost))),
+        redirect_us: micros(end.saturating_sub(told)),
+        outage: change.length,
+        retries: change.faults,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    fn change() -> Gap {
+        Gap {
+            at: ms(1000),
+            length: ms(300),
+            before: Some(LeaderTerm { leader: 1, term: 1 }),
+            after: Some(LeaderTerm { leader: 2, term: 4 }),
+            first_fault: Some(ms(1020)),
+            first_new_term: Some(ms(1270)),
+            faults: 12,
+        }
+    }
+
+    #[test]
+    fn a_failover_is_told_in_three_parts() {
+        let told = failover(&change(), &[]);
+        assert_eq!((told.at, told.fault, told.detect_us), (ms(1000), None, Some(20_000)));
+        assert_eq!((told.elect_us, told.redirect_us), (250_000, 30_000));
+        let event =
+            |at, node| FaultEvent { at: ms(at), kind: "kill".into(), node, role: String::new() };
+        let told = failover(&change(), &[event(1005, 1), event(1100, 3), event(1700, 1)]);
+        assert_eq!((told.at, told.fault), (ms(1005), Some("kill".to_owned())));
+        assert_eq!(
+            (told.detect_us, told.elect_us, told.redirect_us),
+            (Some(15_000), 250_000, 30_000)
+        );
+        let partition = FaultEvent { kind: "partition".into(), ..event(990, 0) };
+        let told = failover(&change(), &[event(1005, 1), partition.clone()]);
+        assert_eq!(told.fault, Some("kill".to_owned()), "it affected the leader for certain");
+        let told = failover(&change(), &[event(1005, 3), partition]);
+        assert_eq!((told.at, told.fault), (ms(990), Some("partition".to_owned())));
+        let quiet = Gap { first_fault: None, first_new_term: None, ..change() };
+        let told = failover(&quiet, &[]);
+        assert_eq!((told.detect_us, told.elect_us, told.redirect_us), (None, 300_000, 0));
+    }
+
+    /// The runner writes the log while the bench reads it.
+    #[test]
+    fn faults_are_read_from_a_growing_log() {
+        let mut file = tempfile::NamedTempFile::new().unwrap();
+        let mut log = FaultLog::new(file.path().to_owned(), 1_000_000);
+        let mut read = |more: &str| {
+            file.write_all(more.as_bytes()).unwrap();
+            log.read().iter().map(|fault| (fault.at, fault.label())).collect::<Vec<_>>()
+        };
+        let lines = "\
+{\"mono_ns\":900000000,\"wall\":\"x\",\"src\":\"chaos\",\"kind\":\"kill\",\"node\":1,\"role\":\"leader\"}
+{\"mono_ns\":1250000000,\"kind\":\"kill\",\"node\":2,\"role\":\"follower\",\"pid\":7}
+{\"mono_ns\":1300000000,\"kind\":\"start\",\"node\":2}
+no event
+{\"mono_ns\":1400000000,\"kind\":\"fault\",\"number\":1,\"fault\":\"slow_disk\",\"wh";
+        let kill = (ms(250), "KILL n2".to_owned());
+        assert_eq!(read(lines), std::slice::from_ref(&kill));
+        let slow = (ms(400), "SLOW DISK".to_owned());
+        assert_eq!(read("at\":\"n1\"}\n"), [kill, slow]);
+        assert_eq!(FaultLog::new("/nowhere".into(), 0).read(), []);
+    }
+}

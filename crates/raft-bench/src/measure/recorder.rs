@@ -1,0 +1,464 @@
+//! Records the results of all workers: latencies, outcomes, and the times in which no operation
+//! succeeded.
+//!
+//! All workers share a single recorder. Separate histograms for a thousand workers would need
+//! hundreds of megabytes. All workers run on the same thread, so they never wait for the lock.
+
+use std::time::Duration;
+
+use hdrhistogram::Histogram;
+use tokio::time::Instant;
+
+use super::intervals::{Intervals, histogram};
+use super::outages::{LeaderTerm, OutageTracker};
+use super::stall::{StallDetector, machine_slept};
+use crate::load::operation::{Kind, Mix};
+use crate::run::live_report::RecentLoad;
+
+/// Maximum number of different error messages that are kept.
+const MESSAGES_MAX: usize = 3;
+
+/// Time resolution of the availability map.
+pub(crate) const SLOT: Duration = Duration::from_millis(100);
+
+/// The result of an operation that did not succeed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum OpError {
+    /// The cluster examined the operation and refused it.
+    Refused(String),
+    /// The operation did not take effect.
+    Failed(String),
+    /// The operation may have taken effect.
+    Unknown(String),
+}
+
+/// The measurements of a successful operation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Success {
+    /// Due time of the operation. In a closed loop, this is the time at which it was sent.
+    pub(crate) wanted: Instant,
+    /// Time of the first attempt.
+    pub(crate) sent: Instant,
+    pub(crate) attempts: u32,
+    /// The leader according to the answer.
+    pub(crate) leader_term: Option<LeaderTerm>,
+    /// Whether the operation succeeded but had no result: a get of a missing key, or a
+    /// compare-and-swap that found another value.
+    pub(crate) is_miss: bool,
+}
+
+/// The results of a kind of operation in the whole run.
+#[derive(Clone, Debug)]
+pub(crate) struct KindTally {
+    pub(crate) kind: Kind,
+    pub(crate) ok: u64,
+    pub(crate) failed: u64,
+    pub(crate) unknown: u64,
+    pub(crate) misses: u64,
+    /// Times from the first attempt to the answer, in nanoseconds. Only open loops have them,
+    /// because their latencies begin at the due time.
+    pub(crate) service: Option<Histogram<u64>>,
+    /// Waiting times of unanswered operations, in nanoseconds. Only closed loops have them. Each
+    /// such operation stands for all operations that its worker could have sent meanwhile.
+    pub(crate) unanswered: Option<Histogram<u64>>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Recorder {
+    pub(crate) started: Instant,
+    pub(crate) tallies: Vec<KindTally>,
+    pub(crate) intervals: Intervals,
+    pub(crate) writes: OutageTracker,
+    pub(crate) reads: OutageTracker,
+    /// Number of successful operations in each [`SLOT`] of the run.
+    pub(crate) slots: Vec<u32>,
+    /// Number of successful reads in each slot.
+    pub(crate) read_slots: Vec<u32>,
+    /// Number of operations in flight.
+    pub(crate) in_flight: u64,
+    /// Number of operations of an open loop that no worker could send in time.
+    pub(crate) dropped: u64,
+    /// Delays between the due time and the first attempt, in nanoseconds.
+    pub(crate) lag: Option<Histogram<u64>>,
+    /// Number of repeated attempts of successful operations.
+    pub(crate) retries: u64,
+    /// The highest log index in a linearizable answer.
+    pub(crate) highest: u64,
+    /// Descriptions of answers that prove a loss of data.
+    pub(crate) forgotten: Vec<String>,
+    last_end: Instant,
+    /// The run lasts at least until this time, even if its last operation ended before.
+    pub(crate) lasts_until: Instant,
+    /// Whether all operations have ended.
+    is_over: bool,
+    /// Detects pauses of this program.
+    pub(crate) stall_detector: StallDetector,
+    /// The first error messages.
+    pub(crate) messages: Vec<String>,
+    /// Whether the run ended because no operation had succeeded for too long.
+    pub(crate) gave_up: bool,
+    /// The results that the runner has not received yet. `None` if no runner listens.
+    pub(crate) recent: Option<RecentLoad>,
+}
+
+/// The settings of a recorder.
+#[derive(Clone, Debug)]
+pub(crate) struct Frame {
+    pub(crate) started: Instant,
+    /// The leader at the start.
+    pub(crate) leader_term: Option<LeaderTerm>,
+    pub(crate) mix: Mix,
+    pub(crate) gap_min: Duration,
+    pub(crate) interval: Duration,
+    /// Whether the run is an open loop.
+    pub(crate) open_loop: bool,
+}
+
+impl Recorder {
+    pub(crate) fn new(frame: Frame) -> Self {
+        let Frame { started, leader_term, mix, gap_min, interval, open_loop } = frame;
+        let kinds: Vec<Kind> = mix.kinds().collect();
+        let tally = |kind: &Kind| KindTally {
+            kind: *kind,
+            ok: 0,
+            failed: 0,
+            unknown: 0,
+            misses: 0,
+            service: open_loop.then(histogram),
+            unanswered: (!open_loop).then(histogram),
+        };
+        let tracker = OutageTracker::new(started, leader_term, gap_min);
+        Self {
+            started,
+            tallies: kinds.iter().map(tally).collect(),
+            intervals: Intervals::new(interval, kinds),
+            writes: tracker.clone(),
+            reads: tracker,
+            slots: Vec::new(),
+            read_slots: Vec::new(),
+            in_flight: 0,
+            dropped: 0,
+            lag: open_loop.then(histogram),
+            retries: 0,
+            highest: 0,
+            forgotten: Vec::new(),
+            last_end: started,
+            lasts_until: started,
+            is_over: false,
+            stall_detector: StallDetector::new(started, machine_slept()),
+            messages: Vec::new(),
+            gave_up: false,
+            recent: None,
+        }
+    }
+
+    /// Records that this program is running. If it was paused before, the pause does not count as
+    /// waiting time.
+    pub(crate) fn beat(&mut self, now: Instant) {
+        if let Some(stall) = self.stall_detector.beat(now) {
+            self.writes.stood_still(stall);
+            self.reads.stood_still(stall);
+        }
+    }
+
+    /// Records a regular look at the clock. `slept` is the total time for which the machine was
+    /// suspended since its start.
+    pub(crate) fn look(&mut self, now: Instant, slept: Duration) {
+        self.beat(now);
+        self.stall_detector.slept(now, slept);
+    }
+
+    /// Records that an operation is sent. It was due at `wanted`. Until now, it waited for this
+    /// program and not for the cluster.
+    pub(crate) fn begin(&mut self, kind: Kind, wanted: Instant, now: Instant) {
+        self.beat(now);
+        self.in_flight += 1;
+        self.class(kind).begin(now);
+        if let Some(lag) = &mut self.lag {
+            lag.saturating_record(nanos(now.saturating_duration_since(wanted)));
+        }
+    }
+
+    /// Records a failed attempt. `term` is the term of the node that answered, or 0 without an
+    /// answer.
+    pub(crate) fn fault(&mut self, now: Instant, write: bool, term: u64) {
+        self.beat(now);
+        if write {
+            self.writes.fault(now, term);
+        } else {
+            self.reads.fault(now, term);
+        }
+    }
+
+    /// Records the log index of a linearizable answer. `before` is the highest known index at the
+    /// time of the request. A lower index proves that the cluster has started a new log.
+    pub(crate) fn index(&mut self, now: Instant, before: u64, index: u64) {
+        if index > 0 && index < before && self.forgotten.len() < MESSAGES_MAX {
+            let at = now.saturating_duration_since(self.started).as_secs_f64();
+            self.forgotten
+                .push(format!("at {at:.1} s the log was at index {index}, after index {before}"));
+        }
+        self.highest = self.highest.max(index);
+    }
+
+    pub(crate) fn done(&mut self, now: Instant, kind: Kind, success: &Success) {
+        let Success { wanted, sent, attempts, leader_term, is_miss } = *success;
+        let at = self.ends(now);
+        let took = |from: Instant| nanos(self.stall_detector.awake(from, now));
+        let (since_wanted, since_sent) = (took(wanted), took(sent));
+        self.intervals.record(kind, since_wanted);
+        let again = u64::from(attempts.saturating_sub(1));
+        self.intervals.row(kind).retries += again;
+        self.retries += again;
+        if let Some(recent) = &mut self.recent {
+            recent.done(now, kind, since_wanted, self.writes.lasts(now));
+        }
+        self.class(kind).done(now, leader_term);
+        let tally = self.tally(kind);
+        tally.ok += 1;
+        tally.misses += u64::from(is_miss);
+        if let Some(service) = &mut tally.service {
+            service.saturating_record(since_sent);
+        }
+        let slot = usize::try_from(at.as_millis() / SLOT.as_millis()).unwrap_or(usize::MAX);
+        count_in(&mut self.slots, slot);
+        if kind.is_read() {
+            count_in(&mut self.read_slots, slot);
+        }
+    }
+
+    /// Records the end of an operation that did not succeed. `sent` is the time of its first
+    /// attempt.
+    pub(crate) fn missed(&mut self, now: Instant, kind: Kind, sent: Instant, error: OpError) {
+        self.ends(now);
+        let waited = nanos(self.stall_detector.awake(sent, now));
+        let class = self.class(kind);
+        match &error {
+            OpError::Refused(_) => class.refused(),
+            OpError::Failed(_) | OpError::Unknown(_) => class.missed(),
+        }
+        let unknown = u64::from(matches!(error, OpError::Unknown(_)));
+        if let Some(recent) = &mut self.recent {
+            recent.missed(unknown == 1);
+        }
+        let tally = self.tally(kind);
+        tally.unknown += unknown;
+        tally.failed += 1 - unknown;
+        let times = tally.unanswered.as_mut().filter(|_| !matches!(error, OpError::Refused(_)));
+        if let Some(times) = times {
+            times.saturating_record(waited);
+        }
+        let row = self.intervals.row(kind);
+        row.unknown += unknown;
+        row.failed += 1 - unknown;
+        let (OpError::Refused(message) | OpError::Failed(message) | OpError::Unknown(message)) =
+            error;
+        if self.messages.len() < MESSAGES_MAX && !self.messages.contains(&message) {
+            self.messages.push(message);
+        }
+    }
+
+    /// Completes the records at the end of the run.
+    pub(crate) fn finish(&mut self) {
+        let end = self.last_end;
+        self.writes.finish(end);
+        self.reads.finish(end);
+        let leader_term = self.leader_term();
+        self.intervals.finish(self.elapsed(), leader_term);
+        self.is_over = true;
+    }
+
+    /// Time for which operations have been pending without any success.
+    pub(crate) fn pending_for(&mut self, now: Instant) -> Duration {
+        self.beat(now);
+        if self.is_over {
+            return Duration::ZERO;
+        }
+        match (self.writes.lasts(now), self.reads.lasts(now)) {
+            (Duration::ZERO, reads) => reads,
+            (writes, Duration::ZERO) => writes,
+            (writes, reads) => writes.min(reads),
+        }
+    }
+
+    /// Time from the start until now, or until the end of the last operation: the run may then still
+    /// complete its history.
+    pub(crate) fn elapsed_until(&self, now: Instant) -> Duration {
+        if self.is_over { self.elapsed() } else { now.saturating_duration_since(self.started) }
+    }
+
+    /// Duration of the run.
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.last_end.max(self.lasts_until).saturating_duration_since(self.started)
+    }
+
+    /// Time from the start to the end of the last operation, without the pauses of this program.
+    pub(crate) fn awake(&self) -> Duration {
+        self.stall_detector.awake(self.started, self.last_end)
+    }
+
+    /// The class of operations whose outages the report shows first: writes, or reads if there are
+    /// no writes.
+    pub(crate) fn primary(&self) -> &OutageTracker {
+        if self.intervals.kinds.iter().all(|kind| kind.is_read()) {
+            &self.reads
+        } else {
+            &self.writes
+        }
+    }
+
+    /// The leader of the latest known term.
+    pub(crate) fn leader_term(&self) -> Option<LeaderTerm> {
+        [self.writes.leader_term, self.reads.leader_term]
+            .into_iter()
+            .flatten()
+            .max_by_key(|leader_term| leader_term.term)
+    }
+
+    pub(crate) fn sum(&self, count: impl Fn(&KindTally) -> u64) -> u64 {
+        self.tallies.iter().map(count).sum()
+    }
+
+    /// Closes the intervals that end before this time.
+    pub(crate) fn roll(&mut self, now: Instant) {
+        let at = now.saturating_duration_since(self.started);
+        let (in_flight, leader_term) = (self.in_flight, self.leader_term());
+        self.intervals.roll(at, in_flight, leader_term);
+    }
+
+    /// Records the end of an operation. Returns the time since the start of the run.
+    fn ends(&mut self, now: Instant) -> Duration {
+        self.beat(now);
+        self.roll(now);
+        self.in_flight = self.in_flight.saturating_sub(1);
+        self.last_end = self.last_end.max(now);
+        now.saturating_duration_since(self.started)
+    }
+
+    fn class(&mut self, kind: Kind) -> &mut OutageTracker {
+        if kind.is_read() { &mut self.reads } else { &mut self.writes }
+    }
+
+    fn tally(&mut self, kind: Kind) -> &mut KindTally {
+        let tally = self.tallies.iter_mut().find(|tally| tally.kind == kind);
+        tally.expect("only kinds of the mix are drawn")
+    }
+}
+
+fn count_in(slots: &mut Vec<u32>, slot: usize) {
+    if slots.len() <= slot {
+        slots.resize(slot + 1, 0);
+    }
+    slots[slot] += 1;
+}
+
+fn nanos(duration: Duration) -> u64 {
+    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    fn recorder(open_loop: bool) -> (Instant, Recorder) {
+        let started = Instant::now();
+        let mix = "put=1,get=1".parse().unwrap();
+        let (gap_min, interval) = (ms(100), ms(1000));
+        let frame = Frame { started, leader_term: None, mix, gap_min, interval, open_loop };
+        (started, Recorder::new(frame))
+    }
+
+    /// An operation that waits for a free worker is late, but this is no outage of the cluster.
+    #[test]
+    fn waiting_for_a_worker_is_no_outage() {
+        let (started, mut recorder) = recorder(true);
+        for second in 1..5 {
+            let due = started + ms(1000 * second - 900);
+            (0..18).for_each(|tick| recorder.beat(due + ms(50 * tick)));
+            let sent = due + ms(900);
+            recorder.begin(Kind::Get, due, sent);
+            let success =
+                Success { wanted: due, sent, attempts: 1, leader_term: None, is_miss: false };
+            recorder.done(sent + ms(2), Kind::Get, &success);
+        }
+        recorder.finish();
+        assert_eq!((recorder.reads.gaps.len(), recorder.reads.longest), (0, ms(2)));
+        assert!(ms(902) <= Duration::from_nanos(recorder.intervals.sum(Kind::Get, |_| true).max()));
+    }
+
+    /// The program is stopped for three seconds. Meanwhile a write is in flight, and another
+    /// operation is due.
+    #[test]
+    fn what_this_program_slept_through_is_not_blamed_on_the_cluster() {
+        let (started, mut recorder) = recorder(true);
+        let sent = started + ms(10);
+        recorder.begin(Kind::Put, sent, sent);
+        recorder.beat(started + ms(50));
+        let woken = started + ms(3050);
+        let success =
+            Success { wanted: sent, sent, attempts: 1, leader_term: None, is_miss: false };
+        recorder.done(woken, Kind::Put, &success);
+        recorder.begin(Kind::Get, started + ms(1000), woken);
+        let wanted = started + ms(1000);
+        let success =
+            Success { wanted, sent: woken, attempts: 1, leader_term: None, is_miss: false };
+        recorder.done(woken + ms(5), Kind::Get, &success);
+        recorder.finish();
+        assert_eq!(recorder.stall_detector.stalls.len(), 1);
+        assert_eq!(recorder.awake(), ms(55));
+        assert_eq!((recorder.writes.gaps.len(), recorder.writes.longest), (0, ms(40)));
+        let longest = |kind| recorder.intervals.sum(kind, |_| true).max() / 1_000_000;
+        assert_eq!([longest(Kind::Put), longest(Kind::Get)], [40, 5]);
+    }
+
+    /// Two concurrent writes may finish in any order. But a write that was sent after the end of
+    /// the other write must have a higher index.
+    #[test]
+    fn a_log_that_went_back_is_noticed() {
+        let (started, mut recorder) = recorder(false);
+        recorder.index(started, 0, 9);
+        recorder.index(started, 0, 8);
+        recorder.index(started, 9, 10);
+        recorder.index(started, 9, 0);
+        assert_eq!(recorder.forgotten, [""; 0]);
+        let before = recorder.highest;
+        recorder.index(started + ms(3000), before, 4);
+        assert_eq!(recorder.forgotten, ["at 3.0 s the log was at index 4, after index 10"]);
+    }
+
+    #[test]
+    fn kinds_are_counted_apart() {
+        let (started, mut recorder) = recorder(true);
+        let due = started + ms(10);
+        let sent = due + ms(5);
+        recorder.begin(Kind::Put, due, sent);
+        let success = Success { wanted: due, sent, attempts: 3, leader_term: None, is_miss: false };
+        recorder.done(sent + ms(2), Kind::Put, &success);
+        recorder.begin(Kind::Get, due, sent);
+        (1..30).for_each(|tick| recorder.beat(sent + ms(50 * tick)));
+        recorder.missed(sent + ms(1500), Kind::Get, sent, OpError::Failed("no leader".into()));
+        let later = sent + ms(9000);
+        assert!(ms(9000) <= recorder.elapsed_until(later));
+        recorder.finish();
+        let live = (recorder.elapsed_until(later), recorder.pending_for(later));
+        assert_eq!(live, (recorder.elapsed(), Duration::ZERO), "the history is being completed");
+        let counts: Vec<_> =
+            recorder.tallies.iter().map(|it| (it.kind, it.ok, it.failed, it.unknown)).collect();
+        assert_eq!(counts, [(Kind::Put, 1, 0, 0), (Kind::Get, 0, 1, 0)]);
+        let close = |value: u64, ms: u64| value.abs_diff(ms * 1_000_000) < 10_000;
+        let put = recorder.intervals.sum(Kind::Put, |_| true);
+        assert!(close(put.max(), 7), "counted from when it was due: {}", put.max());
+        let service = recorder.tallies[0].service.as_ref().unwrap();
+        assert!(close(service.max(), 2), "counted from when it was sent: {}", service.max());
+        assert!(close(recorder.lag.as_ref().unwrap().max(), 5));
+        assert_eq!(recorder.retries, 2);
+        assert_eq!((recorder.slots.len(), recorder.slots.iter().sum::<u32>()), (1, 1));
+        assert_eq!(recorder.intervals.done.len(), 2);
+        assert_eq!(recorder.reads.gaps.len(), 1, "a read that nobody answered");
+        assert!(recorder.writes.gaps.is_empty());
+    }
+}

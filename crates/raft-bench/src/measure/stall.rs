@@ -1,0 +1,140 @@
+//! Detects pauses of this program: it was stopped by a signal, got no processor time, or was
+//! suspended with its machine. The program sees nothing of the cluster during a pause, so the pause
+//! must not count as an outage.
+//!
+//! A timer reads the clock regularly. If a reading comes much too late, the program did not run in
+//! between.
+
+use std::time::Duration;
+
+use nix::time::{ClockId, clock_gettime};
+use serde::Serialize;
+use tokio::time::Instant;
+
+use super::json::Micros;
+
+/// Interval between two readings of the clock.
+pub(crate) const LOOK: Duration = Duration::from_millis(50);
+
+/// Minimum length of a pause. A running program is never so late.
+const STALL_MIN: Duration = Duration::from_millis(250);
+
+/// Maximum number of recorded pauses.
+const STALLS_MAX: usize = 1000;
+
+/// A pause of this program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Stall {
+    /// Start of the pause, since the start of the run.
+    #[serde(rename = "at_us", with = "Micros")]
+    pub at: Duration,
+    /// Length of the pause.
+    #[serde(rename = "length_us", with = "Micros")]
+    pub length: Duration,
+    /// Whether the machine was suspended. Its monotonic clock, which measures all other times,
+    /// stops then, too.
+    pub asleep: bool,
+}
+
+/// Detects pauses of this program.
+#[derive(Debug)]
+pub(crate) struct StallDetector {
+    started: Instant,
+    /// The last time at which the program was running.
+    last: Instant,
+    /// Total time for which the machine had been suspended by then, since its start.
+    slept: Duration,
+    pub(crate) stalls: Vec<Stall>,
+    /// Total length of the pauses that the monotonic clock has measured.
+    pub(crate) total: Duration,
+}
+
+impl StallDetector {
+    pub(crate) fn new(started: Instant, slept: Duration) -> Self {
+        Self { started, last: started, slept, stalls: Vec::new(), total: Duration::ZERO }
+    }
+
+    /// Records that the program is running now. Returns the length of the pause before, if there
+    /// was a pause.
+    pub(crate) fn beat(&mut self, now: Instant) -> Option<Duration> {
+        let late = now.saturating_duration_since(self.last);
+        let began = self.last;
+        self.last = self.last.max(now);
+        if late < STALL_MIN {
+            return None;
+        }
+        self.total += late;
+        self.note(began, late, false);
+        Some(late)
+    }
+
+    /// Records the total time for which the machine has been suspended since its start.
+    pub(crate) fn slept(&mut self, now: Instant, slept: Duration) {
+        let more = slept.saturating_sub(self.slept);
+        self.slept = slept;
+        if more >= STALL_MIN {
+            self.note(now, more, true);
+        }
+    }
+
+    fn note(&mut self, began: Instant, length: Duration, asleep: bool) {
+        if self.stalls.len() < STALLS_MAX {
+            let at = began.saturating_duration_since(self.started);
+            self.stalls.push(Stall { at, length, asleep });
+        }
+    }
+
+    /// The time between two moments without the pauses.
+    pub(crate) fn awake(&self, from: Instant, to: Instant) -> Duration {
+        let span = to.saturating_duration_since(from);
+        let (from, to) = (from.saturating_duration_since(self.started), to - self.started);
+        let mut still = Duration::ZERO;
+        for Stall { at, length, .. } in self.stalls.iter().rev().filter(|stall| !stall.asleep) {
+            let end = *at + *length;
+            if end <= from {
+                break;
+            }
+            still += end.min(to).saturating_sub((*at).max(from));
+        }
+        span.saturating_sub(still)
+    }
+}
+
+/// Total time for which the machine has been suspended since its start.
+pub(crate) fn machine_slept() -> Duration {
+    let read = |clock| clock_gettime(clock).map(Duration::from).unwrap_or_default();
+    // The clocks are read in this order so that a pause between the two readings does not count as
+    // suspension.
+    let boot = read(ClockId::CLOCK_BOOTTIME);
+    boot.saturating_sub(read(ClockId::CLOCK_MONOTONIC))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    #[test]
+    fn a_pulse_that_misses_is_noticed_and_taken_off() {
+        let start = Instant::now();
+        let at = |millis| start + ms(millis);
+        let mut stall_detector = StallDetector::new(start, ms(7));
+        assert_eq!([50, 100, 340].map(|now| stall_detector.beat(at(now))), [None; 3]);
+        assert_eq!(stall_detector.beat(at(3340)), Some(ms(3000)));
+        stall_detector.slept(at(3350), ms(7));
+        assert_eq!(stall_detector.beat(at(3390)), None);
+        stall_detector.slept(at(3400), ms(9007));
+        let stalls = stall_detector.stalls.iter().map(|it| (it.at, it.length, it.asleep));
+        let expected = [(ms(340), ms(3000), false), (ms(3400), ms(9000), true)];
+        assert_eq!(stalls.collect::<Vec<_>>(), expected);
+        assert_eq!(stall_detector.total, ms(3000), "the monotonic clock does not know of sleep");
+        assert_eq!(stall_detector.awake(at(300), at(3345)), ms(45));
+        assert_eq!(stall_detector.awake(at(1000), at(2000)), ms(0));
+        assert_eq!(stall_detector.awake(at(3340), at(3345)), ms(5));
+        assert_eq!(stall_detector.awake(at(10), at(340)), ms(330));
+    }
+}

@@ -1,0 +1,569 @@
+//! Compares two runs.
+
+mod row;
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::{Value, json};
+
+use super::summary::Load;
+use super::verdict::show_lost_entries;
+use crate::Plan;
+use crate::measure::latency::Latency;
+use raft_console::numbers::{as_float, grouped, rounded, three_digits};
+
+use row::{ComparisonRow, OPERATIONS_MIN, Trend, Unit};
+
+/// The part of a run's report that is needed for the comparison.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Run {
+    schema: String,
+    load: serde_json::Map<String, Value>,
+    cluster: Size,
+    client_debug_build: bool,
+    #[serde(default)]
+    interrupted: bool,
+    #[serde(default)]
+    gave_up: bool,
+    ops_per_s: f64,
+    ops: Vec<Op>,
+    // Reports of older versions may lack the following fields.
+    #[serde(default)]
+    failed: u64,
+    #[serde(default)]
+    unknown: u64,
+    #[serde(default)]
+    dropped: u64,
+    #[serde(default)]
+    writes: Option<Class>,
+    #[serde(default)]
+    reads: Option<Class>,
+    #[serde(default)]
+    verify: Option<Checked>,
+    /// Signs that the cluster lost data.
+    #[serde(default)]
+    forgotten: Vec<String>,
+}
+
+/// The outages of writes or reads.
+#[derive(Clone, Copy, Debug, Deserialize)]
+struct Class {
+    longest_us: u64,
+    total_us: u64,
+}
+
+/// The results of reading back, or the reason why the writes were not read back.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+struct Checked {
+    lost: u64,
+    applied_twice: u64,
+    unexpected: u64,
+    wrong_reads: u64,
+    error: Option<String>,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+struct Size {
+    nodes: u64,
+    debug_build: bool,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+struct Op {
+    op: String,
+    latency_us: Latency,
+}
+
+/// The reason why two runs cannot be compared.
+#[derive(Debug, thiserror::Error)]
+pub enum CompareError {
+    /// A file cannot be read.
+    #[error("could not read {path}: {why}", path = .0.display(), why = .1)]
+    Unreadable(PathBuf, String),
+    /// The loads, the clusters or the builds differ.
+    #[error("the runs cannot be compared, because these values differ: {0}")]
+    Unlike(String),
+}
+
+/// Maximum size of a report.
+const REPORT_BYTES_MAX: u64 = 256 << 20;
+
+/// The doubt about a run that ended because of `--give-up`.
+const ENDED_EARLY: &str = "ended early, because the cluster acknowledged nothing any more";
+
+/// The supported schema of a report.
+const SCHEMA: &str = "raft-bench/1";
+
+impl Run {
+    /// Reads a `bench.json`. `path` is this file or its directory.
+    pub fn load(path: &Path) -> Result<Self, CompareError> {
+        let file = if path.is_dir() { path.join("bench.json") } else { path.to_owned() };
+        let unreadable = |why: String| CompareError::Unreadable(file.clone(), why);
+        let about = std::fs::metadata(&file).map_err(|error| unreadable(error.to_string()))?;
+        if !about.is_file() {
+            return Err(unreadable("it is not a file".to_owned()));
+        }
+        if about.len() > REPORT_BYTES_MAX {
+            return Err(unreadable("it is too large for a report".to_owned()));
+        }
+        let text = std::fs::read_to_string(&file).map_err(|error| unreadable(error.to_string()))?;
+        let run: Self =
+            serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
+        if run.schema == SCHEMA {
+            Ok(run)
+        } else {
+            Err(unreadable(format!("its schema is `{}`, not `{SCHEMA}`", run.schema)))
+        }
+    }
+
+    /// Checks whether a run with this plan will be comparable with this run, as far as that can be
+    /// known in advance.
+    pub fn check(&self, plan: &Plan, connections: usize) -> Result<(), CompareError> {
+        let load = serde_json::to_value(Load::of(plan, connections)).unwrap_or_default();
+        let mut unlike = load_differences(&self.load, load.as_object().unwrap_or(&self.load));
+        if self.client_debug_build != cfg!(debug_assertions) {
+            unlike.push("the builds of the client".to_owned());
+        }
+        if unlike.is_empty() { Ok(()) } else { Err(CompareError::Unlike(unlike.join(", "))) }
+    }
+}
+
+/// The differences between two runs.
+#[derive(Clone, Debug)]
+pub struct Comparison {
+    rows: Vec<ComparisonRow>,
+    /// Relative changes up to this value count as noise.
+    noise: f64,
+    /// Remarks about the runs.
+    notes: Vec<String>,
+    /// The reasons why the comparison is inconclusive, if there are any.
+    doubts: Vec<String>,
+    /// Whether the second run lost data or read wrong data.
+    is_unsafe: bool,
+}
+
+/// The result of a comparison.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// No value is worse by more than the noise.
+    NoWorse,
+    /// At least one value is worse.
+    Worse,
+    /// A run has no valid measurement.
+    Inconclusive,
+    /// The second run lost data or read wrong data.
+    Unsafe,
+}
+
+impl Comparison {
+    /// Compares two runs. Relative changes up to `noise` do not count.
+    pub fn of(before: &Run, after: &Run, noise: f64) -> Result<Self, CompareError> {
+        let unlike = differences(before, after);
+        if !unlike.is_empty() {
+            return Err(CompareError::Unlike(unlike.join(", ")));
+        }
+        let both = [before, after];
+        let rate = ComparisonRow::new("op/s", Unit::Rate, both.map(|run| run.ops_per_s));
+        let rate = rate.with_label("requests per second".to_owned());
+        let mut rows = vec![rate.measured_with(before.measured().min(after.measured()))];
+        rows.extend(outages(both));
+        rows.extend(counts(both));
+        for op in &before.ops {
+            let Some(other) = after.ops.iter().find(|it| it.op == op.op) else { continue };
+            let pairs = op.latency_us.quantiles().into_iter().zip(other.latency_us.quantiles());
+            for ((name, old, above), (_, new, _)) in pairs {
+                let fewer = op.latency_us.count.min(other.latency_us.count);
+                // The highest percentiles differ strongly even between two runs of the same
+                // program.
+                if as_float(fewer) * above < 10.0 || name == "p99.99" {
+                    continue;
+                }
+                let name = format!("{} {name}", op.op);
+                let row = ComparisonRow::new(name, Unit::Micros, [old, new].map(as_float));
+                rows.push(row.measured_with(fewer));
+            }
+        }
+        let named = [("first", before), ("second", after)];
+        let doubt = |(name, run): (&str, &Run)| Some(format!("the {name} run {}", run.doubt()?));
+        let note = |(name, run): (&str, &Run)| {
+            let undone = run.failed + run.unknown + run.dropped;
+            let count = grouped(undone);
+            (undone > 0).then(|| format!("in the {name} run, {count} operations did not succeed"))
+        };
+        let is_unsafe = after.damage().unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
+        let doubts = named.into_iter().filter_map(doubt).collect();
+        let notes = named.into_iter().filter_map(note).collect();
+        Ok(Self { rows, noise, notes, doubts, is_unsafe })
+    }
+
+    /// The result of the comparison.
+    pub fn ending(&self) -> Ending {
+        if self.is_unsafe {
+            Ending::Unsafe
+        } else if !self.doubts.is_empty() {
+            Ending::Inconclusive
+        } else if self.is_worse() {
+            Ending::Worse
+        } else if self.may_be_worse() {
+            Ending::Inconclusive
+        } else {
+            Ending::NoWorse
+        }
+    }
+
+    /// Whether a value is worse by more than the noise, or data was lost.
+    fn is_worse(&self) -> bool {
+        self.is_unsafe || self.worse_rows().any(|row| !row.is_thin)
+    }
+
+    /// Whether a value looks worse, but a run had too few operations for it.
+    fn may_be_worse(&self) -> bool {
+        self.worse_rows().any(|row| row.is_thin)
+    }
+
+    fn worse_rows(&self) -> impl Iterator<Item = &ComparisonRow> {
+        self.rows.iter().filter(|row| row.trend(self.noise) == Trend::Worse)
+    }
+
+    /// Internal to the program `raft-client`. Removes the values that are 0 in both runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_zeros(mut self) -> Self {
+        self.rows.retain(|row| row.before > 0.0 || row.after > 0.0);
+        self
+    }
+
+    /// Formats the comparison as a table.
+    pub fn text(&self) -> String {
+        let mut out = format!("{:<24}{:>12}{:>12}{:>10}\n", "", "before", "after", "change");
+        for row in &self.rows {
+            let shown = |value: f64| match row.unit {
+                Unit::Rate | Unit::Count => grouped(rounded(value)),
+                Unit::Micros if value == 0.0 => "0".to_owned(),
+                Unit::Micros => format!("{} ms", three_digits(rounded(value))),
+            };
+            let word = match row.trend(self.noise) {
+                _ if row.is_thin => "",
+                Trend::Same => "",
+                Trend::Better => "  better",
+                Trend::Worse => "  WORSE",
+            };
+            let change = row.change().map(|change| format!("{:+.1}%", change * 100.0));
+            let change = if row.is_thin {
+                "  too few to tell".to_owned()
+            } else {
+                change.unwrap_or_else(|| "new".to_owned())
+            };
+            let (before, after) = (shown(row.before), shown(row.after));
+            writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
+                .expect("a string takes all");
+        }
+        let noise = self.noise * 100.0;
+        writeln!(out, "changes up to {noise}% are noise").expect("a string takes all");
+        if self.rows.iter().any(|row| row.is_thin) {
+            let min = grouped(OPERATIONS_MIN);
+            writeln!(out, "too few to tell: a run had fewer than {min} operations of this kind")
+                .expect("a string takes all");
+        }
+        for note in &self.notes {
+            writeln!(out, "note: {note}").expect("a string takes all");
+        }
+        for doubt in &self.doubts {
+            writeln!(out, "INCONCLUSIVE: {doubt}").expect("a string takes all");
+        }
+        if self.ending() == Ending::Inconclusive && self.doubts.is_empty() {
+            writeln!(
+                out,
+                "INCONCLUSIVE: the second run may be worse, but there are too few operations"
+            )
+            .expect("a string takes all");
+        }
+        out
+    }
+}
+
+impl Serialize for Comparison {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let row = |row: &ComparisonRow| {
+            json!({
+                "name": row.name,
+                "unit": match row.unit {
+                    Unit::Rate => "op/s",
+                    Unit::Micros => "us",
+                    Unit::Count => "",
+                },
+                "before": row.before,
+                "after": row.after,
+                "change": row.change(),
+                "verdict": match row.trend(self.noise) {
+                    _ if row.is_thin => "unclear",
+                    Trend::Same => "same",
+                    Trend::Better => "better",
+                    Trend::Worse => "worse",
+                },
+            })
+        };
+        let whole = json!({
+            "schema": "raft-bench-compare/1",
+            "is_worse": self.is_worse(),
+            "noise": self.noise,
+            "rows": self.rows.iter().map(row).collect::<Vec<_>>(),
+            "notes": self.notes,
+            "doubts": self.doubts,
+            "is_unsafe": self.is_unsafe,
+        });
+        whole.serialize(serializer)
+    }
+}
+
+impl Run {
+    /// The reason why the run has no valid measurement, if there is a reason.
+    fn doubt(&self) -> Option<String> {
+        let unchecked = self.verify.as_ref().and_then(|checked| checked.error.as_ref());
+        Some(match () {
+            () if self.gave_up => ENDED_EARLY.to_owned(),
+            () if self.interrupted => "was interrupted".to_owned(),
+            () if self.ops_per_s <= 0.0 || self.measured() == 0 => "measured nothing".to_owned(),
+            () if !self.forgotten.is_empty() => {
+                format!("found that the cluster had lost data: {}", self.forgotten[0])
+            }
+            () => return unchecked.map(|why| format!("could not be verified: {why}")),
+        })
+    }
+
+    /// Number of measured latencies.
+    fn measured(&self) -> u64 {
+        self.ops.iter().map(|op| op.latency_us.count).sum()
+    }
+
+    /// Number of lost, repeated and unexpected writes and of wrong reads. `None` if the writes were
+    /// not read back.
+    fn damage(&self) -> Option<u64> {
+        let checked = self.verify.as_ref().filter(|checked| checked.error.is_none())?;
+        let Checked { lost, applied_twice, unexpected, wrong_reads, .. } = checked;
+        Some(lost + applied_twice + unexpected + wrong_reads)
+    }
+}
+
+/// Compares the lengths of the outages.
+fn outages(both: [&Run; 2]) -> Vec<ComparisonRow> {
+    type ClassOf = fn(&Run) -> Option<Class>;
+    let classes: [(&str, ClassOf); 2] = [("writes", |run| run.writes), ("reads", |run| run.reads)];
+    let mut rows = Vec::new();
+    for (name, class) in classes {
+        let [Some(before), Some(after)] = both.map(class) else { continue };
+        let figures = [
+            ("away", "outages (total)", [before.total_us, after.total_us]),
+            ("longest", "outages (longest)", [before.longest_us, after.longest_us]),
+        ];
+        let row = |(what, label, pair): (&str, &str, [u64; 2])| {
+            let row =
+                ComparisonRow::new(format!("{name} {what}"), Unit::Micros, pair.map(as_float));
+            row.with_label(format!("{} {label}", name.trim_end_matches('s')))
+        };
+        rows.extend(figures.map(row));
+    }
+    rows
+}
+
+/// Compares the numbers of unsuccessful operations and of errors in the data.
+fn counts(both: [&Run; 2]) -> Vec<ComparisonRow> {
+    let count =
+        |name, counts: [u64; 2]| ComparisonRow::new(name, Unit::Count, counts.map(as_float));
+    let mut rows = vec![
+        count("failed", both.map(|run| run.failed)),
+        count("unknown", both.map(|run| run.unknown)),
+        count("dropped", both.map(|run| run.dropped)),
+    ];
+    if let [Some(before), Some(after)] = both.map(Run::damage) {
+        rows.push(count("lost or wrong", [before, after]));
+    }
+    rows
+}
+
+/// Lists the differences between two loads.
+fn load_differences(
+    before: &serde_json::Map<String, Value>,
+    after: &serde_json::Map<String, Value>,
+) -> Vec<String> {
+    let mut unlike = Vec::new();
+    let keys: std::collections::BTreeSet<&String> = before.keys().chain(after.keys()).collect();
+    for key in keys.into_iter().filter(|key| !["seed", "warmup_us"].contains(&key.as_str())) {
+        let [old, new] = [before, after].map(|load| load.get(key).cloned().unwrap_or_default());
+        if old != new {
+            unlike.push(format!("{key} {old} and {new}"));
+        }
+    }
+    unlike
+}
+
+/// Lists the differences that make two runs incomparable.
+fn differences(before: &Run, after: &Run) -> Vec<String> {
+    let mut unlike = load_differences(&before.load, &after.load);
+    let mut differ = |name: &str, old: String, new: String| {
+        if old != new {
+            unlike.push(format!("{name} {old} and {new}"));
+        }
+    };
+    differ("nodes", before.cluster.nodes.to_string(), after.cluster.nodes.to_string());
+    let build = |debug: bool| if debug { "debug" } else { "release" }.to_owned();
+    differ("client build", build(before.client_debug_build), build(after.client_debug_build));
+    differ("server build", build(before.cluster.debug_build), build(after.cluster.debug_build));
+    unlike
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::example;
+
+    type Change = fn(&mut Value);
+
+    fn run(change: impl FnOnce(&mut Value)) -> Run {
+        let mut json = serde_json::to_value(example::summary()).unwrap();
+        change(&mut json);
+        serde_json::from_value(json).unwrap()
+    }
+
+    /// A run without any problems.
+    fn whole(change: impl FnOnce(&mut Value)) -> Run {
+        run(|json| {
+            json["interrupted"] = false.into();
+            json["verify"]["lost"] = 0.into();
+            change(json);
+        })
+    }
+
+    #[test]
+    fn only_more_than_noise_is_a_change() {
+        let before = whole(|_| ());
+        let after = whole(|json| {
+            json["ops_per_s"] = 980.0.into();
+            json["ops"][0]["latency_us"]["p50"] = 9_000.into();
+            json["ops"][0]["latency_us"]["p99"] = 30_000.into();
+            json["load"]["seed"] = 8.into();
+        });
+        let comparison = Comparison::of(&before, &after, 0.03).unwrap();
+        assert_eq!(comparison.ending(), Ending::Worse);
+        let text = comparison.text();
+        let rows: Vec<&str> = text.lines().collect();
+        let expected = [
+            "                              before       after    change",
+            "requests per second              970         980     +1.1%",
+            "write outages (total)         511 ms      511 ms     +0.0%",
+            "write outages (longest)       361 ms      361 ms     +0.0%",
+            "read outages (total)               0           0     +0.0%",
+            "read outages (longest)             0           0     +0.0%",
+            "failed                             0           0     +0.0%",
+            "unknown                            1           1     +0.0%",
+            "dropped                            0           0     +0.0%",
+            "lost or wrong                      0           0     +0.0%",
+            "put p50                      8.47 ms     9.00 ms     +6.3%  WORSE",
+            "put p90                      15.7 ms     15.7 ms     +0.0%",
+            "put p99                      34.4 ms     30.0 ms    -12.8%  better",
+        ];
+        assert_eq!(rows[..13], expected);
+        assert!(!text.contains("get p99.9"), "2000 values carry none: {text}");
+        assert_eq!(Comparison::of(&before, &before, 0.0).unwrap().ending(), Ending::NoWorse);
+        let json = serde_json::to_value(&comparison).unwrap();
+        assert_eq!(json["is_worse"], true);
+        assert_eq!(json["rows"][1]["name"], "writes away");
+        assert_eq!(
+            json["rows"][9],
+            json!({"name": "put p50", "unit": "us", "before": 8470.0, "after": 9000.0,
+                "change": 9000.0 / 8470.0 - 1.0, "verdict": "worse"})
+        );
+    }
+
+    /// The second run is as fast as the first, but it has outages or operations that were never
+    /// done.
+    #[test]
+    fn what_was_not_done_is_worse() {
+        let changes: [(&str, Change); 4] = [
+            ("read outages (total)", |json| json["reads"]["total_us"] = 900_000.into()),
+            ("write outages (longest)", |json| json["writes"]["longest_us"] = 500_000.into()),
+            ("failed", |json| json["failed"] = 5.into()),
+            ("dropped", |json| json["dropped"] = 900.into()),
+        ];
+        for (name, change) in changes {
+            let comparison = Comparison::of(&whole(|_| ()), &whole(change), 0.03).unwrap();
+            assert_eq!(comparison.ending(), Ending::Worse, "{name}");
+            let text = comparison.text();
+            let row = text.lines().find(|line| line.starts_with(name)).unwrap();
+            assert!(row.ends_with("WORSE") && !row.contains("+0.0%"), "{row}");
+        }
+        let shorter = whole(|json| json["forgotten"] = json!(["its log was at 4, after 10"]));
+        let lossy = whole(|json| json["verify"]["lost"] = 1.into());
+        for after in [&shorter, &lossy] {
+            let comparison = Comparison::of(&whole(|_| ()), after, 0.03).unwrap();
+            assert_eq!(comparison.ending(), Ending::Unsafe);
+        }
+        let comparison = Comparison::of(&lossy, &whole(|_| ()), 0.03).unwrap();
+        assert_eq!(comparison.ending(), Ending::NoWorse);
+    }
+
+    /// The result of 300 operations depends on chance.
+    #[test]
+    fn few_operations_tell_nothing() {
+        let few = |rate: f64| {
+            whole(|json| {
+                json["ops_per_s"] = rate.into();
+                json["ops"][0]["latency_us"]["count"] = 200.into();
+                json["ops"][1]["latency_us"]["count"] = 100.into();
+            })
+        };
+        let compared = |after: &Run| Comparison::of(&few(100.0), after, 0.03).unwrap();
+        let slower = compared(&few(40.0));
+        let text = slower.text();
+        let row = "requests per second              100          40  too few to tell\n";
+        assert!(
+            text.contains(row) && !text.contains("-60.0%") && !text.contains("WORSE"),
+            "{text}"
+        );
+        assert!(text.ends_with("may be worse, but there are too few operations\n"), "{text}");
+        assert_eq!(slower.ending(), Ending::Inconclusive);
+        assert_eq!(serde_json::to_value(&slower).unwrap()["rows"][0]["verdict"], "unclear");
+        assert_eq!(compared(&few(250.0)).ending(), Ending::NoWorse);
+        let lost = whole(|json| json["failed"] = 5.into());
+        assert_eq!(compared(&lost).ending(), Ending::Worse, "a failure is no matter of chance");
+    }
+
+    /// An interrupted run, or a run without measurements, is never reported as "no worse".
+    #[test]
+    fn what_is_no_measure_shows_nothing() {
+        let changes: [(&str, Change); 4] = [
+            ("was interrupted", |json| json["interrupted"] = true.into()),
+            (ENDED_EARLY, |json| {
+                json["gave_up"] = true.into();
+            }),
+            ("measured nothing", |json| json["ops_per_s"] = 0.0.into()),
+            ("could not be verified: no", |json| json["verify"] = json!({"error": "no"})),
+        ];
+        for (why, change) in changes {
+            for (name, before, after) in
+                [("first", whole(change), whole(|_| ())), ("second", whole(|_| ()), whole(change))]
+            {
+                let comparison = Comparison::of(&before, &after, 0.03).unwrap();
+                assert_eq!(comparison.ending(), Ending::Inconclusive, "{why}");
+                let last = format!("INCONCLUSIVE: the {name} run {why}\n");
+                assert!(comparison.text().ends_with(&last), "{}", comparison.text());
+            }
+        }
+    }
+
+    #[test]
+    fn unlike_runs_are_not_compared() {
+        let other = run(|json| {
+            json["load"]["concurrency"] = 100.into();
+            json["cluster"]["nodes"] = 5.into();
+        });
+        let error = Comparison::of(&run(|_| ()), &other, 0.03).unwrap_err().to_string();
+        assert_eq!(
+            error,
+            "the runs cannot be compared, because these values differ: concurrency 10 and 100, nodes 3 and 5"
+        );
+    }
+}

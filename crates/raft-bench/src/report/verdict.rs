@@ -1,0 +1,98 @@
+//! The verdict on a run of the bench, in the order of severity that all programs share.
+
+use raft_console::exit::Verdict;
+
+use super::summary::{Summary, Verification};
+
+/// The sign that the cluster does not know the run's session any more. It may have ended the session to make room.
+pub(crate) const SESSION_GONE: &str = "the cluster did not know the session of this run any more";
+
+/// The same sign in the reports of older versions.
+const SESSION_GONE_BEFORE: &str = "it did not know the session any more that this run was using";
+
+impl Summary {
+    /// The most serious result of the run, without its expectations.
+    pub fn verdict(&self) -> Verdict {
+        let (is_wrong, is_read_back, checked) = match &self.verify {
+            Some(Verification::Done(found)) => {
+                (!found.is_clean(), true, found.checked + found.reads)
+            }
+            Some(Verification::Undone(_)) => (false, false, 0),
+            None => (false, true, 1),
+        };
+        // With `--verify`, a run in which nothing was there to be read back shows nothing. A history with a hole proves
+        // nothing.
+        let shows_nothing = !is_read_back
+            || checked == 0
+            || !self.forgotten.is_empty()
+            || self.history_error.is_some();
+        let found = [
+            (Verdict::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
+            (Verdict::Interrupted, self.interrupted),
+            (Verdict::Inconclusive, shows_nothing),
+            (Verdict::NotAllDone, self.failed + self.unknown + self.dropped > 0),
+        ];
+        let found = found.into_iter().filter(|(_, happened)| *happened);
+        found.map(|(verdict, _)| verdict).max().unwrap_or_default()
+    }
+}
+
+/// Whether one of these signs is that the cluster's log ended before an entry that had been acknowledged.
+pub(crate) fn show_lost_entries(signs: &[String]) -> bool {
+    signs.iter().any(|sign| ![SESSION_GONE, SESSION_GONE_BEFORE].contains(&sign.as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::verify::VerifyResult as Found;
+    use crate::report::example;
+
+    /// A run in which nothing went wrong.
+    fn fine() -> Summary {
+        let verify = Some(Verification::Done(Found { checked: 10, ..Found::default() }));
+        Summary { interrupted: false, unknown: 0, verify, ..example::summary() }
+    }
+
+    #[test]
+    fn what_happened_decides_the_exit_code() {
+        type SummaryChange = fn(&mut Summary);
+        let table: [(&str, u8, SummaryChange); 13] = [
+            ("every operation was done", 0, |_| ()),
+            ("nothing was read back, and nobody asked for it", 0, |run| run.verify = None),
+            ("a write was refused", 4, |run| run.failed = 1),
+            ("a write has an unknown outcome", 4, |run| run.unknown = 1),
+            ("an operation was due and never sent", 4, |run| run.dropped = 1),
+            ("the cluster could not be read back", 10, |run| {
+                run.verify = Some(Verification::Undone("no leader".to_owned()));
+            }),
+            ("no write was there to be read back", 10, |run| {
+                run.verify = Some(Verification::Done(Found::default()));
+            }),
+            ("the disk of the history was full", 10, |run| {
+                run.history_error = Some("no space left".to_owned());
+            }),
+            ("the cluster had ended the run's session", 10, |run| {
+                run.forgotten.push(SESSION_GONE.to_owned());
+            }),
+            ("somebody pressed Ctrl-C", 130, |run| run.interrupted = true),
+            ("an acknowledged write is lost", 5, |run| {
+                run.verify = Some(Verification::Done(Found { lost: 1, ..Found::default() }));
+            }),
+            ("a read was stale", 5, |run| {
+                run.verify = Some(Verification::Done(Found { wrong_reads: 1, ..Found::default() }));
+            }),
+            ("the log ended before an entry that had been acknowledged", 5, |run| {
+                run.forgotten.push("at 3.0 s the log was at index 4, after index 10".to_owned());
+            }),
+        ];
+        for (what, code, change) in table {
+            let mut run = fine();
+            change(&mut run);
+            assert_eq!(run.verdict().exit_code(), code, "{what}");
+            // A more serious result than an interruption or an unknown write decides the exit code.
+            (run.interrupted, run.unknown) = (true, 1);
+            assert_eq!(run.verdict().exit_code(), if code == 5 { 5 } else { 130 }, "{what}");
+        }
+    }
+}

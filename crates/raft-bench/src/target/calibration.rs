@@ -1,0 +1,37 @@
+//! Measures the round-trip time of empty requests, before the load begins.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use hdrhistogram::Histogram;
+use tokio::time::Instant;
+
+use crate::measure::intervals::histogram;
+use crate::target::Target;
+
+/// Sends requests that the leader answers at once, from as many workers as the later load has. Returns
+/// their round-trip times.
+pub(crate) async fn calibrate(
+    target: &Target,
+    workers: usize,
+    lasts: Duration,
+) -> Option<Histogram<u64>> {
+    if lasts.is_zero() {
+        return None;
+    }
+    let ends = Instant::now() + lasts;
+    let trips = Mutex::new(histogram());
+    let worker = async || {
+        while Instant::now() < ends {
+            let sent = Instant::now();
+            if target.round_trip().await.is_ok() {
+                let nanos = u64::try_from(sent.elapsed().as_nanos()).unwrap_or(u64::MAX);
+                trips.lock().unwrap_or_else(PoisonError::into_inner).saturating_record(nanos);
+            } else {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        }
+    };
+    futures_util::future::join_all((0..workers).map(|_| worker())).await;
+    Some(trips.into_inner().unwrap_or_else(PoisonError::into_inner))
+}

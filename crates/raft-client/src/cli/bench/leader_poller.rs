@@ -1,0 +1,117 @@
+//! The first line of the live views. While the cluster acknowledges nothing, it asks the nodes for
+//! the reason.
+
+use std::time::Duration;
+
+use raft_api::pb;
+use raft_bench::Progress;
+use raft_sdk::Client;
+use tokio::task::JoinSet;
+
+use super::super::leadership::Leadership;
+
+/// After this time without an acknowledged operation, the last leader counts as lost.
+const SILENCE: Duration = Duration::from_millis(100);
+
+/// Time limit for reading the members.
+const LEARNING: Duration = Duration::from_millis(500);
+
+/// Finds out who leads the cluster.
+#[derive(Debug, Default)]
+pub(super) struct LeaderPoller {
+    /// `None` if the nodes cannot be asked.
+    client: Option<Client>,
+    /// The task that asks the nodes.
+    question: JoinSet<Leadership>,
+    /// The latest answer in the current outage.
+    answer: Option<Leadership>,
+}
+
+/// The first line of a live view.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Headline {
+    pub(super) text: String,
+    /// Whether the cluster acknowledges nothing.
+    pub(super) is_alarm: bool,
+    /// The leader and its term, unless the leader may be lost.
+    pub(super) leader: Option<(u64, u64)>,
+}
+
+impl LeaderPoller {
+    pub(super) fn new(client: Option<Client>) -> Self {
+        Self { client, ..Self::default() }
+    }
+
+    /// Returns at once. In an outage, a task asks the nodes meanwhile.
+    pub(super) fn headline(&mut self, now: &Progress) -> Headline {
+        if now.silence < SILENCE || now.reading_back {
+            (self.question, self.answer) = (JoinSet::new(), None);
+        } else {
+            if let Some(answer) = self.question.try_join_next() {
+                self.answer = answer.ok();
+            }
+            if let Some(client) = self.client.clone().filter(|_| self.question.is_empty()) {
+                self.question.spawn(ask(client));
+            }
+        }
+        Headline::of(now, self.answer.as_ref())
+    }
+}
+
+/// Asks all nodes for their state.
+async fn ask(client: Client) -> Leadership {
+    let members = client.get_configuration_within(LEARNING);
+    let (nodes, members) = tokio::join!(client.status_all(), members);
+    let members = members.ok().filter(|answer| !answer.removed).map(|answer| answer.members);
+    let members = members.iter().flatten();
+    let voters = members.filter(|member| member.role() == pb::MemberRole::Voter);
+    let reports: Vec<_> = nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
+    Leadership::of(&reports, nodes.len() - reports.len(), &voters.map(|it| it.id).collect())
+}
+
+impl Headline {
+    /// `answer` is what the nodes said in the current outage.
+    pub(super) fn of(now: &Progress, answer: Option<&Leadership>) -> Self {
+        if now.reading_back {
+            return Self { text: "verifying the writes".to_owned(), ..Self::default() };
+        }
+        if now.silence < SILENCE {
+            let text = match now.leader {
+                Some((node, term)) => format!("leader n{node} term {term}"),
+                None => "the leader is not known yet".to_owned(),
+            };
+            return Self { text, is_alarm: false, leader: now.leader };
+        }
+        let nothing = format!("nothing acknowledged for {:.1} s", now.silence.as_secs_f64());
+        let (text, leader) = match answer {
+            None => (nothing, None),
+            Some(Leadership::Leader { node, term, .. }) => {
+                (format!("leader n{node} term {term}, {nothing}"), Some((*node, *term)))
+            }
+            Some(answer) => (answer.text(Some(now.silence)), None),
+        };
+        Self { text, is_alarm: true, leader }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use raft_api::leaderless::VoterCount;
+
+    /// The last known leader may be the node that was killed.
+    #[test]
+    fn an_outage_names_only_a_leader_that_answers() {
+        let silence = Duration::from_millis(3_140);
+        let now = Progress { leader: Some((2, 7)), silence, ..Progress::default() };
+        let said = |answer: Option<Leadership>| Headline::of(&now, answer.as_ref());
+        assert_eq!(said(None).text, "nothing acknowledged for 3.1 s");
+        let nobody = said(Some(Leadership::Nobody(VoterCount { up: 1, all: 3 })));
+        assert_eq!(nobody.text, "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
+        assert_eq!((nobody.is_alarm, nobody.leader), (true, None));
+        let next = said(Some(Leadership::Leader { node: 3, term: 8, is_known_to_all: true }));
+        assert_eq!(next.text, "leader n3 term 8, nothing acknowledged for 3.1 s");
+        let healthy = Headline::of(&Progress { silence: Duration::ZERO, ..now }, None);
+        assert_eq!((&*healthy.text, healthy.is_alarm), ("leader n2 term 7", false));
+    }
+}
