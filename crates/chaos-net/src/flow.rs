@@ -241,7 +241,7 @@ impl Flow {
         let mut granted = want;
         if shape.hits(self.direction) && (shape.rate.is_some() || shape.stall.is_some()) {
             let mut throttle = self.shared.throttle(self.direction);
-            match throttle.permit(now, (self.order.generation, shape), want) {
+            match throttle.permit(now, self.order.generation, shape, want) {
                 Ok(bytes) => granted = bytes,
                 Err(why) => return Ok(Some(Next::Time(note(&self.shared.tally, chunk, why)))),
             }

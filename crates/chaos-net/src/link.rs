@@ -105,13 +105,13 @@ pub(crate) struct Serve {
 /// Runs a link until `orders` is closed.
 pub(crate) async fn serve(link: Serve) {
     let Serve { entrance, seed, orders, state, questions, shared } = link;
-    let (tell, accepts) = watch::channel(None);
+    let (sender, accepts) = watch::channel(None);
     let chance = ChaCha8Rng::seed_from_u64(seed);
     let connections = JoinSet::new();
     let mut gate = Gate { entrance, chance, orders, state, accepts, shared, connections };
     let shared = Arc::clone(&gate.shared);
     tokio::select! {
-        never = watch_target(&shared, questions, tell) => match never {},
+        never = watch_target(&shared, questions, sender) => match never {},
         () = gate.run() => (),
     }
 }

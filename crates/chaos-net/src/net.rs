@@ -223,7 +223,7 @@ impl Net {
     /// Changes the shapes of many links almost at the same time: sends all shapes before it waits
     /// for any link. If a link does not exist or a number is invalid, no link changes.
     pub async fn shape_each(&self, shapes: &[(Link, Shape)]) -> Result<(), NetError> {
-        let mut told = Vec::new();
+        let mut changed = Vec::new();
         {
             let links = self.links();
             for (link, shape) in shapes {
@@ -241,10 +241,10 @@ impl Net {
                     generation = order.generation + 1;
                     *order = Order { generation, shape: *shape };
                 });
-                told.push((*link, generation, handle.state.clone(), Arc::clone(&handle.shared)));
+                changed.push((*link, generation, handle.state.clone(), Arc::clone(&handle.shared)));
             }
         }
-        for (link, generation, mut state, shared) in told {
+        for (link, generation, mut state, shared) in changed {
             let obeyed = timeout(OBEY_MAX, state.wait_for(|state| generation <= state.generation));
             let failed = match obeyed.await {
                 Ok(Ok(state)) => state.failed,

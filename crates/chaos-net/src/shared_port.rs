@@ -41,10 +41,10 @@ pub(crate) struct SharedPort {
 /// the target is.
 pub(crate) async fn serve_shared(shared_port: SharedPort) {
     let SharedPort { port, who, links, mut open, questions, shared } = shared_port;
-    let (tell, accepts) = watch::channel(None);
+    let (sender, accepts) = watch::channel(None);
     let mut router = ConnectionRouter { port, who, links, accepts, asked: JoinSet::new() };
     tokio::select! {
-        never = watch_target(&shared, questions, tell) => match never {},
+        never = watch_target(&shared, questions, sender) => match never {},
         () = router.run(&shared) => (),
         // The channel carries no values, so a change is always its end.
         _ended = open.changed() => (),

@@ -37,7 +37,8 @@ impl Throttle {
     pub(crate) fn permit(
         &mut self,
         now: Instant,
-        (generation, shape): (u64, &Shape),
+        generation: u64,
+        shape: &Shape,
         want: usize,
     ) -> Result<usize, Wait> {
         if self.generation != generation {
@@ -160,8 +161,7 @@ mod tests {
         let shape = Shape { stall: Some(stall), ..Shape::default() };
         let run = |seed| {
             let mut throttle = Throttle::new(seed, begin);
-            let at =
-                |ms| throttle.permit(begin + Duration::from_millis(ms), (1, &shape), 1).is_ok();
+            let at = |ms| throttle.permit(begin + Duration::from_millis(ms), 1, &shape, 1).is_ok();
             (0..10_000).map(at).collect::<Vec<bool>>()
         };
         let passes = run(7).iter().filter(|it| **it).count();

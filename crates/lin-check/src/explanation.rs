@@ -18,9 +18,10 @@ impl Violation {
     /// Readers do not need to know the term "linearizable".
     pub fn in_words(&self) -> String {
         let clock = Clock::fitting(self.operations());
-        let told = self.origins().chain(&self.conflict).map(|(_, operation)| clock.tell(operation));
-        let told: Vec<String> = told.collect();
-        format!("{}: {}", told.join("; "), self.conclusion(&clock))
+        let text =
+            self.origins().chain(&self.conflict).map(|(_, operation)| clock.describe(operation));
+        let text: Vec<String> = text.collect();
+        format!("{}: {}", text.join("; "), self.conclusion(&clock))
     }
 
     /// The writes whose values the reads returned. The description needs them only if reads
@@ -89,16 +90,16 @@ impl Violation {
         if let Some((_, failed)) = self.failed.first()
             && self.sources.is_empty()
         {
-            let told = clock.tell(failed);
-            return Some(format!("the only write of this value failed without an effect ({told})"));
+            let text = clock.describe(failed);
+            return Some(format!("the only write of this value failed without an effect ({text})"));
         }
         if self.sources.is_empty() {
             return Some(String::from("no client wrote this value"));
         }
         let later = |operation: &Operation| Some(operation.called_ns) > reader.returned_ns;
         self.sources.iter().all(|(_, operation)| later(operation)).then(|| {
-            let told = clock.tell(&self.sources[0].1);
-            format!("the {name} returned before any client wrote this value ({told})")
+            let text = clock.describe(&self.sources[0].1);
+            format!("the {name} returned before any client wrote this value ({text})")
         })
     }
 }
@@ -162,9 +163,9 @@ impl Clock {
     }
 
     /// Describes an operation with its answer, its time, and the node that answered.
-    fn tell(&self, operation: &Operation) -> String {
+    fn describe(&self, operation: &Operation) -> String {
         let key = plain(&operation.key);
-        let mut told = format!("client {} ", operation.process.0);
+        let mut text = format!("client {} ", operation.process.0);
         let done = match (&operation.input, &operation.outcome) {
             (Input::Get, Outcome::Ok(Output::Value(Some(seen)))) => {
                 format!("read {key}={}", plain(seen))
@@ -183,9 +184,9 @@ impl Clock {
                 format!("{did} {key} from {from} to {to}")
             }
         };
-        told.push_str(&done);
-        told.push_str(&remark(&operation.outcome));
-        told + &self.when(operation)
+        text.push_str(&done);
+        text.push_str(&remark(&operation.outcome));
+        text + &self.when(operation)
     }
 
     fn when(&self, operation: &Operation) -> String {

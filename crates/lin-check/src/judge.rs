@@ -107,8 +107,8 @@ impl Judgement {
     /// The error in the servers' log indexes, if the history is linearizable although its indexes
     /// are wrong. `None` if the history has no indexes.
     pub fn wrong_hint(&self) -> Option<&Refusal> {
-        let told = |refusal: &&Refusal| !matches!(refusal, Refusal::NoIndex(_));
-        self.refusal.as_ref().filter(|_| self.verdict.is_pass()).filter(told)
+        let is_reported = |refusal: &&Refusal| !matches!(refusal, Refusal::NoIndex(_));
+        self.refusal.as_ref().filter(|_| self.verdict.is_pass()).filter(is_reported)
     }
 }
 

@@ -75,10 +75,10 @@ impl<'h> Keys<'h> {
         &self,
         op: OpId,
         operation: &'h Operation,
-        mut tell: impl FnMut(usize, Precondition<'h>),
+        mut visit: impl FnMut(usize, Precondition<'h>),
     ) {
         let Input::Range { end, .. } = &operation.input else {
-            return tell(self.of_operation(op), operation.precondition());
+            return visit(self.of_operation(op), operation.precondition());
         };
         let Some((Output::Pairs { found, complete }, _)) = operation.answer() else {
             return;
@@ -93,7 +93,7 @@ impl<'h> Keys<'h> {
         let mut pairs = found.iter().peekable();
         for key in span {
             let value = pairs.next_if(|(name, _)| name == self.names[key]);
-            tell(key, Precondition::Exactly(value.map(|(_, value)| value.as_str())));
+            visit(key, Precondition::Exactly(value.map(|(_, value)| value.as_str())));
         }
     }
 }

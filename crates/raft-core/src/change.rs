@@ -117,7 +117,7 @@ impl Node {
             let plain = active.left();
             return self.append_own(Payload::Config(plain.into()));
         }
-        self.tell_the_removed();
+        self.notify_removed();
         let (term, index) = (self.hard_state.term, self.log.last().index.next());
         self.advance_change(LogId { term, index });
         self.step_down_if_no_voter();
@@ -248,7 +248,7 @@ impl Node {
 
     /// Tells removed nodes that their removal is committed. If a message is lost, the node hears of
     /// its removal when it asks for a vote.
-    fn tell_the_removed(&mut self) {
+    fn notify_removed(&mut self) {
         let as_of = self.members.since();
         let Role::Leader(leader) = &mut self.role else { return };
         if leader.removed_peers.is_empty() {
@@ -283,7 +283,7 @@ impl Node {
     /// Tells a node that asks for a vote, and is not a member, that it was removed. Returns whether
     /// the request needs no other answer. A candidate with a later log may know a later
     /// configuration, in which it is a member again.
-    pub(crate) fn tell_if_removed(&mut self, from: NodeId, last: LogId) -> bool {
+    pub(crate) fn notify_if_removed(&mut self, from: NodeId, last: LogId) -> bool {
         let as_of = self.members.since();
         let removed = !self.members.active().is_empty()
             && !self.members.active().contains(from)

@@ -78,7 +78,7 @@ impl Node {
                 self.verify_readded_member(message)
             }
             (Some(_), None) => {
-                self.tell_stranger(message, member);
+                self.notify_stranger(message, member);
                 Err(DropReason::WrongIncarnation)
             }
             (None, None) => self.verify_new_member(message, member),
@@ -110,11 +110,11 @@ impl Node {
     /// pass without being recorded. The same is true if an initial member refuses a vote, or tells
     /// this node that it is removed or has the wrong incarnation.
     fn verify_new_member(&mut self, message: &Message, member: MemberId) -> Result<(), DropReason> {
-        let speaks = match member.since {
+        let is_member = match member.since {
             LogId::ZERO => is_from_bootstrap_member(member, message),
             _ => self.is_from_member(member, message),
         };
-        if speaks {
+        if is_member {
             self.record_incarnation(member, message.incarnation);
             return Ok(());
         }
@@ -211,7 +211,7 @@ impl Node {
 
     /// Tells the sender that another disk has its id. While this node's log is empty, the cluster has
     /// not begun. Then the node says nothing, because the sender may still be needed to begin it.
-    fn tell_stranger(&mut self, message: &Message, member: MemberId) {
+    fn notify_stranger(&mut self, message: &Message, member: MemberId) {
         let known = self.hard_state.peers.get(&member).copied();
         if let Some(known) = known.filter(|known| *known != message.incarnation)
             && self.log.last() != LogId::ZERO

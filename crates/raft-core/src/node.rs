@@ -326,7 +326,7 @@ impl Node {
             Err(reason) => return self.drop_message(from, reason),
         }
         if let Body::PreVote(request) | Body::Vote(request) = &message.body
-            && self.tell_if_removed(from, request.last)
+            && self.notify_if_removed(from, request.last)
         {
             return;
         }

@@ -83,10 +83,10 @@ struct Heard {
 impl ProcessFence {
     /// Decides about a process that begins a stream. If the result is [`Opening::Heard`], the
     /// driver must call [`ProcessFence::end`] when the stream ends.
-    pub fn begin(&mut self, speaker: Speaker, place: Place) -> Opening {
-        let free = self.process_of(speaker).is_none_or(|process| process == speaker.process);
+    pub fn begin(&mut self, peer: Speaker, place: Place) -> Opening {
+        let free = self.process_of(peer).is_none_or(|process| process == peer.process);
         if free && place == Place::Expected {
-            self.register_stream(speaker);
+            self.register_stream(peer);
             Opening::Heard
         } else {
             Opening::Ask
@@ -97,40 +97,35 @@ impl ProcessFence {
     /// process at the member's address, if a process with the member's id and incarnation answers
     /// there. If the result is [`Verdict::Heard`], the driver must call [`ProcessFence::end`] when the
     /// stream ends.
-    pub fn settle(
-        &mut self,
-        speaker: Speaker,
-        place: Place,
-        answers: Option<ProcessId>,
-    ) -> Verdict {
+    pub fn settle(&mut self, peer: Speaker, place: Place, answers: Option<ProcessId>) -> Verdict {
         // If no process answers, an unbroken stream shows that the other process is alive.
-        let present = answers.or_else(|| self.process_of(speaker));
+        let present = answers.or_else(|| self.process_of(peer));
         match (present, place) {
-            (Some(process), _) if process != speaker.process => Verdict::InUse,
+            (Some(process), _) if process != peer.process => Verdict::InUse,
             (None, Place::Elsewhere) => Verdict::Misplaced,
             (Some(_), _) | (None, Place::Expected) => {
-                self.register_stream(speaker);
+                self.register_stream(peer);
                 Verdict::Heard
             }
         }
     }
 
     /// Whether a process that was accepted still speaks for its member.
-    pub fn may_speak(&self, speaker: Speaker) -> bool {
-        self.process_of(speaker) == Some(speaker.process)
+    pub fn may_speak(&self, peer: Speaker) -> bool {
+        self.process_of(peer) == Some(peer.process)
     }
 
     /// The process that speaks for a member, given any process of the same incarnation.
-    pub fn process_of(&self, speaker: Speaker) -> Option<ProcessId> {
-        self.heard.get(&(speaker.node, speaker.incarnation)).map(|heard| heard.process)
+    pub fn process_of(&self, peer: Speaker) -> Option<ProcessId> {
+        self.heard.get(&(peer.node, peer.incarnation)).map(|heard| heard.process)
     }
 
     /// Notes that a stream of an accepted process has ended.
-    pub fn end(&mut self, speaker: Speaker) {
-        let key = (speaker.node, speaker.incarnation);
+    pub fn end(&mut self, peer: Speaker) {
+        let key = (peer.node, peer.incarnation);
         // The streams of a process that was replaced do not count any more.
         let Some(heard) = self.heard.get_mut(&key) else { return };
-        if heard.process == speaker.process {
+        if heard.process == peer.process {
             heard.streams = heard.streams.saturating_sub(1);
             if heard.streams == 0 {
                 self.heard.remove(&key);
@@ -138,10 +133,10 @@ impl ProcessFence {
         }
     }
 
-    fn register_stream(&mut self, speaker: Speaker) {
-        let new = Heard { process: speaker.process, streams: 0 };
-        let heard = self.heard.entry((speaker.node, speaker.incarnation)).or_insert(new);
-        if heard.process != speaker.process {
+    fn register_stream(&mut self, peer: Speaker) {
+        let new = Heard { process: peer.process, streams: 0 };
+        let heard = self.heard.entry((peer.node, peer.incarnation)).or_insert(new);
+        if heard.process != peer.process {
             *heard = new;
         }
         heard.streams = heard.streams.saturating_add(1);
@@ -156,7 +151,7 @@ mod tests {
         Speaker { node: NodeId(1), incarnation: Incarnation(7), process: ProcessId(number) }
     }
 
-    /// Process 2 begins a stream while the process `speaks` speaks for the member, and the process
+    /// Process 2 begins a stream while the process `active` speaks for the member, and the process
     /// `answers` answers at the member's address.
     #[test]
     fn one_process_speaks_for_a_member() {
@@ -181,20 +176,20 @@ mod tests {
             (None, Place::Elsewhere, None, Verdict::Misplaced),
             (Some(1), Place::Elsewhere, None, Verdict::InUse),
         ];
-        for (speaks, place, answers, expected) in ASKED {
-            let mut speakers = ProcessFence::default();
-            let before = speaks.map(process);
+        for (active, place, answers, expected) in ASKED {
+            let mut fence = ProcessFence::default();
+            let before = active.map(process);
             if let Some(before) = before {
-                assert_eq!(speakers.begin(before, Place::Expected), Opening::Heard);
+                assert_eq!(fence.begin(before, Place::Expected), Opening::Heard);
             }
-            let case = (speaks, place, answers);
-            assert_eq!(speakers.begin(process(2), place), Opening::Ask, "{case:?}");
-            let verdict = speakers.settle(process(2), place, answers.map(ProcessId));
+            let case = (active, place, answers);
+            assert_eq!(fence.begin(process(2), place), Opening::Ask, "{case:?}");
+            let verdict = fence.settle(process(2), place, answers.map(ProcessId));
             assert_eq!(verdict, expected, "{case:?}");
             let heard = expected == Verdict::Heard;
-            assert_eq!(speakers.may_speak(process(2)), heard, "{case:?}");
+            assert_eq!(fence.may_speak(process(2)), heard, "{case:?}");
             if let Some(before) = before.filter(|before| *before != process(2)) {
-                assert_eq!(speakers.may_speak(before), !heard, "{case:?}");
+                assert_eq!(fence.may_speak(before), !heard, "{case:?}");
             }
         }
     }
@@ -203,12 +198,12 @@ mod tests {
     /// matter.
     #[test]
     fn a_member_alone_is_heard_at_once() {
-        let mut speakers = ProcessFence::default();
+        let mut fence = ProcessFence::default();
         let other_disk = Speaker { incarnation: Incarnation(8), ..process(2) };
         let other_member = Speaker { node: NodeId(3), ..process(3) };
-        for speaker in [process(1), process(1), other_disk, other_member] {
-            assert_eq!(speakers.begin(speaker, Place::Expected), Opening::Heard);
-            assert!(speakers.may_speak(speaker));
+        for peer in [process(1), process(1), other_disk, other_member] {
+            assert_eq!(fence.begin(peer, Place::Expected), Opening::Heard);
+            assert!(fence.may_speak(peer));
         }
     }
 
@@ -216,18 +211,18 @@ mod tests {
     /// streams does not affect its successor.
     #[test]
     fn the_last_stream_ends_it() {
-        let mut speakers = ProcessFence::default();
+        let mut fence = ProcessFence::default();
         for _ in 0..2 {
-            assert_eq!(speakers.begin(process(1), Place::Expected), Opening::Heard);
+            assert_eq!(fence.begin(process(1), Place::Expected), Opening::Heard);
         }
-        speakers.end(process(1));
-        assert_eq!(speakers.begin(process(2), Place::Expected), Opening::Ask);
+        fence.end(process(1));
+        assert_eq!(fence.begin(process(2), Place::Expected), Opening::Ask);
         let answers = Some(ProcessId(2));
-        assert_eq!(speakers.settle(process(2), Place::Expected, answers), Verdict::Heard);
-        speakers.end(process(1));
-        assert!(speakers.may_speak(process(2)));
-        speakers.end(process(2));
-        assert!(!speakers.may_speak(process(2)));
-        assert_eq!(speakers.begin(process(3), Place::Expected), Opening::Heard);
+        assert_eq!(fence.settle(process(2), Place::Expected, answers), Verdict::Heard);
+        fence.end(process(1));
+        assert!(fence.may_speak(process(2)));
+        fence.end(process(2));
+        assert!(!fence.may_speak(process(2)));
+        assert_eq!(fence.begin(process(3), Place::Expected), Opening::Heard);
     }
 }

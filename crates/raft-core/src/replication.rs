@@ -119,8 +119,9 @@ impl Node {
             self.log.slice(next, self.config.append_bytes_max, self.config.append_entries_max);
         // A peer that learns of new members needs their incarnations to recognise them. This
         // includes a new member that learns of itself.
-        let tell = looking || entries.iter().any(|it| matches!(it.payload, Payload::Config(_)));
-        let met = if tell { self.known_incarnations() } else { BTreeMap::new() };
+        let sends_incarnations =
+            looking || entries.iter().any(|it| matches!(it.payload, Payload::Config(_)));
+        let met = if sends_incarnations { self.known_incarnations() } else { BTreeMap::new() };
         let sent = entries.last().map_or(prev.index, |entry| entry.id.index);
         self.note_sent(to, sent);
         self.send(to, Body::Append(Append { prev, entries, commit: self.commit, met }));
@@ -259,9 +260,9 @@ impl Node {
         leader.round = leader.round.saturating_add(1);
         leader.heartbeat_due = due;
         let round = leader.round;
-        let told = |peer: &Peer| peer.matched.min(commit);
+        let commit_for = |peer: &Peer| peer.matched.min(commit);
         let beats: Vec<(NodeId, Index)> =
-            leader.peers.iter().map(|(id, peer)| (id, told(peer))).collect();
+            leader.peers.iter().map(|(id, peer)| (id, commit_for(peer))).collect();
         for (to, commit) in beats {
             let met = self.known_incarnations();
             self.send(to, Body::Heartbeat(Heartbeat { round, commit, met }));

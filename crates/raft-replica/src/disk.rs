@@ -513,8 +513,11 @@ mod tests {
         for path in [link.clone(), link.join("deeper")] {
             let error = create_dir_all(&RealDisk, &path).unwrap_err();
             assert_eq!(error.path, link);
-            let said = error.source.to_string();
-            assert!(said.starts_with("it is a link to /mnt/not-mounted, which is not"), "{said}");
+            let message = error.source.to_string();
+            assert!(
+                message.starts_with("it is a link to /mnt/not-mounted, which is not"),
+                "{message}"
+            );
         }
     }
 }

@@ -118,15 +118,17 @@ pub fn force_new_cluster<S: StateMachine>(
         return Err(ForceNewClusterError::Nothing { dir: from.into() });
     }
     let term = old.log.hard_state.term;
-    found_cluster(state, (disk, into), (node, new), term)
+    found_cluster(state, disk, into, node, new, term)
 }
 
 /// Creates the data directory `into` of a new cluster with this state, whose only member is `node`.
 /// The terms of the new cluster are later than `term`.
 pub(crate) fn found_cluster<S: StateMachine>(
     mut state: State<S>,
-    (disk, into): (&Arc<dyn Disk>, &Path),
-    (node, new): (NodeId, NewCluster),
+    disk: &Arc<dyn Disk>,
+    into: &Path,
+    node: NodeId,
+    new: NewCluster,
     term: Term,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // With the id of the old cluster, old clients and nodes would accept the new cluster as their
@@ -140,7 +142,7 @@ pub(crate) fn found_cluster<S: StateMachine>(
     let membership = Membership { seats: [(node, member)].into(), ..Membership::of_voters([node]) };
     let term = term.max(state.applied.term);
     let hard_state = HardState { term, vote: None, peers };
-    write_new(disk, into, (node, new), |store, wal| {
+    write_new(disk, into, node, new, |store, wal| {
         let image = state.image();
         let meta = store.write(state.applied, &membership, |sink| image.write_to(sink))?;
         take_over(wal, meta, hard_state)
@@ -172,7 +174,8 @@ fn read_old(disk: &Arc<dyn Disk>, from: &Path) -> Result<Inspection, ForceNewClu
 fn write_new(
     disk: &Arc<dyn Disk>,
     into: &Path,
-    (node, new): (NodeId, NewCluster),
+    node: NodeId,
+    new: NewCluster,
     fill: impl FnOnce(&mut SnapshotStore, &mut Wal) -> Result<(), StorageError>,
 ) -> Result<(), ForceNewClusterError> {
     match disk.list(into) {

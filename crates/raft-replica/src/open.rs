@@ -199,7 +199,7 @@ pub fn open_at_level<S: StateMachine>(
         session_ttl_ms: options.session_ttl_ms,
         check: CheckPolicy { entries: options.check_entries, distrust: options.distrust },
     };
-    let replica = Replica::new(node, state, policy, (founded_at, random));
+    let replica = Replica::new(node, state, policy, founded_at, random);
     Ok(Opened { replica, wal, snapshots, lock, report })
 }
 

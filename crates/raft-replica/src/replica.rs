@@ -141,7 +141,8 @@ impl<S: StateMachine> Replica<S> {
         node: Recorded<RecordSink>,
         mut state: State<S>,
         policy: Policy,
-        (founded_at, random): (u32, Random),
+        founded_at: u32,
+        random: Random,
     ) -> Self {
         state.checks = Checks::new(policy.check.clone());
         state.checks.restart(state.applied, state.fingerprint());

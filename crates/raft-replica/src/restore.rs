@@ -88,7 +88,7 @@ pub fn restore_backup<S: StateMachine>(
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
-    Ok(found_cluster(state, (disk, into), (node, new), meta.last.term)?)
+    Ok(found_cluster(state, disk, into, node, new, meta.last.term)?)
 }
 
 fn read<S: StateMachine>(

@@ -12,7 +12,7 @@ use raft_core::Index;
 /// position among the `members`. The distance is `policy` if the last snapshot was at a place of
 /// this member. After the first start or after a snapshot from a leader it may be shorter, until
 /// the member has reached a place of its own.
-pub(crate) fn distance(policy: u64, last: Index, (rank, members): (u64, u64)) -> u64 {
+pub(crate) fn distance(policy: u64, last: Index, rank: u64, members: u64) -> u64 {
     if members <= 1 {
         return policy;
     }
@@ -46,7 +46,7 @@ mod tests {
 
     /// The places of the snapshots of a member whose last snapshot was at `start`.
     fn places(policy: u64, rank: u64, members: u64, start: u64) -> Vec<u64> {
-        let next = |last: &u64| Some(last + distance(policy, Index(*last), (rank, members)));
+        let next = |last: &u64| Some(last + distance(policy, Index(*last), rank, members));
         std::iter::successors(Some(start), next).skip(1).take(50).collect()
     }
 
@@ -83,8 +83,8 @@ mod tests {
     /// The functions also work with the smallest and the largest policy.
     #[test]
     fn extremes() {
-        assert_eq!(distance(1, Index(7), (2, 3)), 1);
-        assert_eq!(distance(u64::MAX, Index(7), (0, 3)), u64::MAX);
+        assert_eq!(distance(1, Index(7), 2, 3), 1);
+        assert_eq!(distance(u64::MAX, Index(7), 0, 3), u64::MAX);
         assert_eq!(distance_in_bytes(u64::MAX, 1, 1), u64::MAX);
         assert_eq!(distance_in_bytes(800, 250, 1000), 500);
         assert_eq!(distance_in_bytes(800, 1000, 1000), 800);

@@ -193,7 +193,7 @@ impl Wal {
         };
         let mut frame = vec![0; FRAME_HEADER];
         record::put_head(&mut frame, &LogMetadata::default());
-        begin_segment(disk, &dir, spare, &header, (&mut frame, 1)).map(drop)
+        begin_segment(disk, &dir, spare, &header, &mut frame, 1).map(drop)
     }
 
     /// Opens the log in the data directory `root`. Reads and checks all segments, removes an
@@ -415,7 +415,7 @@ impl Wal {
             previous_end: old.end,
             previous_check: old.check,
         };
-        let new = begin_segment(&*self.disk, &self.dir, spare, &header, (&mut frame, records + 1))?;
+        let new = begin_segment(&*self.disk, &self.dir, spare, &header, &mut frame, records + 1)?;
         let old = std::mem::replace(&mut self.active, new);
         // A node that writes hundreds of megabytes a second would otherwise fill the page cache, and
         // then wait for the system to find free pages.

@@ -80,10 +80,13 @@ pub(crate) fn poll_data(
     Poll::Ready(piece)
 }
 
-/// Sends a body as fast as the peer reads it. With `room`, each chunk needs memory from there. If
+/// Sends a body as fast as the peer reads it. With `response_budget`, each chunk needs memory from there. If
 /// there is not enough, the call ends with an error.
-pub(crate) async fn pump<B>(body: B, stream: &mut SendStream<Bytes>, room: Option<&ResponseBudget>)
-where
+pub(crate) async fn pump<B>(
+    body: B,
+    stream: &mut SendStream<Bytes>,
+    response_budget: Option<&ResponseBudget>,
+) where
     B: Body<Data = Bytes>,
 {
     let mut body = pin!(body);
@@ -97,7 +100,7 @@ where
         match next.map(|frame| frame.map(Frame::into_data)) {
             None => return drop(stream.send_data(Bytes::new(), true)),
             Some(Ok(Ok(data))) => {
-                let Some(data) = placed(data, room) else {
+                let Some(data) = reserved(data, response_budget) else {
                     let full = "the client has not read its earlier responses";
                     let trailers = frame::end(Err(Status::resource_exhausted(full)));
                     return drop(stream.send_trailers(trailers));
@@ -116,9 +119,11 @@ where
 }
 
 /// Reserves memory for a chunk if it needs any. Returns `None` if there is not enough.
-fn placed(data: Bytes, room: Option<&ResponseBudget>) -> Option<Bytes> {
-    match room.filter(|_| Reservation::is_needed(data.len())) {
-        Some(room) => room.try_take(data.len()).map(|place| place.hold(data)),
+fn reserved(data: Bytes, response_budget: Option<&ResponseBudget>) -> Option<Bytes> {
+    match response_budget.filter(|_| Reservation::is_needed(data.len())) {
+        Some(response_budget) => {
+            response_budget.try_take(data.len()).map(|reservation| reservation.hold(data))
+        }
         None => Some(data),
     }
 }
@@ -139,14 +144,14 @@ pub(crate) fn poll_send(
 ) -> Poll<Result<(), Disconnected>> {
     while !data.is_empty() {
         stream.reserve_capacity(data.len());
-        let room = stream.capacity().min(data.len());
-        if room == 0 {
+        let count = stream.capacity().min(data.len());
+        if count == 0 {
             match ready!(stream.poll_capacity(context)) {
                 Some(Ok(_)) => continue,
                 Some(Err(_)) | None => return Poll::Ready(Err(Disconnected)),
             }
         }
-        if stream.send_data(data.split_to(room), false).is_err() {
+        if stream.send_data(data.split_to(count), false).is_err() {
             return Poll::Ready(Err(Disconnected));
         }
     }

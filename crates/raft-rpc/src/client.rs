@@ -105,7 +105,7 @@ impl Channel {
     where
         T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
-        Self::begin(socket, (Scheme::HTTP, authority), options).await
+        Self::begin(socket, Scheme::HTTP, authority, options).await
     }
 
     /// Like [`Channel::open`], on a TLS connection.
@@ -117,12 +117,13 @@ impl Channel {
     where
         T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
-        Self::begin(socket, (Scheme::HTTPS, authority), options).await
+        Self::begin(socket, Scheme::HTTPS, authority, options).await
     }
 
     async fn begin<T>(
         socket: T,
-        (scheme, authority): (Scheme, Authority),
+        scheme: Scheme,
+        authority: Authority,
         options: Options,
     ) -> Result<Self, h2::Error>
     where
@@ -142,7 +143,7 @@ impl Channel {
         let silent = Arc::new(AtomicBool::new(false));
         let pinger = connection.ping_pong().map(|pings| Pinger::new(pings, options.keepalive));
         let mut tasks = JoinSet::new();
-        tasks.spawn(drive((connection, socket), pinger, Arc::clone(&silent)));
+        tasks.spawn(drive(connection, socket, pinger, Arc::clone(&silent)));
         let shared = Arc::new(Shared { silent, tasks: Mutex::new(tasks) });
         Ok(Self { requests, scheme, authority, shared })
     }
@@ -199,8 +200,8 @@ impl Channel {
     ) -> Result<BidiStream, Status> {
         let mut requests = self.ready().await?;
         let sent = requests.send_request(self.request(path), false);
-        let call = sent.map_err(|error| self.lost(error))?;
-        Ok(BidiStream::calling(self.clone(), call, bytes_max))
+        let (answer, outward) = sent.map_err(|error| self.lost(error))?;
+        Ok(BidiStream::calling(self.clone(), answer, outward, bytes_max))
     }
 
     /// Returns the headers of a call.
@@ -291,7 +292,8 @@ impl tower::Service<Request<tonic::body::Body>> for Channel {
 
 /// Reads and writes until the connection ends or the server does not answer a ping.
 async fn drive<T>(
-    (mut connection, socket): (h2::client::Connection<BatchingSocket<T>, Bytes>, BatchingSocket<T>),
+    mut connection: h2::client::Connection<BatchingSocket<T>, Bytes>,
+    socket: BatchingSocket<T>,
     mut pinger: Option<Pinger>,
     silent: Arc<AtomicBool>,
 ) where

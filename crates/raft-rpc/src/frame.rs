@@ -149,8 +149,8 @@ impl StreamDecoder {
 fn begun(first: &[u8], more: usize) -> BytesMut {
     let length = first.get(1..PREFIX).map_or(0, |mut length| length.get_u32() as usize);
     let arrived = first.len() + more;
-    let room = (PREFIX + length).clamp(arrived, 4 * arrived);
-    let mut buffer = BytesMut::with_capacity(room);
+    let capacity = (PREFIX + length).clamp(arrived, 4 * arrived);
+    let mut buffer = BytesMut::with_capacity(capacity);
     buffer.extend_from_slice(first);
     buffer
 }

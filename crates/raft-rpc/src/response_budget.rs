@@ -82,7 +82,7 @@ impl ResponseBudget {
     fn costs(&self, bytes: usize) -> [u32; 2] {
         let bytes = if Reservation::is_needed(bytes) { bytes } else { 0 };
         let cost =
-            |max: usize| u32::try_from(bytes.min(max)).expect("the room has less than 4 GiB");
+            |max: usize| u32::try_from(bytes.min(max)).expect("the budget has less than 4 GiB");
         [cost(self.all_max / CONNECTIONS), cost(self.all_max)]
     }
 }
@@ -104,13 +104,13 @@ impl Reservation {
 
     /// Returns the same bytes, which keep the memory reserved until their last part is dropped.
     pub(crate) fn hold(self, bytes: Bytes) -> Bytes {
-        Bytes::from_owner(Held { bytes, _place: self })
+        Bytes::from_owner(Held { bytes, _reservation: self })
     }
 }
 
 struct Held {
     bytes: Bytes,
-    _place: Reservation,
+    _reservation: Reservation,
 }
 
 impl AsRef<[u8]> for Held {
@@ -128,16 +128,16 @@ mod tests {
     /// A connection cannot use all the memory, and frees its memory when the last byte is sent.
     #[test]
     fn there_is_room_for_each_and_for_all() {
-        let rooms = ResponseBudgets::new(800_000);
-        let (one, other) = (rooms.connection(), rooms.connection());
-        let place = one.try_take(60_000).unwrap();
-        assert!(place.fits(60_000) && !place.fits(60_001));
+        let response_budgets = ResponseBudgets::new(800_000);
+        let (one, other) = (response_budgets.connection(), response_budgets.connection());
+        let reservation = one.try_take(60_000).unwrap();
+        assert!(reservation.fits(60_000) && !reservation.fits(60_001));
         assert!(one.try_take(60_000).is_none());
         assert!(one.try_take(SMALL_MAX).is_some(), "small ones always fit");
         let second = other.try_take(60_000);
         assert!(second.is_some());
 
-        let mut bytes = place.hold(Bytes::from(vec![7; 60_000]));
+        let mut bytes = reservation.hold(Bytes::from(vec![7; 60_000]));
         let part = bytes.split_to(10);
         drop(bytes);
         assert!(one.take(60_000).now_or_never().is_none());
@@ -146,9 +146,10 @@ mod tests {
 
         let whole = one.try_take(200_000).unwrap();
         assert!(one.try_take(SMALL_MAX + 1).is_none(), "it takes all that the connection has");
-        let connections: Vec<_> = (0..9).map(|_| rooms.connection()).collect();
-        let places = connections.iter().filter_map(|room| room.try_take(100_000));
-        assert_eq!(places.collect::<Vec<_>>().len(), 5, "the rest is taken");
+        let connections: Vec<_> = (0..9).map(|_| response_budgets.connection()).collect();
+        let reservations =
+            connections.iter().filter_map(|response_budget| response_budget.try_take(100_000));
+        assert_eq!(reservations.collect::<Vec<_>>().len(), 5, "the rest is taken");
         drop((whole, second));
     }
 }

@@ -141,7 +141,7 @@ pub struct Options {
 /// `stop`, the server accepts no new connections, and returns when the open calls are answered.
 pub async fn serve<I, T, D>(
     incoming: I,
-    (desks, routes): (impl Fn(&T) -> D, Routes),
+    (handlers, routes): (impl Fn(&T) -> D, Routes),
     options: Options,
     stop: impl Future<Output = ()>,
 ) where
@@ -149,7 +149,7 @@ pub async fn serve<I, T, D>(
     T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     D: Handler,
 {
-    serve_with_renewals(incoming, (desks, routes), options, (stop, pending())).await;
+    serve_with_renewals(incoming, (handlers, routes), options, (stop, pending())).await;
 }
 
 /// Like [`serve`]. At each item of `renewals`, the server asks the clients of all open connections to
@@ -157,7 +157,7 @@ pub async fn serve<I, T, D>(
 /// answered first.
 pub async fn serve_with_renewals<I, T, D>(
     incoming: I,
-    (desks, routes): (impl Fn(&T) -> D, Routes),
+    (handlers, routes): (impl Fn(&T) -> D, Routes),
     options: Options,
     (stop, renewals): (impl Future<Output = ()>, impl Stream<Item = ()>),
 ) where
@@ -169,38 +169,36 @@ pub async fn serve_with_renewals<I, T, D>(
     let mut incoming = pin!(incoming);
     let mut stop = pin!(stop);
     let mut connections = JoinSet::new();
-    let mut lines: Vec<(Id, Arc<CompletionQueue<D::Ended>>)> = Vec::new();
+    let mut queues: Vec<(Id, Arc<CompletionQueue<D::Ended>>)> = Vec::new();
     let mut stopping = false;
     let budget = Budget::new(options.unfinished_bytes_max);
-    let rooms = ResponseBudgets::new(options.unfinished_bytes_max);
+    let response_budgets = ResponseBudgets::new(options.unfinished_bytes_max);
     while !stopping || !connections.is_empty() {
         tokio::select! {
             () = &mut stop, if !stopping => {
                 stopping = true;
-                for (_, line) in &lines {
-                    line.leave();
+                for (_, queue) in &queues {
+                    queue.leave();
                 }
             }
             Some(()) = renewals.next(), if !stopping => {
-                for (_, line) in &lines {
-                    line.leave();
+                for (_, queue) in &queues {
+                    queue.leave();
                 }
             }
             Some(ended) = connections.join_next_with_id() => {
                 let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
-                lines.retain(|(other, _)| *other != id);
+                queues.retain(|(other, _)| *other != id);
             }
             next = poll_fn(|context| incoming.as_mut().poll_next(context)), if !stopping => {
                 match next {
                     Some(Ok(socket)) => {
-                        let line = Arc::new(CompletionQueue::default());
-                        let handler = desks(&socket);
+                        let queue = Arc::new(CompletionQueue::default());
+                        let handler = handlers(&socket);
                         let revocation = handler.revocation();
-                        let ends = (handler, routes.clone());
-                        let limits = (options, budget.clone(), rooms.connection());
-                        let connection = Connection::serve(socket, ends, limits, Arc::clone(&line));
-                        let connection = until_revoked(connection, revocation, Arc::clone(&line));
-                        lines.push((connections.spawn(connection).id(), line));
+                        let connection = Connection::serve(socket, handler, routes.clone(), options, budget.clone(), response_budgets.connection(), Arc::clone(&queue));
+                        let connection = until_revoked(connection, revocation, Arc::clone(&queue));
+                        queues.push((connections.spawn(connection).id(), queue));
                     }
                     Some(Err(_)) => (), // The error concerns a single connection, which was not established.
                     None => stopping = true,

@@ -83,7 +83,8 @@ impl StreamHandler {
 impl BidiStream {
     pub(crate) fn calling(
         channel: Channel,
-        (answer, outward): (ResponseFuture, SendStream<Bytes>),
+        answer: ResponseFuture,
+        outward: SendStream<Bytes>,
         bytes_max: usize,
     ) -> Self {
         Self::new(Inward::Head(answer), outward, bytes_max, Some(channel))
@@ -92,7 +93,8 @@ impl BidiStream {
     pub(crate) fn serving(
         body: RecvStream,
         outward: SendStream<Bytes>,
-        (bytes_max, share): (usize, Share),
+        bytes_max: usize,
+        share: Share,
         caller: Caller,
     ) -> Self {
         let pieces = StreamDecoder::new(share, caller.is_gzip);

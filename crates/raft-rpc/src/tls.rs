@@ -3,9 +3,9 @@
 //! A certificate contains DNS names that identify a process, and no addresses. So a proxy, a new
 //! address or a changed DNS entry needs no new certificate.
 
+mod messages;
 #[doc(hidden)]
 pub mod pem;
-mod words;
 
 use std::error::Error;
 use std::fmt;
@@ -28,9 +28,9 @@ use rustls::{
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, ReadBuf};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-use self::pem::Blocks;
 #[doc(hidden)]
-pub use self::words::of_names as lacks_name;
+pub use self::messages::of_names as lacks_name;
+use self::pem::Blocks;
 use crate::read_ahead::ReadAhead;
 
 /// The protocol that both ends announce in the handshake.
@@ -112,7 +112,7 @@ impl Credentials {
                 let why = "the file has no certificate of an authority, so this process would trust no node";
                 return Err(CredentialsError::Authorities(why.to_owned()));
             }
-            Err(error) => Some(words::of_handshake(&error).cause().into()),
+            Err(error) => Some(messages::of_handshake(&error).cause().into()),
         };
         let mut server = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])
@@ -288,7 +288,7 @@ impl Parts {
 
 fn dns_names(certificate: &CertificateDer<'_>) -> Result<Vec<String>, String> {
     let parsed = webpki::EndEntityCert::try_from(certificate);
-    let parsed = parsed.map_err(|error| words::of_path_error(&error))?;
+    let parsed = parsed.map_err(|error| messages::of_path_error(&error))?;
     Ok(parsed.valid_dns_names().map(str::to_ascii_lowercase).collect())
 }
 
@@ -398,7 +398,7 @@ pub enum TlsError {
 impl From<io::Error> for TlsError {
     fn from(error: io::Error) -> Self {
         let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
-        cause.map(words::of_handshake).unwrap_or(Self::Lost(error))
+        cause.map(messages::of_handshake).unwrap_or(Self::Lost(error))
     }
 }
 

@@ -171,8 +171,8 @@
     - script replication/idle_followers_learn_the_commit
   places:
     - file: crates/raft-core/src/replication.rs
-      find: 'let told = |peer: &Peer| peer.matched.min(commit);'
-      replace: 'let told = |_: &Peer| commit;'
+      find: 'let commit_for = |peer: &Peer| peer.matched.min(commit);'
+      replace: 'let commit_for = |_: &Peer| commit;'
 
 - name: a new leader appends no entry
   found_by:

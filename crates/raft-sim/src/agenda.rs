@@ -7,6 +7,7 @@ use raft_core::{Body, Entry, Message, NodeId, Payload, Token, VoteReply};
 use raft_replica::{Outcome, SnapshotDone};
 
 use crate::client::Ask;
+pub use crate::invariants::Life;
 use crate::invariants::{Violation, Witness};
 use crate::machine::SimStore;
 use crate::network::{Network, Path};
@@ -72,9 +73,6 @@ pub enum Party {
     /// in spite of them.
     Copies,
 }
-
-/// Counts the starts of a node. An event for an earlier process never reaches a later process.
-pub type Life = u64;
 
 /// An input of a replica.
 pub enum Arrival {
@@ -146,10 +144,10 @@ impl Env {
         }
     }
 
-    /// Lets `heir` watch the cluster from now on. The previous witness watches the remaining
+    /// Lets `successor` watch the cluster from now on. The previous witness watches the remaining
     /// processes of the former cluster.
-    pub fn succeed(&mut self, heir: Witness) {
-        let mut former = std::mem::replace(&mut self.witness, heir);
+    pub fn succeed(&mut self, successor: Witness) {
+        let mut former = std::mem::replace(&mut self.witness, successor);
         std::mem::swap(&mut self.witness.trace, &mut former.trace);
         std::mem::swap(&mut self.witness.sometimes, &mut former.sometimes);
         self.others.insert(Party::Former, former);

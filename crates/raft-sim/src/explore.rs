@@ -249,7 +249,7 @@ pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
         return Vec::new();
     }
     let way = search.way_to(number);
-    trace::tell(&mut search, &way)
+    trace::describe(&mut search, &way)
 }
 
 /// Explores everything within the bounds, or up to the first violation. It calls `progress` now and
@@ -277,7 +277,7 @@ pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploratio
             if let Err((action, found)) = search.expand(&waiting) {
                 let mut way = search.way_to(waiting.number);
                 way.push(action);
-                violation = Some((found, trace::tell(&mut search, &way)));
+                violation = Some((found, trace::describe(&mut search, &way)));
                 complete = false;
                 break 'search;
             }

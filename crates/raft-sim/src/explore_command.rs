@@ -108,7 +108,7 @@ impl Explore {
                 drop(writeln!(out, "{}", line(progress)));
             }
         });
-        self.tell(&report, &mut out)
+        self.print(&report, &mut out)
     }
 
     fn bounds(&self) -> Bounds {
@@ -129,7 +129,7 @@ impl Explore {
         }
     }
 
-    fn tell(&self, report: &Exploration, out: &mut impl io::Write) -> io::Result<u8> {
+    fn print(&self, report: &Exploration, out: &mut impl io::Write) -> io::Result<u8> {
         writeln!(
             out,
             "{} states and {} steps in {:.1} s, {} states per second; longest path {} steps",

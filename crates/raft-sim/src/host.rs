@@ -294,7 +294,7 @@ impl Host {
         env.witness.pending.ended(self.id);
         env.witness.trace.note(env.now_us, format_args!("{} stops: {how:?}", self.id));
         if how == End::Kill {
-            self.tell_peers(env);
+            self.notify_peers(env);
         }
         match how {
             End::Kill => env.witness.sometimes.hit(Mark::Killed),
@@ -311,7 +311,7 @@ impl Host {
     /// Tells the other nodes that the process has ended. The operating system closes its
     /// connections and refuses new connections, so the other nodes notice it soon, unless the
     /// network is cut. A machine without power sends nothing.
-    fn tell_peers(&mut self, env: &mut Env) {
+    fn notify_peers(&mut self, env: &mut Env) {
         if self.party == Party::Copies {
             return; // The original process still answers at the member's address.
         }

@@ -27,7 +27,6 @@ use std::fmt;
 use raft_core::{Index, LogId, Message, Node, NodeId, Payload, Term, Token};
 use raft_replica::{Answer, OpenReport, Replica};
 
-use crate::agenda::Life;
 use crate::machine::SimStore;
 use crate::scenario::{Sabotage, Scenario};
 use crate::sometimes::{Mark, Sometimes};
@@ -38,6 +37,9 @@ pub use ledger::RecoveredState as Heritage;
 pub(crate) use ledger::checksum;
 pub use ledger::{Committed, DiskModel, Ledger, RecoveredState, has_quorum};
 pub use one_outcome::Pending;
+
+/// Counts the starts of a node. An event for an earlier process never reaches a later process.
+pub type Life = u64;
 
 /// A broken invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]

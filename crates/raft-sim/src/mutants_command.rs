@@ -151,8 +151,8 @@ impl Mutants {
     fn simulate(&self, copy: &Copy, bug: Option<&str>, seeds: u64) -> io::Result<Option<Kill>> {
         let mut command = copy.simulator(bug);
         command.args(["--first", "--from", &self.from.to_string(), "--count", &seeds.to_string()]);
-        let said = output(&mut command, &[0, VIOLATED])?.1;
-        Ok(said.split_once('\n').and_then(|(first, what)| {
+        let printed = output(&mut command, &[0, VIOLATED])?.1;
+        Ok(printed.split_once('\n').and_then(|(first, what)| {
             let (seed, property) = first.strip_prefix("seed ")?.split_once(": ")?;
             let what = what.trim_end().to_owned();
             Some(Kill { property: property.to_owned(), seed: seed.parse().ok()?, what })
@@ -177,8 +177,8 @@ fn output(command: &mut Command, codes: &[u8]) -> io::Result<(u8, String)> {
     let output = command.output()?;
     let code = output.status.code().and_then(|code| u8::try_from(code).ok());
     let Some(code) = code.filter(|code| codes.contains(code)) else {
-        let said = String::from_utf8_lossy(&output.stderr);
-        return Err(io::Error::other(format!("{command:?}: {}: {said}", output.status)));
+        let printed = String::from_utf8_lossy(&output.stderr);
+        return Err(io::Error::other(format!("{command:?}: {}: {printed}", output.status)));
     };
     Ok((code, String::from_utf8_lossy(&output.stdout).into_owned()))
 }

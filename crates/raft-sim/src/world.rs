@@ -160,7 +160,7 @@ impl World {
                 Ok(())
             }),
             Event::Wake(id, life) => {
-                self.tell_reachability(id);
+                self.report_reachability(id);
                 self.of_life(id, life, Host::wake)
             }
             Event::Write(id, life) => self.of_life(id, life, Host::write),
@@ -228,7 +228,7 @@ impl World {
                 self.on_upgrade(&outcome);
                 Ok(())
             }
-            Some(Asker::Client(client, step)) => self.tell(client, step, (party, token), outcome),
+            Some(Asker::Client(client, step)) => self.reply(client, step, party, token, outcome),
         }
     }
 
@@ -289,15 +289,16 @@ impl World {
     }
 
     /// Gives a client the reply to the request that it sent in this step.
-    fn tell(
+    fn reply(
         &mut self,
         client: usize,
         step: u64,
-        (party, token): (Party, Token),
+        party: Party,
+        token: Token,
         outcome: Outcome,
     ) -> Result<(), Violation> {
         if party == Party::Cluster {
-            self.check_told(token, &outcome)?;
+            self.check_reply(token, &outcome)?;
         }
         if self.clients[client].step == step {
             // Data that the former cluster committed may be lost.

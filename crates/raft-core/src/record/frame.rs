@@ -17,7 +17,7 @@ pub(super) const KEEP: u8 = 5;
 const HEAD: usize = 16;
 
 /// The data at a position of a recording.
-pub(super) enum Found {
+pub(super) enum NextFrame {
     /// A frame, and its whole length with the head.
     Frame { kind: u8, body: Bytes, len: usize },
     /// The beginning of a frame, as far as the available bytes show.
@@ -47,21 +47,21 @@ pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&m
 }
 
 /// Reads the frame at the beginning of `bytes`.
-pub(super) fn take(bytes: &[u8], number: u64) -> Found {
+pub(super) fn take(bytes: &[u8], number: u64) -> NextFrame {
     let mut head = bytes;
     let (Ok(len), Ok(inverse), Ok(sum)) =
         (head.try_get_u32_le(), head.try_get_u32_le(), head.try_get_u64_le())
     else {
-        return Found::Part;
+        return NextFrame::Part;
     };
     let claimed = usize::try_from(len).ok().filter(|_| len == !inverse && len != 0);
-    let Some(claimed) = claimed else { return Found::Bad { len: None } };
+    let Some(claimed) = claimed else { return NextFrame::Bad { len: None } };
     let len = HEAD.saturating_add(claimed);
     let Some((&kind, body)) = bytes.get(HEAD..len).and_then(<[u8]>::split_first) else {
-        return Found::Part;
+        return NextFrame::Part;
     };
     if hash(number, head.get(..claimed).unwrap_or_default()) != sum {
-        return Found::Bad { len: Some(len) };
+        return NextFrame::Bad { len: Some(len) };
     }
-    Found::Frame { kind, body: Bytes::copy_from_slice(body), len }
+    NextFrame::Frame { kind, body: Bytes::copy_from_slice(body), len }
 }

@@ -8,7 +8,7 @@ use bytes::{Buf as _, Bytes};
 
 use super::FORMAT;
 use super::digest::Digest;
-use super::frame::{self, Found};
+use super::frame::{self, NextFrame};
 use crate::codec::{take_config, take_input, take_restored};
 use crate::effects::Effects;
 use crate::error::RestoreError;
@@ -159,14 +159,14 @@ impl Player {
         let mut rest = pending.as_slice();
         loop {
             match frame::take(rest, self.frames) {
-                Found::Frame { kind, body, len } => {
+                NextFrame::Frame { kind, body, len } => {
                     self.play(kind, body, watch)?;
                     self.frames = self.frames.wrapping_add(1);
                     self.offset = self.offset.saturating_add(long(len));
                     rest = rest.get(len..).unwrap_or_default();
                 }
-                Found::Part => break,
-                Found::Bad { len } => {
+                NextFrame::Part => break,
+                NextFrame::Bad { len } => {
                     let mut bad = Bad { claimed: len.map(long), bytes: 0, used: 0 };
                     bad.add(rest);
                     self.bad = Some(bad);

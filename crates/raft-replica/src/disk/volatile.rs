@@ -88,7 +88,7 @@ struct Shared {
     below: Arc<dyn Disk>,
     /// Paths outside this directory use the disk below directly.
     root: PathBuf,
-    trouble: Arc<dyn FaultInjector>,
+    injector: Arc<dyn FaultInjector>,
     /// The lock order: this lock is taken before the lock on the bytes of any file.
     names: Mutex<Names>,
     unsynced: Gauge,
@@ -105,11 +105,11 @@ struct Gauge {
 struct Inode {
     disk: Arc<Shared>,
     bytes: Mutex<Bytes>,
-    place: Mutex<Place>,
+    location: Mutex<FileLocation>,
 }
 
 /// The location of a file.
-struct Place {
+struct FileLocation {
     /// Path of the file on the disk below.
     home: PathBuf,
     /// Whether `home` is a temporary name that this disk chose.
@@ -126,9 +126,9 @@ const NO_SPACE: i32 = 28;
 
 impl VolatileDisk {
     /// Creates a disk on top of `below`, with faults for everything in `root`.
-    pub fn new(below: Arc<dyn Disk>, root: &Path, trouble: Arc<dyn FaultInjector>) -> Self {
+    pub fn new(below: Arc<dyn Disk>, root: &Path, injector: Arc<dyn FaultInjector>) -> Self {
         let (names, unsynced) = (Mutex::default(), Gauge::default());
-        Self(Arc::new(Shared { below, root: root.to_owned(), trouble, names, unsynced }))
+        Self(Arc::new(Shared { below, root: root.to_owned(), injector, names, unsynced }))
     }
 
     /// The amount of data that a power loss would destroy now.
@@ -146,12 +146,12 @@ impl Shared {
         guard(&self.names)
     }
 
-    fn tell(&self) {
-        self.trouble.told(self.unsynced.now());
+    fn report_unsynced(&self) {
+        self.injector.told(self.unsynced.now());
     }
 
     fn room(&self) -> io::Result<()> {
-        if self.trouble.has_room() { Ok(()) } else { Err(io::Error::from_raw_os_error(NO_SPACE)) }
+        if self.injector.has_room() { Ok(()) } else { Err(io::Error::from_raw_os_error(NO_SPACE)) }
     }
 }
 
@@ -166,12 +166,12 @@ impl Gauge {
 
 impl Inode {
     fn home(&self) -> PathBuf {
-        guard(&self.place).home.clone()
+        guard(&self.location).home.clone()
     }
 
     fn moved(&self, home: PathBuf) {
-        let mut place = guard(&self.place);
-        (place.home, place.nameless) = (home, false);
+        let mut location = guard(&self.location);
+        (location.home, location.nameless) = (home, false);
     }
 
     /// Runs `work` on the content, and updates the count of unsynced bytes.
@@ -184,7 +184,7 @@ impl Inode {
         let gauge = &self.disk.unsynced.bytes;
         gauge.fetch_add(after, Ordering::Relaxed);
         gauge.fetch_sub(before, Ordering::Relaxed);
-        self.disk.tell();
+        self.disk.report_unsynced();
         done
     }
 }
@@ -193,11 +193,11 @@ impl Drop for Inode {
     fn drop(&mut self) {
         let left = guard(&self.bytes).unsynced();
         self.disk.unsynced.bytes.fetch_sub(left, Ordering::Relaxed);
-        let place = guard(&self.place);
-        if place.gone && place.nameless {
+        let location = guard(&self.location);
+        if location.gone && location.nameless {
             // If this fails, the file stays until the next lock of the directory. `list` never
             // shows it.
-            drop(self.disk.below.remove(&place.home));
+            drop(self.disk.below.remove(&location.home));
         }
     }
 }
@@ -206,7 +206,7 @@ impl DiskFile for OpenFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         let count = guard(&self.0.bytes).read_at(offset, buffer)?;
         let read = buffer.get_mut(..count).unwrap_or_default();
-        self.0.disk.trouble.read(&self.0.home(), offset, read);
+        self.0.disk.injector.read(&self.0.home(), offset, read);
         Ok(count)
     }
 
@@ -217,13 +217,13 @@ impl DiskFile for OpenFile {
                 disk.room()?;
             }
             bytes.write_at(offset, data)?;
-            bytes.write_back(offset, data.len() as u64, &*disk.trouble)
+            bytes.write_back(offset, data.len() as u64, &*disk.injector)
         })
     }
 
     fn sync_data(&mut self) -> io::Result<()> {
         let disk = &self.0.disk;
-        match disk.trouble.sync() {
+        match disk.injector.sync() {
             SyncFate::Lies => return Ok(()),
             SyncFate::Fails => {
                 self.0.with(Bytes::forget);
@@ -231,11 +231,11 @@ impl DiskFile for OpenFile {
             }
             SyncFate::Done => {
                 let synced = self.0.with(Bytes::sync);
-                disk.trouble.synced();
+                disk.injector.synced();
                 synced?;
             }
         }
-        if guard(&self.0.place).gone {
+        if guard(&self.0.location).gone {
             let text = "the file was deleted while it was in use";
             return Err(io::Error::new(io::ErrorKind::NotFound, text));
         }
@@ -308,7 +308,7 @@ impl Disk for VolatileDisk {
         if self.is_outside(dir) {
             return self.0.below.sync_dir(dir);
         }
-        match self.0.trouble.sync() {
+        match self.0.injector.sync() {
             SyncFate::Lies => Ok(()),
             SyncFate::Fails => {
                 names::forget(&self.0, dir);
@@ -316,7 +316,7 @@ impl Disk for VolatileDisk {
             }
             SyncFate::Done => {
                 let synced = names::sync(&self.0, dir);
-                self.0.trouble.synced();
+                self.0.injector.synced();
                 synced
             }
         }

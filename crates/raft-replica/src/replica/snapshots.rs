@@ -103,8 +103,9 @@ impl<S: StateMachine> Replica<S> {
     fn distance_of_snapshots(&self, last: Index, size: u64) -> (u64, u64) {
         let voters = &self.node.membership().voters;
         let rank = voters.iter().take_while(|&&voter| voter < self.node.id()).count();
-        let place = (rank as u64, voters.len() as u64);
-        let entries = snapshot_schedule::distance(self.policy.snapshot_entries, last, place);
+        let (rank, members) = (rank as u64, voters.len() as u64);
+        let entries =
+            snapshot_schedule::distance(self.policy.snapshot_entries, last, rank, members);
         let bytes = self.log_bytes_between_snapshots(size);
         (
             entries,

@@ -28,8 +28,7 @@ pub(super) struct Active {
 impl Active {
     /// Completes the frame and counts it as written.
     pub(super) fn seal(&mut self, frame: &mut Vec<u8>, records: u32) {
-        let link = (self.check, records);
-        self.check = FrameHeader::seal(frame, self.seed, self.next_frame, link);
+        self.check = FrameHeader::seal(frame, self.seed, self.next_frame, self.check, records);
         self.next_frame += 1;
         frame.resize(frame.len().next_multiple_of(SECTOR), 0);
     }
@@ -53,16 +52,16 @@ impl Active {
 }
 
 /// Makes a spare a segment. Its header and its first frame are durable before the file gets its
-/// name, so every named segment begins with a complete frame. `first` contains this frame and its
-/// number of records.
+/// name, so every named segment begins with a complete frame. `records` is the number of records
+/// in this frame.
 pub(super) fn begin_segment(
     disk: &dyn Disk,
     dir: &Path,
     spare: Spare,
     header: &SegmentHeader,
-    first: (&mut Vec<u8>, u32),
+    frame: &mut Vec<u8>,
+    records: u32,
 ) -> Result<Active, DiskError> {
-    let (frame, records) = first;
     let path = segment_path(dir, header.number);
     let segment_info = SegmentInfo { number: header.number, path, len: spare.len, last: Index(0) };
     let mut active = Active {

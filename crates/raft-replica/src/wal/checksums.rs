@@ -39,7 +39,8 @@ impl Checksums {
         &self,
         file: &dyn DiskFile,
         before: u32,
-        (from, to): (u64, u64),
+        from: u64,
+        to: u64,
     ) -> io::Result<u32> {
         // A CRC is linear: adding the bytes before the range a second time cancels them.
         let dropped = before ^ self.up_to(file, from)?;

@@ -130,8 +130,13 @@ impl SegmentHeader {
 impl FrameHeader {
     /// Completes a frame. `frame` contains space for the header ([`FRAME_HEADER`] bytes) and then
     /// the payload. Returns the frame's checksum.
-    pub(super) fn seal(frame: &mut [u8], seed: u32, number: u64, link: (u32, u32)) -> u32 {
-        let (previous, records) = link;
+    pub(super) fn seal(
+        frame: &mut [u8],
+        seed: u32,
+        number: u64,
+        previous: u32,
+        records: u32,
+    ) -> u32 {
         let len = frame.len().saturating_sub(FRAME_HEADER);
         let len = u32::try_from(len).expect("a batch is bounded far below 4 GiB");
         let mut header = Self { len, check: 0, number, previous, records };
@@ -229,7 +234,7 @@ mod tests {
     fn a_frame_of_one_segment_does_not_pass_in_another() {
         let mut frame = vec![0; FRAME_HEADER];
         frame.extend_from_slice(b"payload");
-        let check = FrameHeader::seal(&mut frame, header().seed(), 9, (3, 1));
+        let check = FrameHeader::seal(&mut frame, header().seed(), 9, 3, 1);
         let read = FrameHeader::decode(&frame).unwrap();
         assert_eq!(read, FrameHeader { len: 7, check, number: 9, previous: 3, records: 1 });
         assert!(read.holds(header().seed(), b"payload"));

@@ -97,7 +97,7 @@ fn look(
     let spares = recover::names(disk, dir)?.into_iter().filter(|name| is_temporary(name));
     inspection.spares = spares.map(|name| dir.join(name)).collect();
     let (mut segments, mut replay) = (Vec::new(), Replay::default());
-    let read = recover::read(disk, dir, owner, (&mut segments, &mut replay));
+    let read = recover::read(disk, dir, owner, &mut segments, &mut replay);
     inspection.segments = segments
         .iter()
         .enumerate()

@@ -23,7 +23,7 @@ use crate::disk::{self, Disk, DiskFile, is_temporary};
 use crate::error::{DiskError, During as _, StorageError};
 
 /// The results of recovery.
-pub(super) struct Found {
+pub(super) struct RecoveredLog {
     pub(super) log_metadata: LogMetadata,
     pub(super) active: Active,
     pub(super) sealed: VecDeque<SegmentInfo>,
@@ -35,10 +35,10 @@ pub(super) fn recover(
     disk: &dyn Disk,
     dir: &Path,
     owner: &LogOwner,
-) -> Result<Found, StorageError> {
+) -> Result<RecoveredLog, StorageError> {
     clear_away(disk, dir)?;
     let (mut segments, mut replay) = (Vec::new(), Replay::default());
-    read(disk, dir, owner, (&mut segments, &mut replay))?;
+    read(disk, dir, owner, &mut segments, &mut replay)?;
     let cut = segments.last_mut().expect("there is at least one segment").rewrite_end()?;
     sync(disk, &mut segments)?;
     let report = RecoveryReport { segments: segments.len() as u64, frames: replay.frames, cut };
@@ -59,7 +59,7 @@ pub(super) fn recover(
         next_frame: last.next_frame,
         check: last.check,
     };
-    Ok(Found { log_metadata, active, sealed: extents, recovered, report })
+    Ok(RecoveredLog { log_metadata, active, sealed: extents, recovered, report })
 }
 
 /// Makes all segments durable at the same time, because on a slow disk each sync delays the start.
@@ -80,7 +80,8 @@ pub(super) fn read(
     disk: &dyn Disk,
     dir: &Path,
     owner: &LogOwner,
-    (segments, replay): (&mut Vec<Segment>, &mut Replay),
+    segments: &mut Vec<Segment>,
+    replay: &mut Replay,
 ) -> Result<(), StorageError> {
     let opened = open_segments(disk, dir, owner, segments);
     let headers: Vec<SegmentHeader> = segments.iter().map(|segment| segment.header).collect();

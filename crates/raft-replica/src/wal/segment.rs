@@ -174,9 +174,9 @@ impl Segment {
                     ),
                 };
                 let from = offset + FRAME_HEADER as u64;
-                let payload = (from, from + u64::from(header.len));
+                let to = from + u64::from(header.len);
                 let before = header.checksum_of_fields(self.header.seed());
-                let check = checksums.append(&*self.file, before, payload);
+                let check = checksums.append(&*self.file, before, from, to);
                 if check.during("read", &self.path)? == header.check {
                     return Ok(Some(offset));
                 }

@@ -11,7 +11,7 @@ use futures_util::task::AtomicWaker;
 /// at the same time, the connection wakes only once.
 #[derive(Debug)]
 pub(crate) struct CompletionQueue<E> {
-    told: Mutex<Vec<(usize, Option<E>)>>,
+    results: Mutex<Vec<(usize, Option<E>)>>,
     waker: AtomicWaker,
     /// Whether the connection has ended.
     closed: AtomicBool,
@@ -26,7 +26,7 @@ pub(crate) struct CompletionQueue<E> {
 /// Reports the result of one call. If it is dropped without a result, the result counts as unknown.
 #[derive(Debug)]
 pub struct Responder<E> {
-    line: Option<Arc<CompletionQueue<E>>>,
+    queue: Option<Arc<CompletionQueue<E>>>,
     slot: usize,
     /// The caller's deadline.
     until: Option<Instant>,
@@ -35,7 +35,7 @@ pub struct Responder<E> {
 impl<E> Default for CompletionQueue<E> {
     fn default() -> Self {
         Self {
-            told: Mutex::default(),
+            results: Mutex::default(),
             waker: AtomicWaker::new(),
             closed: AtomicBool::new(false),
             leaving: AtomicBool::new(false),
@@ -48,7 +48,7 @@ impl<E> Default for CompletionQueue<E> {
 impl<E> CompletionQueue<E> {
     /// Creates the responder for this slot. The slot stays in use until the responder has reported.
     pub(super) fn responder(self: &Arc<Self>, slot: usize, until: Option<Instant>) -> Responder<E> {
-        Responder { line: Some(Arc::clone(self)), slot, until }
+        Responder { queue: Some(Arc::clone(self)), slot, until }
     }
 
     /// Marks the call in this slot as cancelled by the client.
@@ -101,46 +101,46 @@ impl<E> CompletionQueue<E> {
         drop(std::mem::take(&mut *self.lock()));
     }
 
-    fn tell(&self, slot: usize, ended: Option<E>) {
+    fn push(&self, slot: usize, ended: Option<E>) {
         if self.closed.load(Ordering::Acquire) {
             return;
         }
-        let mut told = self.lock();
-        told.push((slot, ended));
-        let first = told.len() == 1;
-        drop(told);
+        let mut results = self.lock();
+        results.push((slot, ended));
+        let first = results.len() == 1;
+        drop(results);
         if first {
             self.waker.wake();
         }
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<(usize, Option<E>)>> {
-        self.told.lock().expect("nothing panics while it holds this")
+        self.results.lock().expect("nothing panics while it holds this")
     }
 }
 
 impl<E> Responder<E> {
     /// Reports the result of the call.
     pub fn tell(mut self, ended: E) {
-        if let Some(line) = self.line.take() {
-            line.tell(self.slot, Some(ended));
+        if let Some(queue) = self.queue.take() {
+            queue.push(self.slot, Some(ended));
         }
     }
 
     /// Whether nothing waits for the result, because the connection has ended, the client has
     /// cancelled the call, or the call's deadline has passed.
     pub fn is_closed(&self) -> bool {
-        let Some(line) = &self.line else { return true };
-        line.closed.load(Ordering::Acquire)
-            || line.is_cancelled(self.slot)
+        let Some(queue) = &self.queue else { return true };
+        queue.closed.load(Ordering::Acquire)
+            || queue.is_cancelled(self.slot)
             || self.until.is_some_and(|until| until <= Instant::now())
     }
 }
 
 impl<E> Drop for Responder<E> {
     fn drop(&mut self) {
-        if let Some(line) = self.line.take() {
-            line.tell(self.slot, None);
+        if let Some(queue) = self.queue.take() {
+            queue.push(self.slot, None);
         }
     }
 }
@@ -152,34 +152,34 @@ mod tests {
     /// Each responder reports once, with or without a result, and not after the end of the connection.
     #[test]
     fn responder_reports_once() {
-        let line = Arc::new(CompletionQueue::default());
-        line.responder(3, None).tell("done");
-        drop(line.responder(5, None));
-        let mut told = Vec::new();
-        line.take(&mut told);
-        assert_eq!(told, [(3, Some("done")), (5, None)]);
-        let late = line.responder(7, None);
+        let queue = Arc::new(CompletionQueue::default());
+        queue.responder(3, None).tell("done");
+        drop(queue.responder(5, None));
+        let mut results = Vec::new();
+        queue.take(&mut results);
+        assert_eq!(results, [(3, Some("done")), (5, None)]);
+        let late = queue.responder(7, None);
         assert!(!late.is_closed());
-        line.close();
+        queue.close();
         assert!(late.is_closed());
         late.tell("nobody listens");
-        let mut told = Vec::new();
-        line.take(&mut told);
-        assert_eq!(told, []);
+        let mut results = Vec::new();
+        queue.take(&mut results);
+        assert_eq!(results, []);
     }
 
     /// A cancelled call or a call after its deadline needs no result. This does not apply to the
     /// next call in the same slot.
     #[test]
     fn a_call_can_end_before_its_connection() {
-        let line: Arc<CompletionQueue<()>> = Arc::new(CompletionQueue::default());
-        let (cancelled, other) = (line.responder(3, None), line.responder(4, None));
-        line.cancel(3);
+        let queue: Arc<CompletionQueue<()>> = Arc::new(CompletionQueue::default());
+        let (cancelled, other) = (queue.responder(3, None), queue.responder(4, None));
+        queue.cancel(3);
         assert!(cancelled.is_closed() && !other.is_closed());
-        line.free(3);
-        assert!(!line.responder(3, None).is_closed());
+        queue.free(3);
+        assert!(!queue.responder(3, None).is_closed());
         let now = Instant::now();
-        assert!(line.responder(5, Some(now)).is_closed());
-        assert!(!line.responder(5, Some(now + std::time::Duration::from_hours(1))).is_closed());
+        assert!(queue.responder(5, Some(now)).is_closed());
+        assert!(!queue.responder(5, Some(now + std::time::Duration::from_hours(1))).is_closed());
     }
 }

@@ -42,11 +42,11 @@ pub(super) struct Connection<T, D: Handler> {
     read_limit: ReadLimit,
     cancelled: Cancelled,
     budget: Budget,
-    room: ResponseBudget,
+    response_budget: ResponseBudget,
     handler: D,
     routes: Routes,
     message_bytes_max: usize,
-    line: Arc<CompletionQueue<D::Ended>>,
+    queue: Arc<CompletionQueue<D::Ended>>,
     /// The calls in progress.
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
@@ -57,7 +57,7 @@ pub(super) struct Connection<T, D: Handler> {
     /// The buffer in which answers are encoded.
     out: BytesMut,
     /// The results whose calls have not been answered yet.
-    told: Vec<(usize, Option<D::Ended>)>,
+    results: Vec<(usize, Option<D::Ended>)>,
 }
 
 struct Call<D: Handler> {
@@ -71,7 +71,7 @@ struct Call<D: Handler> {
     /// The message of a read. If there is no memory for the response, the read is executed again.
     message: Option<Bytes>,
     /// The memory for the response of a read that is executed again.
-    place: Option<Reservation>,
+    reservation: Option<Reservation>,
 }
 
 /// Work that takes several steps. It may result in a message for the handler.
@@ -84,7 +84,7 @@ struct Arrived<M> {
     respond: SendResponse<Bytes>,
     /// The caller's deadline.
     until: Option<Instant>,
-    place: Option<Reservation>,
+    reservation: Option<Reservation>,
 }
 
 /// The maximum number of calls that are accepted in one turn.
@@ -119,9 +119,12 @@ where
     /// Serves the connection until it ends.
     pub(super) async fn serve(
         socket: T,
-        (handler, routes): (D, Routes),
-        (options, budget, room): (Options, Budget, ResponseBudget),
-        line: Arc<CompletionQueue<D::Ended>>,
+        handler: D,
+        routes: Routes,
+        options: Options,
+        budget: Budget,
+        response_budget: ResponseBudget,
+        queue: Arc<CompletionQueue<D::Ended>>,
     ) {
         let (read_limit, cancelled) = (ReadLimit::default(), Cancelled::default());
         read_limit.begin();
@@ -137,36 +140,36 @@ where
             .max_header_list_size(HEADERS_MAX)
             .handshake(Metered::new(socket, read_limit.clone()));
         // An error is ignored: the client does not use HTTP/2, or has disconnected.
-        let Ok(mut http) = handshake.await else { return line.close() };
+        let Ok(mut http) = handshake.await else { return queue.close() };
         let pinger = http.ping_pong().map(|pings| Pinger::new(pings, options.keepalive));
         let mut connection = Self {
             http,
             read_limit,
             cancelled,
             budget,
-            room,
+            response_budget,
             handler,
             routes,
             message_bytes_max: options.message_bytes_max,
-            line,
+            queue,
             calls: Slab::new(),
             slow: FuturesUnordered::new(),
             pinger,
             leaving: None,
             out: BytesMut::new(),
-            told: Vec::new(),
+            results: Vec::new(),
         };
         poll_fn(|context| batching.turn(context, |context| connection.poll(context))).await;
     }
 
     /// Ready when the connection has ended.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        self.line.register(context.waker());
-        if self.leaving.is_none() && self.line.is_leaving() {
+        self.queue.register(context.waker());
+        if self.leaving.is_none() && self.queue.is_leaving() {
             self.leaving = Some(Instant::now());
             self.http.graceful_shutdown();
         }
-        self.answer_told();
+        self.answer_results();
         // This call also reads the available data, up to a limit, and writes the answers.
         self.read_limit.begin();
         let mut accepted = 0;
@@ -178,7 +181,7 @@ where
             }
             accepted += 1;
         }
-        if accepted == ACCEPTED_MAX || self.read_limit.is_used_up() || !self.told.is_empty() {
+        if accepted == ACCEPTED_MAX || self.read_limit.is_used_up() || !self.results.is_empty() {
             step_back(context);
         }
         self.note_cancelled();
@@ -194,22 +197,22 @@ where
     }
 
     /// Answers some of the calls whose results have been reported.
-    fn answer_told(&mut self) {
-        let mut told = std::mem::take(&mut self.told);
-        let earlier = told.len();
-        self.line.take(&mut told);
+    fn answer_results(&mut self) {
+        let mut results = std::mem::take(&mut self.results);
+        let earlier = results.len();
+        self.queue.take(&mut results);
         // Results must not pile up here, because no limit counts their memory.
-        let due = if earlier < told.len() { earlier.max(ANSWERED_MAX) } else { ANSWERED_MAX };
-        for (slot, ended) in told.drain(..due.min(told.len())) {
+        let due = if earlier < results.len() { earlier.max(ANSWERED_MAX) } else { ANSWERED_MAX };
+        for (slot, ended) in results.drain(..due.min(results.len())) {
             let call = self.calls.remove(slot);
-            self.line.free(slot);
+            self.queue.free(slot);
             self.answer(call, ended);
         }
-        self.told = told;
+        self.results = results;
     }
 
     fn answer(&mut self, call: Call<D>, ended: Option<D::Ended>) {
-        let Call { respond, method, held, until, message: request, place } = call;
+        let Call { respond, method, held, until, message: request, reservation } = call;
         drop(held);
         let Some(respond) = respond else { return };
         if ended.is_none() && until.is_some_and(|until| until <= Instant::now()) {
@@ -221,13 +224,18 @@ where
         };
         if Reservation::is_needed(message.len()) {
             let length = message.len();
-            let place = place.filter(|place| place.fits(length));
-            message = match (place.or_else(|| self.room.try_take(length)), request) {
-                (Some(place), _) => place.hold(message),
+            let reservation = reservation.filter(|reservation| reservation.fits(length));
+            message = match (reservation.or_else(|| self.response_budget.try_take(length)), request)
+            {
+                (Some(reservation), _) => reservation.hold(message),
                 (None, Some(request)) => {
                     let read =
-                        Arrived { method, message: Ok(request), respond, until, place: None };
-                    return self.slow.push(Box::pin(read_again(read, self.room.clone(), length)));
+                        Arrived { method, message: Ok(request), respond, until, reservation: None };
+                    return self.slow.push(Box::pin(read_again(
+                        read,
+                        self.response_budget.clone(),
+                        length,
+                    )));
                 }
                 // The client does not learn the result of this call.
                 (None, None) => match self.put_together(method, None) {
@@ -264,7 +272,7 @@ where
         for (slot, call) in &self.calls {
             let stream = call.respond.as_ref().map(|respond| respond.stream_id().as_u32());
             if stream.is_some_and(|stream| streams.binary_search(&stream).is_ok()) {
-                self.line.cancel(slot);
+                self.queue.cancel(slot);
             }
         }
     }
@@ -296,36 +304,37 @@ where
         }
         let until = timeout_of(headers).and_then(|timeout| Instant::now().checked_add(timeout));
         if encoding != Encoding::Other
-            && let Some(talker) = self.handler.talker(request.uri().path())
+            && let Some(handler) = self.handler.talker(request.uri().path())
         {
             let (is_gzip, is_ours) = (encoding == Encoding::Gzip, is_ours(headers));
             return self.stream(
-                talker,
+                handler,
                 request,
                 respond,
-                (Caller { is_gzip, is_ours, check }, until),
+                Caller { is_gzip, is_ours, check },
+                until,
             );
         }
         let method = self.handler.method(request.uri().path());
         let method = method.filter(|_| !self.handler.leaves_to_routes(headers));
         let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
-            return self.route(request, respond, (check, until));
+            return self.route(request, respond, check, until);
         };
         let (head, body) = request.into_parts();
         let mut unary = self.unary(&head.headers, body, check);
         match unary.poll_message(context) {
             Poll::Ready(message) => {
-                self.arrived(Arrived { method, message, respond, until, place: None });
+                self.arrived(Arrived { method, message, respond, until, reservation: None });
             }
             Poll::Pending => self.slow.push(Box::pin(async move {
                 let message = poll_fn(|context| unary.poll_message(context)).await;
-                Some(Arrived { method, message, respond, until, place: None })
+                Some(Arrived { method, message, respond, until, reservation: None })
             })),
         }
     }
 
     fn unary(&self, headers: &HeaderMap, body: RecvStream, check: Option<MessageCheck>) -> Unary {
-        Unary::new(headers, body, (self.message_bytes_max, self.budget.share()), check)
+        Unary::new(headers, body, self.message_bytes_max, self.budget.share(), check)
     }
 
     /// Passes a call to tonic's services.
@@ -333,7 +342,8 @@ where
         &mut self,
         mut request: Request<RecvStream>,
         respond: SendResponse<Bytes>,
-        (check, until): (Option<MessageCheck>, Option<Instant>),
+        check: Option<MessageCheck>,
+        until: Option<Instant>,
     ) {
         self.handler.describe(request.extensions_mut());
         let (head, body) = request.into_parts();
@@ -341,32 +351,34 @@ where
             None => ready(Ok(Incoming::new(body))).left_future(),
             Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
         };
-        let limits = (self.room.clone(), until);
-        let serving = fallback::serve(self.routes.clone(), (head, body), respond, limits);
+        let (routes, budget) = (self.routes.clone(), self.response_budget.clone());
+        let serving = fallback::serve(routes, head, body, respond, budget, until);
         self.slow.push(Box::pin(serving.map(|()| None)));
     }
 
     /// Passes a bidirectional stream to its handler.
     fn stream(
         &mut self,
-        talker: StreamHandler,
+        handler: StreamHandler,
         request: Request<RecvStream>,
         mut respond: SendResponse<Bytes>,
-        (caller, until): (Caller, Option<Instant>),
+        caller: Caller,
+        until: Option<Instant>,
     ) {
         // If this fails, the client has cancelled the call.
         let Ok(outward) = respond.send_response(head(), false) else { return };
         let stream = BidiStream::serving(
             request.into_body(),
             outward,
-            (self.message_bytes_max, self.budget.share()),
+            self.message_bytes_max,
+            self.budget.share(),
             caller,
         );
-        let talking = talker.begin(stream);
+        let serving = handler.begin(stream);
         self.slow.push(Box::pin(async move {
             tokio::select! {
                 biased;
-                () = talking => (),
+                () = serving => (),
                 () = fallback::expired(until) => (),
             }
             None
@@ -374,7 +386,7 @@ where
     }
 
     fn arrived(&mut self, arrived: Arrived<D::Method>) {
-        let Arrived { method, message, respond, until, place } = arrived;
+        let Arrived { method, message, respond, until, reservation } = arrived;
         let message = match message {
             Ok(_) if until.is_some_and(|until| until <= Instant::now()) => Err(out_of_time()),
             message => message,
@@ -385,9 +397,9 @@ where
         };
         let again = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
-        let call = Call { respond, method, held: None, until, message: again, place };
+        let call = Call { respond, method, held: None, until, message: again, reservation };
         let slot = self.calls.insert(call);
-        match self.handler.take_up(method, message, self.line.responder(slot, until)) {
+        match self.handler.take_up(method, message, self.queue.responder(slot, until)) {
             Ok(held) => self.calls[slot].held = Some(held),
             // The responder was dropped, which is reported in the next turn. Until then, the slot
             // stays in use.
@@ -402,7 +414,7 @@ where
 
 impl<T, D: Handler> Drop for Connection<T, D> {
     fn drop(&mut self) {
-        self.line.close();
+        self.queue.close();
     }
 }
 
@@ -411,12 +423,12 @@ impl<T, D: Handler> Drop for Connection<T, D> {
 pub(super) async fn until_revoked<E>(
     connection: impl Future<Output = ()>,
     revocation: Option<BoxFuture<'static, ()>>,
-    line: Arc<CompletionQueue<E>>,
+    queue: Arc<CompletionQueue<E>>,
 ) {
     let Some(revocation) = revocation else { return connection.await };
     let over = async {
         revocation.await;
-        line.leave();
+        queue.leave();
         tokio::time::sleep(LEAVING_MAX).await;
     };
     tokio::select! {
@@ -430,13 +442,13 @@ pub(super) async fn until_revoked<E>(
 /// still waits then.
 async fn read_again<M>(
     mut read: Arrived<M>,
-    room: ResponseBudget,
+    response_budget: ResponseBudget,
     length: usize,
 ) -> Option<Arrived<M>> {
     tokio::select! {
         biased;
         _reset = poll_fn(|context| read.respond.poll_reset(context)) => None,
-        place = room.take(length) => Some(Arrived { place: Some(place), ..read }),
+        reservation = response_budget.take(length) => Some(Arrived { reservation: Some(reservation), ..read }),
         () = fallback::expired(read.until) => {
             refuse(read.respond, out_of_time());
             None

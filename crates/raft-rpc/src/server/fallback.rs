@@ -58,16 +58,18 @@ pub(super) fn no_call(request: &Request<RecvStream>) -> Option<Response<()>> {
 /// Passes a call to tonic's services, until the caller's deadline.
 pub(super) async fn serve(
     mut routes: Routes,
-    (mut head, body): (Parts, impl Future<Output = Result<Incoming, Status>>),
+    mut head: Parts,
+    body: impl Future<Output = Result<Incoming, Status>>,
     mut respond: SendResponse<Bytes>,
-    (room, until): (ResponseBudget, Option<Instant>),
+    response_budget: ResponseBudget,
+    until: Option<Instant>,
 ) {
     if Encoding::of(&head.headers) == Encoding::Identity {
         // Most clients accept compressed responses without needing them. A client that wants them
         // also compresses its requests.
         head.headers.remove("grpc-accept-encoding");
     }
-    head.extensions.insert(room.clone());
+    head.extensions.insert(response_budget.clone());
     head.extensions.insert(Received(Instant::now()));
     let call = async move {
         let request = Request::from_parts(head, body.await?);
@@ -85,7 +87,7 @@ pub(super) async fn serve(
     };
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.
-    let place = head.extensions.remove::<Reservation>();
+    let reservation = head.extensions.remove::<Reservation>();
     correct_code(&mut head.headers);
     let is_over = http_body::Body::is_end_stream(&body);
     let stream = respond.send_response(Response::from_parts(head, ()), is_over);
@@ -94,11 +96,11 @@ pub(super) async fn serve(
     if !is_over {
         tokio::select! {
             biased;
-            () = pump(body, &mut stream, place.is_none().then_some(&room)) => (),
+            () = pump(body, &mut stream, reservation.is_none().then_some(&response_budget)) => (),
             () = expired(until) => stream.send_reset(Reason::CANCEL),
         }
     }
-    drop(place);
+    drop(reservation);
 }
 
 /// Corrects the status of a message that is too large. tonic sends `OUT_OF_RANGE`, but gRPC's

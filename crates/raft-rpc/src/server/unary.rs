@@ -27,7 +27,8 @@ impl Unary {
     pub(super) fn new(
         headers: &HeaderMap,
         body: RecvStream,
-        (bytes_max, share): (usize, Share),
+        bytes_max: usize,
+        share: Share,
         check: Option<MessageCheck>,
     ) -> Self {
         let assembly = Assembly::new(share, Encoding::of(headers) == Encoding::Gzip);

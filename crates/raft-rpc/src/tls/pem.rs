@@ -10,7 +10,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::SigningKey;
 
-use super::words::{KEY_TYPES, of_path_error};
+use super::messages::{KEY_TYPES, of_path_error};
 
 /// The content of a file.
 #[derive(Debug, Default)]

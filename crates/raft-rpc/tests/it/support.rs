@@ -191,8 +191,8 @@ impl Rig {
             unfinished_bytes_max: 20 << 20,
             keepalive,
         };
-        let desks = handler.clone();
-        let ends = (move |_: &DuplexStream| desks.clone(), Routes::new(service).prepare());
+        let handlers = handler.clone();
+        let ends = (move |_: &DuplexStream| handlers.clone(), Routes::new(service).prepare());
         let mut server = JoinSet::new();
         server.spawn(async move {
             let accepted = ReceiverStream::new(accepted).map(io::Result::Ok);

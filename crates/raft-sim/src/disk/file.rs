@@ -97,7 +97,7 @@ impl File {
     }
 
     /// Restores a byte whose bits were flipped, unless a later write has changed it.
-    pub(super) fn mend(&mut self, at: usize, (before, bits): (u8, u8)) {
+    pub(super) fn mend(&mut self, at: usize, before: u8, bits: u8) {
         for image in [&mut self.durable, &mut self.live] {
             if let Some(byte) = image.get_mut(at)
                 && *byte == before ^ bits

@@ -206,6 +206,6 @@ impl SimDisk {
 
     /// Undoes a flip, unless a later write has replaced the byte.
     pub fn mend(&self, flip: &Flip) {
-        file::guard(&flip.inode).mend(flip.at, (flip.before, flip.bits));
+        file::guard(&flip.inode).mend(flip.at, flip.before, flip.bits);
     }
 }

@@ -88,7 +88,7 @@ fn try_step(
     outcome: Number,
 ) -> Result<u64, Violation> {
     let outcome = tables.outcome(outcome);
-    let (after, said) = (outcome.machine, outcome.sent.clone());
+    let (after, sent) = (outcome.machine, outcome.sent.clone());
     let mut tried = 0;
     for campaigns in [Campaigns::MayBegin, Campaigns::AreOver] {
         if campaigns == Campaigns::AreOver && action.kind == ActionKind::Timeout {
@@ -110,7 +110,7 @@ fn try_step(
         for message in tables.dead_until_crash(before).clone().iter() {
             let (_, known) = deliver(tables, before, message)?;
             let (_, answers) = deliver(tables, after, message)?;
-            if answers.iter().any(|answer| !known.contains(answer) && !said.contains(answer)) {
+            if answers.iter().any(|answer| !known.contains(answer) && !sent.contains(answer)) {
                 return Err(wrong(
                     tables,
                     "a message that is dead until a crash has a new answer",

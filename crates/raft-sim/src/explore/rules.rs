@@ -6,7 +6,7 @@ use raft_core::{AppendReply, Body, Entry, Index, LogId, NodeId, RoleName, Term, 
 
 use super::fingerprint::mix;
 use super::machine::{Consequences, Machine, NodeEvent, Sent};
-use super::tables::Outcome;
+use super::tables::StepOutcome;
 use crate::invariants::{Violation, checksum};
 
 /// The part of a node's state that the rules examine.
@@ -207,7 +207,11 @@ impl History {
     }
 
     /// Adds the news of an event to the history.
-    pub(super) fn learn(&mut self, view: &NodeView, outcome: &Outcome) -> Result<(), Violation> {
+    pub(super) fn learn(
+        &mut self,
+        view: &NodeView,
+        outcome: &StepOutcome,
+    ) -> Result<(), Violation> {
         if view.leads() {
             self.leaders.entry(view.term).or_insert(view.id);
         }

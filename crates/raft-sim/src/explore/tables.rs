@@ -43,7 +43,7 @@ pub(super) struct Seen {
 
 /// The outcome of an event at a node.
 #[derive(Debug)]
-pub(super) struct Outcome {
+pub(super) struct StepOutcome {
     /// The node's state after the event.
     pub(super) machine: Number,
     /// The messages that left.
@@ -79,7 +79,7 @@ pub(super) struct Tables {
     names: Vec<Box<[Number]>>,
     names_by_print: HashMap<u64, Number, Hashed>,
     histories: Table<History>,
-    outcomes: Vec<Outcome>,
+    outcomes: Vec<StepOutcome>,
     /// For each state of a node and each message, the number of the outcome plus one, or 0 if the
     /// message was not tested.
     of_messages: Vec<Vec<Number>>,
@@ -266,7 +266,7 @@ impl Tables {
     }
 
     /// The outcome with this number.
-    pub(super) fn outcome(&self, number: Number) -> &Outcome {
+    pub(super) fn outcome(&self, number: Number) -> &StepOutcome {
         &self.outcomes[position(number) - 1]
     }
 
@@ -279,7 +279,7 @@ impl Tables {
         }
     }
 
-    fn run(&mut self, before: Number, action: Action) -> Result<Outcome, Violation> {
+    fn run(&mut self, before: Number, action: Action) -> Result<StepOutcome, Violation> {
         let node_event = action.node_event(|number| self.messages.get(number).it.clone());
         let old = &self.machines.get(before).it.machine;
         let mut machine = old.clone();
@@ -300,7 +300,7 @@ impl Tables {
         let terms = self.bounds.terms;
         let sent = done.sent.into_iter().map(|sent| sent.message);
         let sent: Vec<_> = sent.filter(|it| it.term.0 <= terms).flat_map(forge).collect();
-        Ok(Outcome {
+        Ok(StepOutcome {
             rank: self.rank(before, action),
             machine: self.add_machine(machine),
             sent: sent.into_iter().map(|message| self.add_message(message)).collect(),

@@ -14,7 +14,7 @@ use crate::message_line::MessageLine;
 type Happened = (Action, Number, Option<Number>);
 
 /// Describes the steps of a path that begins at the first state.
-pub(super) fn tell(search: &mut Search, way: &[Action]) -> Vec<String> {
+pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
     let mut state = search.first();
     let mut story: Vec<Happened> = Vec::new();
     for &action in way {
@@ -33,15 +33,15 @@ pub(super) fn tell(search: &mut Search, way: &[Action]) -> Vec<String> {
             Err(_) => break,
         }
     }
-    let told = what_matters(search, story).into_iter().enumerate();
-    told.map(|(at, it)| format!("{:>3}  {}", at + 1, step(search, it))).collect()
+    let steps = what_matters(search, story).into_iter().enumerate();
+    steps.map(|(at, it)| format!("{:>3}  {}", at + 1, step(search, it))).collect()
 }
 
 /// Removes events that changed no node and whose replies had no effect. The explorer delivers many
 /// messages at once, and most of them do not matter.
 fn what_matters(search: &Search, story: Vec<Happened>) -> Vec<Happened> {
     let mut wanted = BTreeSet::new();
-    let mut told = Vec::new();
+    let mut steps = Vec::new();
     for (action, before, outcome) in story.into_iter().rev() {
         let matters = outcome.is_none_or(|it| {
             let outcome = search.tables.outcome(it);
@@ -51,11 +51,11 @@ fn what_matters(search: &Search, story: Vec<Happened>) -> Vec<Happened> {
             if action.kind == ActionKind::Deliver {
                 wanted.insert(action.about);
             }
-            told.push((action, before, outcome));
+            steps.push((action, before, outcome));
         }
     }
-    told.reverse();
-    told
+    steps.reverse();
+    steps
 }
 
 fn step(search: &Search, (action, before, outcome): Happened) -> String {

@@ -46,7 +46,7 @@ impl VisitedStates {
             }
             at = held.next;
         }
-        let rest = self.remove_covered(sets, first, (allowed, set));
+        let rest = self.remove_covered(sets, first, allowed, set);
         let entry = Visited { allowed, set, next: rest };
         let at = match self.free.pop() {
             Some(at) => {
@@ -64,11 +64,17 @@ impl VisitedStates {
 
     /// Removes the entries that `by` dominates from the list that begins at `first`, and returns
     /// the new first entry.
-    fn remove_covered(&mut self, sets: &Sets, first: u32, by: (Allowed, Number)) -> u32 {
+    fn remove_covered(
+        &mut self,
+        sets: &Sets,
+        first: u32,
+        by_allowed: Allowed,
+        by_set: Number,
+    ) -> u32 {
         let (mut kept, mut last, mut at) = (NONE, NONE, first);
         while at != NONE {
             let Visited { allowed, set, next } = self.entries[position(at)];
-            if covers(by.0, allowed) && sets.contains(by.1, set) {
+            if covers(by_allowed, allowed) && sets.contains(by_set, set) {
                 self.free.push(at);
             } else {
                 match last {

@@ -99,7 +99,7 @@ impl Host {
         }
         env.witness.trace.note(env.now_us, format_args!("{} waits: {error}", self.id));
         env.witness.sometimes.hit(Mark::DiskFull);
-        self.tell_space(env, Space::Out);
+        self.report_space(env, Space::Out);
         self.look_again(env);
         Ok(())
     }
@@ -112,7 +112,7 @@ impl Host {
         if process.wal.is_full() {
             self.look_again(env);
         }
-        self.tell_space(env, if short { Space::Short } else { Space::Enough });
+        self.report_space(env, if short { Space::Short } else { Space::Enough });
     }
 
     fn look_again(&mut self, env: &mut Env) {
@@ -143,7 +143,7 @@ impl Host {
     }
 
     /// Tells the replica's driver how much space there is, if that has changed.
-    fn tell_space(&mut self, env: &mut Env, space: Space) {
+    fn report_space(&mut self, env: &mut Env, space: Space) {
         let Some(process) = &mut self.process else { return };
         if process.space != space {
             process.space = space;

@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use raft_core::{Index, Membership, NodeId};
 
 use super::ledger::has_quorum;
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct CommitOnQuorum {

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 
 use raft_core::{Index, MemberId, NodeId, RoleName, Term};
 
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct DurableMatch {

@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use raft_core::{Index, LogId, NodeId, Term};
 
 use super::ledger::checksum;
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct LogMatching {

@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use raft_core::{Body, Incarnation, Index, Instant, Message, NodeId, Term};
 use raft_replica::OpenReport;
 
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct Monotony {

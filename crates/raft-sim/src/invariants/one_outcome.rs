@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use raft_core::{NodeId, Token};
 
-use crate::agenda::Life;
+use super::Life;
 
 /// The requests without an outcome, and the process that has each of them.
 #[derive(Default)]

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use raft_core::{Index, NodeId, RoleName, Term};
 
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct OwnTerm {

@@ -8,8 +8,7 @@ use raft_core::{Index, Instant, NodeId};
 use raft_replica::StateMachine as _;
 
 use super::ledger::checksum;
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct StateMachineSafety {

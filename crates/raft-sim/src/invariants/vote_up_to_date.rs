@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_core::{Body, LogId, Message, NodeId, Term};
 
-use super::{Invariant, Ledger, View};
-use crate::agenda::Life;
+use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct VoteUpToDate {

@@ -14,13 +14,13 @@ pub(super) struct Bug {
     pub(super) name: String,
     /// What must find the bug.
     pub(super) found_by: Vec<Finder>,
-    pub(super) places: Vec<Place>,
+    pub(super) places: Vec<SourceChange>,
 }
 
 /// A change of the source code.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Place {
+pub(super) struct SourceChange {
     /// The path of the file in the source tree.
     pub(super) file: String,
     /// A text that the file contains exactly once. White space does not count.
@@ -80,7 +80,7 @@ pub(super) fn all() -> io::Result<Vec<Bug>> {
 }
 
 /// Code that the copy contains for several bugs.
-pub(super) fn additions() -> io::Result<Vec<Place>> {
+pub(super) fn additions() -> io::Result<Vec<SourceChange>> {
     read("additions")
 }
 

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::bugs::Place;
+use super::bugs::SourceChange;
 
 /// Returns the text of a file in which each of these bugs can be switched on. `switch` is the
 /// expression for the number of the bug that is switched on.
 pub(super) fn with_choices(
     text: &str,
-    bugs: &[(usize, &Place)],
+    bugs: &[(usize, &SourceChange)],
     switch: &str,
 ) -> Result<String, String> {
     let bodies = bodies(text);
@@ -40,7 +40,7 @@ pub(super) fn with_choices(
 }
 
 /// Replaces the text of a place in a whole file.
-pub(super) fn replace(text: &str, place: &Place) -> Result<String, String> {
+pub(super) fn replace(text: &str, place: &SourceChange) -> Result<String, String> {
     change(text, 0, vec![(locate(text, &place.find)?, &place.replace)])
 }
 
@@ -146,8 +146,8 @@ impl G {
 }
 ";
 
-    fn place(find: &str, replace: &str) -> Place {
-        Place { file: String::new(), find: find.to_owned(), replace: replace.to_owned() }
+    fn place(find: &str, replace: &str) -> SourceChange {
+        SourceChange { file: String::new(), find: find.to_owned(), replace: replace.to_owned() }
     }
 
     #[test]
@@ -169,8 +169,8 @@ impl G {
             ("fn g()", "this text is not in a function"),
             ("", "the file contains this text more than once"),
         ] {
-            let said = with_choices(CODE, &[(0, &place(find, ""))], "on()").unwrap_err();
-            assert!(said.starts_with(error), "{find}: {said}");
+            let message = with_choices(CODE, &[(0, &place(find, ""))], "on()").unwrap_err();
+            assert!(message.starts_with(error), "{find}: {message}");
         }
     }
 }

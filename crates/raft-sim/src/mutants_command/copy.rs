@@ -75,10 +75,10 @@ impl Copy {
         if output.status.success() {
             return Ok(());
         }
-        let said = String::from_utf8_lossy(&output.stderr);
-        let at = said.find("\nerror").unwrap_or(0);
+        let printed = String::from_utf8_lossy(&output.stderr);
+        let at = printed.find("\nerror").unwrap_or(0);
         let root = self.root.display();
-        Err(io::Error::other(format!("the copy in {root} does not compile:\n{}", &said[at..])))
+        Err(io::Error::other(format!("the copy in {root} does not compile:\n{}", &printed[at..])))
     }
 
     fn cargo_command(&self, verb: &str) -> Command {

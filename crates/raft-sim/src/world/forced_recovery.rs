@@ -124,8 +124,8 @@ impl World {
     /// lost.
     fn doubt_after(&mut self, index: u64) {
         for (position, operation) in self.history.operations().iter().enumerate() {
-            let is_told = matches!(operation.outcome, Ending::Ok(_));
-            if is_told && operation.index.is_none_or(|it| index < it) {
+            let is_acknowledged = matches!(operation.outcome, Ending::Ok(_));
+            if is_acknowledged && operation.index.is_none_or(|it| index < it) {
                 self.doubted.insert(OpId(position));
             }
         }
@@ -149,7 +149,7 @@ impl World {
     }
 
     /// Checks that an acknowledged write is in the log at the index that the reply names.
-    pub(super) fn check_told(&mut self, token: Token, outcome: &Outcome) -> Result<(), Violation> {
+    pub(super) fn check_reply(&mut self, token: Token, outcome: &Outcome) -> Result<(), Violation> {
         let Some(command) = self.commands_asked.remove(&token) else { return Ok(()) };
         let Outcome::Applied { id, duplicate, .. } = outcome else { return Ok(()) };
         let there = self.env.witness.ledger.committed(id.index);

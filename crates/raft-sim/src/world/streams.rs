@@ -15,7 +15,7 @@ use crate::sometimes::Mark;
 pub(super) struct Streams {
     /// The process that receives the streams.
     life: Life,
-    speakers: ProcessFence,
+    fence: ProcessFence,
     open: BTreeMap<Sender, Speaker>,
 }
 
@@ -27,22 +27,22 @@ impl World {
         if streams.life != host.life() {
             *streams = Streams { life: host.life(), ..Streams::default() };
         }
-        let Streams { speakers, open, .. } = streams;
+        let Streams { fence, open, .. } = streams;
         let hosts = &self.hosts;
         let lives = |by: &Sender| {
             hosts.get(&by.at).is_some_and(|it| it.replica().is_some() && it.sender() == *by)
         };
-        open.retain(|by, speaker| {
+        open.retain(|by, peer| {
             let lives = lives(by);
             if !lives {
-                speakers.end(*speaker);
+                fence.end(*peer);
             }
             lives
         });
         let (node, incarnation) = (message.from, message.incarnation);
-        let speaker = Speaker { node, incarnation, process: process(by) };
+        let peer = Speaker { node, incarnation, process: process(by) };
         if open.contains_key(&by) {
-            return speakers.may_speak(speaker);
+            return fence.may_speak(peer);
         }
         // The machine with the member's own id is the address that the log names for this member.
         let place = if by.at == node { Place::Expected } else { Place::Elsewhere };
@@ -51,12 +51,12 @@ impl World {
             let reached = !self.env.network.is_cut(at, node) && !self.env.network.is_cut(node, at);
             reached.then(|| process(there.sender()))
         };
-        let heard = match speakers.begin(speaker, place) {
+        let heard = match fence.begin(peer, place) {
             Opening::Heard => true,
-            Opening::Ask => speakers.settle(speaker, place, answers()) == Verdict::Heard,
+            Opening::Ask => fence.settle(peer, place, answers()) == Verdict::Heard,
         };
         if heard {
-            open.insert(by, speaker);
+            open.insert(by, peer);
         } else if by.at != node {
             self.env.witness.sometimes.hit(Mark::CopyIgnored);
         }

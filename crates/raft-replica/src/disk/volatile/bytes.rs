@@ -148,15 +148,15 @@ impl Bytes {
         &mut self,
         offset: u64,
         len: u64,
-        trouble: &dyn FaultInjector,
+        injector: &dyn FaultInjector,
     ) -> io::Result<()> {
         let sectors = offset / SECTOR..offset.saturating_add(len).div_ceil(SECTOR);
         let count = sectors.end.saturating_sub(sectors.start).max(1);
-        let way = trouble.draw(3);
-        let whole = way != 0 && trouble.writes_back();
-        let end = if way == 1 { sectors.start + trouble.draw(count + 1) } else { sectors.end };
+        let pattern = injector.draw(3);
+        let whole = pattern != 0 && injector.writes_back();
+        let end = if pattern == 1 { sectors.start + injector.draw(count + 1) } else { sectors.end };
         for number in sectors {
-            let goes = if way == 0 { trouble.writes_back() } else { whole && number < end };
+            let goes = if pattern == 0 { injector.writes_back() } else { whole && number < end };
             if goes && let Some(sector) = self.unsynced.remove(&number) {
                 self.put(number * SECTOR, &*sector)?;
             }

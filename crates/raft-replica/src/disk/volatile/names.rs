@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use super::super::Disk;
 use super::bytes::Bytes;
-use super::{Inode, Place, Shared, guard};
+use super::{FileLocation, Inode, Shared, guard};
 
 #[derive(Default)]
 pub(super) struct Names {
@@ -78,7 +78,7 @@ impl Directory {
     fn change(&mut self, shared: &Shared, dir: &Path, change: Change) -> io::Result<()> {
         self.unsynced.push(change);
         let before = self.unsynced.len();
-        if shared.trouble.writes_back() {
+        if shared.injector.writes_back() {
             self.write_back(shared, dir)?;
         }
         let written = before - self.unsynced.len();
@@ -91,7 +91,7 @@ impl Directory {
     /// Makes a random change durable, together with all earlier changes of the same names.
     fn write_back(&mut self, shared: &Shared, dir: &Path) -> io::Result<()> {
         let count = self.unsynced.len();
-        let chosen = usize::try_from(shared.trouble.draw(count as u64)).unwrap_or(0);
+        let chosen = usize::try_from(shared.injector.draw(count as u64)).unwrap_or(0);
         let (mut touched, mut goes) = (Vec::new(), vec![false; count]);
         for (at, change) in self.unsynced.iter().enumerate().take(chosen + 1).rev() {
             let names = change.names();
@@ -152,7 +152,8 @@ fn find_in(names: &mut Names, shared: &Arc<Shared>, path: &Path) -> io::Result<A
         None => (),
     }
     let bytes = Bytes::new(shared.below.open(path)?)?;
-    let inode = inode(shared, bytes, Place { home: path.to_owned(), nameless: false, gone: false });
+    let inode =
+        inode(shared, bytes, FileLocation { home: path.to_owned(), nameless: false, gone: false });
     names.prune();
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(name, Some(Arc::clone(&inode)));
@@ -166,13 +167,14 @@ pub(super) fn create(shared: &Arc<Shared>, path: &Path) -> io::Result<Arc<Inode>
         return Err(io::ErrorKind::AlreadyExists.into());
     }
     let (home, file) = nameless(&*shared.below, dir)?;
-    let inode = inode(shared, Bytes::new(file)?, Place { home, nameless: true, gone: false });
+    let inode =
+        inode(shared, Bytes::new(file)?, FileLocation { home, nameless: true, gone: false });
     names.prune();
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(name.clone(), Some(Arc::clone(&inode)));
     directory.change(shared, dir, Change::Link(name, Arc::clone(&inode)))?;
     drop(names);
-    shared.tell();
+    shared.report_unsynced();
     Ok(inode)
 }
 
@@ -184,11 +186,11 @@ pub(super) fn rename(shared: &Arc<Shared>, from: &Path, to: &Path) -> io::Result
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(from_name.clone(), None);
     if let Some(Some(replaced)) = directory.live.insert(to_name.clone(), Some(Arc::clone(&inode))) {
-        guard(&replaced.place).gone = true;
+        guard(&replaced.location).gone = true;
     }
     directory.change(shared, dir, Change::Rename(from_name, to_name, inode))?;
     drop(names);
-    shared.tell();
+    shared.report_unsynced();
     Ok(())
 }
 
@@ -196,13 +198,13 @@ pub(super) fn remove(shared: &Arc<Shared>, path: &Path) -> io::Result<()> {
     let (dir, name) = split(path)?;
     let mut names = shared.names();
     let inode = find_in(&mut names, shared, path)?;
-    guard(&inode.place).gone = true;
+    guard(&inode.location).gone = true;
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(name.clone(), None);
     directory.change(shared, dir, Change::Unlink(name))?;
     drop(names);
     drop(inode);
-    shared.tell();
+    shared.report_unsynced();
     Ok(())
 }
 
@@ -217,7 +219,7 @@ pub(super) fn sync(shared: &Shared, dir: &Path) -> io::Result<()> {
     }
     names.prune();
     drop(names);
-    shared.tell();
+    shared.report_unsynced();
     shared.below.sync_dir(dir)
 }
 
@@ -230,7 +232,7 @@ pub(super) fn forget(shared: &Shared, dir: &Path) {
         shared.unsynced.names.fetch_sub(count as u64, Ordering::Relaxed);
     }
     drop(names);
-    shared.tell();
+    shared.report_unsynced();
 }
 
 /// Removes files that an earlier process left under a temporary name.
@@ -246,9 +248,9 @@ pub(super) fn sweep(below: &dyn Disk, dir: &Path) {
     }
 }
 
-fn inode(shared: &Arc<Shared>, bytes: Bytes, place: Place) -> Arc<Inode> {
-    let (bytes, place) = (Mutex::new(bytes), Mutex::new(place));
-    Arc::new(Inode { disk: Arc::clone(shared), bytes, place })
+fn inode(shared: &Arc<Shared>, bytes: Bytes, location: FileLocation) -> Arc<Inode> {
+    let (bytes, location) = (Mutex::new(bytes), Mutex::new(location));
+    Arc::new(Inode { disk: Arc::clone(shared), bytes, location })
 }
 
 /// Creates a file on the disk below under a temporary name, which `list` does not show.
