@@ -146,6 +146,6 @@ fn main() {
 }
 
 #[test]
-fn the_story_ends_well() {
+fn example_runs_to_its_end() {
     main();
 }

@@ -210,7 +210,7 @@ mod tests {
     /// A process speaks for its member until its last stream ends. The end of an old process's
     /// streams does not affect its successor.
     #[test]
-    fn the_last_stream_ends_it() {
+    fn process_is_accepted_until_its_last_stream_ends() {
         let mut fence = ProcessFence::default();
         for _ in 0..2 {
             assert_eq!(fence.begin(process(1), Place::Expected), Opening::Heard);

@@ -82,7 +82,7 @@ mod tests {
 
     /// The functions also work with the smallest and the largest policy.
     #[test]
-    fn extremes() {
+    fn distance_handles_extreme_policies() {
         assert_eq!(distance(1, Index(7), 2, 3), 1);
         assert_eq!(distance(u64::MAX, Index(7), 0, 3), u64::MAX);
         assert_eq!(distance_in_bytes(u64::MAX, 1, 1), u64::MAX);

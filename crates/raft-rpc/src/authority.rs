@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_no_authority_is_replaced() {
+    fn only_invalid_authorities_are_replaced() {
         for valid in ["localhost", "[::1]:1", "a,b", "127.0.0.1:7101", "user@host", "x"] {
             assert_eq!(repaired(valid.as_bytes()), None, "{valid}");
         }
@@ -258,7 +258,7 @@ mod tests {
 
     /// An incomplete or invalid block stays unchanged, so that h2 reports the error.
     #[test]
-    fn nonsense_is_left_alone() {
+    fn invalid_header_block_stays_unchanged() {
         let block = field(NEW_ENTRY, b"/run/x.sock");
         for end in 0..block.len() {
             assert_eq!(repair(&block[..end]), None);

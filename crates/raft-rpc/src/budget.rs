@@ -66,7 +66,7 @@ mod tests {
 
     /// Memory that a message frees, because it ends or needs less, is available for other messages.
     #[test]
-    fn there_is_so_much_for_all() {
+    fn freed_memory_serves_other_messages() {
         let budget = Budget::new(100);
         let (mut one, mut other) = (budget.share(), budget.share());
         one.hold(60).unwrap();

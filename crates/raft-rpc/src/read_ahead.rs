@@ -88,7 +88,7 @@ mod tests {
 
     /// All bytes arrive in their order, with any sizes of reads and writes.
     #[tokio::test]
-    async fn nothing_is_lost_or_reordered() {
+    async fn read_ahead_keeps_all_bytes_in_order() {
         let sent: Vec<u8> = (0..400_000_u32).map(|number| (number % 251) as u8).collect();
         let (mut near, far) = duplex(200_000);
         let writing = async {

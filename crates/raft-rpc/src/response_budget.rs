@@ -127,7 +127,7 @@ mod tests {
 
     /// A connection cannot use all the memory, and frees its memory when the last byte is sent.
     #[test]
-    fn there_is_room_for_each_and_for_all() {
+    fn budget_limits_each_connection_and_their_sum() {
         let response_budgets = ResponseBudgets::new(800_000);
         let (one, other) = (response_budgets.connection(), response_budgets.connection());
         let reservation = one.try_take(60_000).unwrap();

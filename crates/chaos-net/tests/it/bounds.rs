@@ -14,7 +14,7 @@ use crate::support::{LINK, Lab, ends, eventually, is_refused, is_reset, says, wi
 /// If the receiver never reads, the sender has to wait, because a link buffers a limited number of
 /// bytes.
 #[tokio::test]
-async fn what_nobody_reads_is_bounded() {
+async fn unread_bytes_are_bounded() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;
     let chunk = vec![7; 64 * 1024];
@@ -59,7 +59,7 @@ fn sockets(proxy: SocketAddr, target: SocketAddr) -> usize {
 
 /// A thousand connections begin and end in every possible way, and leave no task and no socket.
 #[tokio::test]
-async fn nothing_is_left_behind() {
+async fn ended_connections_leave_no_task_or_socket() {
     let lab = Lab::new().await;
     eventually("settled", || sockets(lab.proxy, lab.target) == 2).await; // The port and the idle connection to the target.
     let tasks = Handle::current().metrics().num_alive_tasks();
@@ -88,7 +88,7 @@ async fn nothing_is_left_behind() {
 /// When a net ends, it resets open connections, even if the link hangs, and frees the port. This
 /// applies to `shutdown`, to the removal of the link, and to dropping the net.
 #[tokio::test]
-async fn ends_are_ends() {
+async fn shutdown_resets_connections_and_frees_the_port() {
     for (way, shape) in [(0, Shape::clear()), (1, Shape::hang()), (2, Shape::hang())] {
         let lab = Lab::new().await;
         let (mut client, mut target) = lab.connect().await;

@@ -82,7 +82,7 @@ async fn new_connections_hang() {
 
 /// Closes and resets wait as bytes do. The other side sees them after healing.
 #[tokio::test]
-async fn ends_hang_too() {
+async fn hanging_link_holds_closes_and_resets() {
     let lab = Lab::new().await;
     let (client, mut target) = lab.connect().await;
     let (mut other_client, other_target) = lab.connect().await;
@@ -100,7 +100,7 @@ async fn ends_hang_too() {
 
 /// If a connection is reset, its waiting bytes are lost, and the link counts them.
 #[tokio::test]
-async fn what_a_cut_off_sender_said_is_accounted_for() {
+async fn bytes_lost_in_a_reset_are_counted() {
     let lab = Lab::new().await;
     let (mut client, target) = lab.connect().await;
     lab.shape(Shape::hang()).await;
@@ -137,7 +137,7 @@ async fn a_refusing_link_refuses() {
 
 /// A link can change from one cut to the other without being healed in between.
 #[tokio::test]
-async fn cuts_follow_cuts() {
+async fn cut_replaces_another_cut() {
     let lab = Lab::new().await;
     lab.shape(Shape::refuse()).await;
     lab.shape(Shape::hang()).await;

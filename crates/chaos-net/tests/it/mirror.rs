@@ -125,7 +125,7 @@ async fn a_reset_overtakes_what_nobody_reads() {
 
 /// A suspended target accepts connections, but sends nothing. Clients of the link see the same.
 #[tokio::test]
-async fn silence_is_silence() {
+async fn suspended_target_looks_suspended() {
     let lab = Lab::new().await;
     let mut client = within(TcpStream::connect(lab.proxy)).await.unwrap();
     client.write_all(b"hello").await.unwrap();
@@ -171,7 +171,7 @@ async fn a_target_may_dislike_idle_connections() {
 }
 
 #[tokio::test]
-async fn errors_are_told() {
+async fn invalid_requests_return_errors() {
     let lab = Lab::new().await;
     let other = chaos_net::Link::new(2, 1);
     let unknown = lab.net.shape(other, Shape::clear()).await;
@@ -189,7 +189,7 @@ async fn errors_are_told() {
 /// If another process takes the port while it is closed, the link cannot open it again. The link
 /// reports this, and opens the port as soon as it can.
 #[tokio::test]
-async fn a_port_that_was_taken_is_told() {
+async fn taken_port_is_reported_and_reopened() {
     let mut lab = Lab::new().await;
     lab.down();
     let status = || lab.net.status(LINK).unwrap();

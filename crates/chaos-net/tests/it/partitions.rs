@@ -18,7 +18,7 @@ fn hears(nodes: &Group, cut: &BTreeSet<Link>, to: u64) -> Group {
 }
 
 #[test]
-fn one_node() {
+fn partitions_around_one_node() {
     let five = nodes(5);
     assert_eq!(all(&five).len(), 20);
     assert_eq!(isolate(&five, 3).len(), 8);

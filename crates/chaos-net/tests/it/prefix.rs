@@ -199,7 +199,7 @@ async fn run(seed: u64) -> (usize, u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_arrives_is_a_prefix_of_what_was_sent() {
+async fn received_bytes_are_a_prefix_of_sent_bytes() {
     let (mut connections, mut received) = (0, 0);
     for seed in 0..8 {
         let (more, bytes) = run(seed).await;

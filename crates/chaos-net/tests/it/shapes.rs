@@ -11,7 +11,7 @@ use crate::support::{Lab, ends, eventually, hears, hears_nothing, is_reset, says
 
 /// A delay applies to each chosen direction in full, and leaves the other direction alone.
 #[tokio::test]
-async fn delays_delay() {
+async fn delay_applies_to_the_chosen_direction() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;
     let shape = Shape::late(Duration::from_millis(50), Duration::from_millis(5));
@@ -72,7 +72,7 @@ async fn losses_cost_time() {
 
 /// If a chunk is lost again and again, the connection ends, unless the link is healed before.
 #[tokio::test]
-async fn what_is_always_lost_ends() {
+async fn repeated_loss_ends_the_connection() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;
     let (mut other, mut other_target) = lab.connect().await;
@@ -92,7 +92,7 @@ async fn what_is_always_lost_ends() {
 
 /// The rate limits all connections of the link together.
 #[tokio::test]
-async fn rates_bound() {
+async fn rate_limits_all_connections_together() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;
     let (mut other, mut other_target) = lab.connect().await;
@@ -109,7 +109,7 @@ async fn rates_bound() {
 
 /// Bytes that arrive during a pause wait for its end.
 #[tokio::test]
-async fn stalls_stall() {
+async fn bytes_wait_for_the_end_of_a_stall() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;
     let stall = Stall { length: Duration::from_millis(30), per_second: 50.0 };

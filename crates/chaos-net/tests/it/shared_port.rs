@@ -111,7 +111,7 @@ async fn strangers_are_reset() {
 
 /// The port is open whenever the target's port is, and the net leaves nothing behind.
 #[tokio::test]
-async fn it_does_as_its_target_does() {
+async fn shared_port_is_open_while_its_target_is() {
     let (port, listener) = SharedPort::new().await;
     drop(listener);
     eventually("closed", || port.is_closed()).await;

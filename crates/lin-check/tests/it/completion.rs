@@ -92,7 +92,7 @@ fn a_write_that_only_showed_as_something_is_not_one_that_was_seen_elsewhere() {
 }
 
 #[test]
-fn what_was_called_too_late_explains_nothing() {
+fn write_called_after_a_read_does_not_explain_it() {
     let mut story = Story::default();
     story.answered(Input::Get, value(Some("a")), 4);
     story.unanswered(Input::put("a"));
@@ -177,7 +177,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 3_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_really_happened_is_proven_without_a_search(steps in steps()) {
+    fn legal_history_is_proven_without_a_search(steps in steps()) {
         let history = history(&run(&steps));
         let proof = certify(&history);
         prop_assert!(proof.is_ok(), "{:?}", proof);

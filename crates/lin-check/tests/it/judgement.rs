@@ -34,7 +34,7 @@ fn run() -> History {
 }
 
 #[test]
-fn it_says_how_much_was_judged_and_how() {
+fn judgement_reports_counts_and_method() {
     let judgement = judge(&run(), Budget::steps(0));
     assert_eq!(judgement.method, Method::Certificate);
     let counts = Counts {
@@ -80,7 +80,7 @@ fn a_wrong_hint_is_a_finding_of_its_own() {
 }
 
 #[test]
-fn a_violation_is_told_in_words() {
+fn violation_has_an_explanation() {
     let mut history = run();
     let get = history.invoke(Process(8), "x", Input::Get, 60);
     history.ok(get, value("a"), 70);
@@ -134,7 +134,7 @@ fn certificate_into(path: &std::path::Path) -> Result<(), FileError> {
 
 /// However long a history is, the description of a violation has only a few operations.
 #[test]
-fn a_violation_in_a_long_history_is_told_in_short() {
+fn violation_in_a_long_history_has_a_short_explanation() {
     let mut history = History::new();
     for number in 0..2_000_u64 {
         let now_ns = 100 * number;

@@ -169,7 +169,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 1_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_really_happened_passes(plans in plans()) {
+    fn legal_history_passes(plans in plans()) {
         let operations = execute(&plans);
         prop_assert!(passes(&operations), "{}", verdict(&operations));
         let history = history(&operations);
@@ -190,7 +190,7 @@ proptest! {
     }
 
     #[test]
-    fn what_the_search_finds_is_a_certificate_as_well(operations in altered()) {
+    fn search_result_is_a_valid_certificate(operations in altered()) {
         let mut unplaced = operations.clone();
         for operation in &mut unplaced {
             operation.index = None;

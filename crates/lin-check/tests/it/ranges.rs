@@ -35,7 +35,7 @@ fn range(
 }
 
 #[test]
-fn it_must_show_the_store_as_it_was() {
+fn range_must_match_the_store_at_its_index() {
     let all: &[(&str, &str)] = &[("a", "1"), ("b", "1")];
     let table = [
         (("", None, None), pairs(all, true), true),
@@ -79,7 +79,7 @@ fn the_search_sees_a_stale_range_but_passes_none() {
 }
 
 #[test]
-fn what_each_key_allows_and_all_together_do_not_is_undecided() {
+fn conflict_across_keys_is_undecided() {
     // Both writes and both ranges are in flight at once. One range sees only the first write, and
     // the other range sees only the second.
     let mut history = History::new();
@@ -113,7 +113,7 @@ fn an_unanswered_write_that_a_range_saw_finds_its_place() {
 }
 
 #[test]
-fn it_survives_the_file() {
+fn range_survives_the_file() {
     let mut history = two_keys();
     range(&mut history, ("a", Some("c"), Some(1)), pairs(&[("a", "1")], false), 2);
     let mut file = Vec::new();

@@ -35,7 +35,7 @@ fn an_operation_in_flight_may_have_taken_effect() {
 }
 
 #[test]
-fn a_failed_operation_has_not() {
+fn failed_operation_has_no_effect() {
     let mut history = History::new();
     let put = history.invoke(ONE, "x", Input::put("a"), 0);
     history.fail(put);

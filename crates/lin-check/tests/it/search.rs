@@ -62,7 +62,7 @@ fn a_violation_on_one_key_outweighs_a_spent_budget_on_another() {
 }
 
 #[test]
-fn nothing_is_linearizable_even_without_a_budget() {
+fn empty_history_passes_without_a_budget() {
     assert_eq!(check(&History::new(), Budget::steps(0)), Verdict::Linearizable);
 }
 
@@ -181,7 +181,7 @@ impl Model for Counter {
 }
 
 #[test]
-fn any_model_will_do() {
+fn search_accepts_another_model() {
     let call = |called_ns, returned_ns, output| Call {
         input: (),
         called_ns,

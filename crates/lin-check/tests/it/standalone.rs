@@ -170,7 +170,7 @@ fn files_that_cannot_be_read_are_an_error_of_their_own() {
 
 /// Neither the crate nor the script accepts lines that are not operations.
 #[test]
-fn what_is_no_operation_proves_nothing() {
+fn lines_that_are_no_operations_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     if script(dir.path()).is_none() {
         return;

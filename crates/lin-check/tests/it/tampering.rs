@@ -129,7 +129,7 @@ fn the_run_is_proven() {
 }
 
 #[test]
-fn what_was_falsified_is_found_here_and_by_the_script() {
+fn crate_and_script_find_falsified_histories() {
     let dir = tempfile::tempdir().unwrap();
     let certificate: Certificate = judged(&run()).certificate.unwrap();
     certificate.save(dir.path().join("certificate.json")).unwrap();

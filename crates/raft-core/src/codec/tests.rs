@@ -258,7 +258,7 @@ proptest! {
 
     /// The decoder refuses a part of an input.
     #[test]
-    fn what_is_cut_short_is_refused(input in inputs(), cut in any::<prop::sample::Index>()) {
+    fn truncated_input_is_refused(input in inputs(), cut in any::<prop::sample::Index>()) {
         let mut out = Vec::new();
         put_input(&mut out, &input);
         out.truncate(cut.index(out.len()));

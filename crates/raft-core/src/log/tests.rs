@@ -161,7 +161,7 @@ fn compare(log: &Log, naive: &Naive) -> Result<(), TestCaseError> {
 proptest! {
     /// After any sequence of changes, the log gives the same results as the vector.
     #[test]
-    fn answers_as_a_vector_would((base, term) in (0_u64..4, 0_u64..3), acts in acts()) {
+    fn log_behaves_as_a_vector((base, term) in (0_u64..4, 0_u64..3), acts in acts()) {
         let base = LogId::new(Term(term), Index(base));
         let (mut log, mut naive) = (Log::new(base), Naive { base, entries: Vec::new() });
         compare(&log, &naive)?;
@@ -201,6 +201,6 @@ fn a_term_does_not_go_back() {
 
 #[test]
 #[should_panic(expected = "cannot cut")]
-fn what_a_snapshot_covers_is_not_cut() {
+fn truncation_within_the_snapshot_panics() {
     Log::new(LogId::new(Term(2), Index(5))).truncate_from(Index(5));
 }

@@ -27,7 +27,7 @@ fn places(entries: &[Entry]) -> Vec<core::ops::Range<*const u8>> {
 }
 
 #[test]
-fn packs_side_by_side() {
+fn small_values_share_a_block() {
     let mut packer = BytesArena::default();
     let all: Vec<Bytes> = (0..100_u8).map(|number| packer.pack(&[&[number], &[7; 999]])).collect();
     for (number, bytes) in (0..).zip(&all) {
@@ -42,7 +42,7 @@ fn packs_side_by_side() {
 }
 
 #[test]
-fn what_is_long_has_its_own() {
+fn large_value_gets_its_own_block() {
     let mut packer = BytesArena::default();
     let short = packer.pack(&[b"one"]);
     let long = packer.pack(&[&[1], &[2; SMALL_MAX]]);
@@ -54,7 +54,7 @@ fn what_is_long_has_its_own() {
 
 /// Afterwards, no command keeps the frame in memory, and the entries are equal.
 #[test]
-fn commands_let_the_frame_go() {
+fn packed_commands_release_their_frame() {
     for lens in [vec![300; 100], vec![3000; 20], vec![100, 60_000]] {
         let (mut entries, frame) = came(&lens);
         entries.push(Entry { id: LogId::ZERO, payload: Payload::Noop });
@@ -69,7 +69,7 @@ fn commands_let_the_frame_go() {
 
 /// Commands that arrive in separate messages share blocks, too.
 #[test]
-fn what_comes_one_by_one_lies_side_by_side() {
+fn commands_of_separate_messages_share_a_block() {
     let mut packer = BytesArena::default();
     let mut ends = Vec::new();
     for _ in 0..20 {

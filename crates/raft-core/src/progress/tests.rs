@@ -153,7 +153,7 @@ proptest! {
     /// number and in bytes, and the number of bytes is that of the messages, however many messages
     /// were lost.
     #[test]
-    fn books_are_sound(acts in acts()) {
+    fn progress_keeps_its_invariants(acts in acts()) {
         let mut node = leader();
         let mut now = node.next_deadline();
         let mut matched = Index(0);

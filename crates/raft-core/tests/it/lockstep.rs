@@ -87,7 +87,7 @@ fn elect(seed: u64) -> u64 {
 }
 
 #[test]
-fn who_starts_in_lockstep_is_led_soon() {
+fn nodes_in_lockstep_elect_a_leader_soon() {
     let terms: Vec<u64> = (0..SEEDS).map(elect).collect();
     let split = terms.iter().filter(|&&term| term > 1).count();
     assert!(split > 0, "no vote was ever split: that shows nothing");

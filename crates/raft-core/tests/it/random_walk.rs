@@ -256,7 +256,7 @@ fn seeds() -> std::ops::Range<u64> {
 }
 
 #[test]
-fn whatever_happens_the_protocol_holds() {
+fn random_walks_keep_the_invariants() {
     for seed in seeds() {
         let walk = std::panic::catch_unwind(|| {
             let mut walk = Walk::new(seed);

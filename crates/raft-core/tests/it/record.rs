@@ -251,6 +251,6 @@ fn a_changed_state_is_noticed() {
 }
 
 #[test]
-fn nothing_is_no_recording() {
+fn empty_recording_is_refused() {
     assert_eq!(replay(&[], |_| ()).err(), Some(ReplayError::Empty));
 }

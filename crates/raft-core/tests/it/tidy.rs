@@ -136,7 +136,7 @@ fn only_the_disk_touches_files() {
 }
 
 #[test]
-fn files_are_rooms_not_halls() {
+fn source_files_stay_within_the_line_limit() {
     for path in sources(&root().join("crates")) {
         let lines = std::fs::read_to_string(&path).expect("readable").lines().count();
         assert!(lines <= LINES_MAX, "{} has {lines} lines", path.display());

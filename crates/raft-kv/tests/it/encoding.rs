@@ -101,7 +101,7 @@ proptest! {
 
     /// Changed bytes give an error, or another value with exactly this encoding.
     #[test]
-    fn there_is_one_encoding(word in words(), position: prop::sample::Index, byte: u8) {
+    fn each_value_has_one_encoding(word in words(), position: prop::sample::Index, byte: u8) {
         let mut bytes = word.encode().to_vec();
         let position = position.index(bytes.len());
         bytes[position] = byte;
@@ -147,7 +147,7 @@ fn lengths_that_lie_cost_nothing() {
 
 /// These encodings are stored on disks, so they must never change.
 #[test]
-fn the_format_is_this() {
+fn stored_encodings_are_unchanged() {
     let bytes = Bytes::from_static;
     let put = Command::Put { key: bytes(b"k"), value: bytes(b"vw") };
     assert_eq!(put.encode(), &b"\x01\x01\0\0\0k\x02\0\0\0vw"[..]);

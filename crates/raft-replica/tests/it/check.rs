@@ -30,7 +30,7 @@ fn a_follower_that_differs_stops_and_the_others_go_on() {
 
 /// A stopped replica answers no request, not even from its own state, and neither writes nor sends.
 #[test]
-fn who_has_stopped_says_nothing() {
+fn diverged_replica_sends_and_answers_nothing() {
     let mut cluster = Cluster::new(4, &[3]);
     cluster.elect(1);
     cluster.write(1, "break").unwrap();
@@ -65,7 +65,7 @@ fn a_leader_that_differs_is_left_alone() {
 /// wrong data. If the operator tells them to distrust this leader, they continue without it, and
 /// the leader stops instead.
 #[test]
-fn the_others_can_be_told_whom_not_to_believe() {
+fn followers_continue_without_a_distrusted_leader() {
     let mut cluster = Cluster::new(8, &[2]);
     cluster.elect(2);
     cluster.write(2, "break").unwrap();
@@ -96,7 +96,7 @@ fn the_others_can_be_told_whom_not_to_believe() {
 /// Leaders change, and nodes restart from their logs, from own snapshots and from received
 /// snapshots. This causes no false alarm, and the comparison of states continues.
 #[test]
-fn nothing_else_makes_a_replica_stop() {
+fn restarts_and_elections_cause_no_divergence() {
     for check_entries in [1, 2, 5, 8] {
         let mut cluster = Cluster::new(check_entries, &[]);
         cluster.snapshot_entries = 7;

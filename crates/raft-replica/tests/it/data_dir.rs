@@ -55,7 +55,7 @@ fn named(error: &OpenError) -> (&Path, Option<u64>) {
 }
 
 #[test]
-fn what_is_shown_is_what_is_opened() {
+fn inspection_agrees_with_the_opened_directory() {
     let disk = used();
     let before = look(&disk);
     assert!(before.problems.is_empty() && before.flaws.is_empty(), "{before:?}");
@@ -276,7 +276,7 @@ fn leftovers_are_shown_and_then_removed() {
 
 /// Damage in a snapshot that the node does not need is reported, but the node starts.
 #[test]
-fn a_flaw_is_no_problem() {
+fn damage_in_an_unused_snapshot_allows_a_start() {
     let disk = used();
     let older = look(&disk).snapshots[0].path.clone();
     let mut bytes = disk.bytes(&older);

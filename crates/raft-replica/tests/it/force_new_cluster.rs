@@ -91,7 +91,7 @@ fn a_survivor_becomes_a_cluster() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn invalid_forced_recovery_is_refused() {
     let (disk, mut node) = survivor();
     node.write("line");
     drop(node);

@@ -123,7 +123,7 @@ fn copy(from: &Path, to: &Path) {
 
 /// Each stored directory is intact, has the expected content, and can be used by a node.
 #[test]
-fn what_was_written_once_is_opened_for_ever() {
+fn directories_of_all_versions_open() {
     let mut names: Vec<_> =
         fs::read_dir(golden()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     names.sort();

@@ -44,7 +44,7 @@ fn damaged<T>(result: Result<T, StorageError>) -> String {
 /// Writes and reads on the real disk: the whole snapshot, chunks of it, and a stream that was
 /// written in small pieces.
 #[test]
-fn what_is_written_is_read_back() {
+fn snapshot_is_read_back() {
     let dir = tempfile::tempdir().unwrap();
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let mut store = SnapshotStore::open(Arc::clone(&disk), dir.path(), ClusterId(7)).unwrap();

@@ -84,7 +84,7 @@ fn content(disk: &dyn Disk, path: &Path) -> Vec<u8> {
 }
 
 #[test]
-fn what_is_not_synced_is_gone() {
+fn unsynced_data_is_lost() {
     let storm = Storm::new(1, 0);
     let (below, disk) = disks(&storm);
     let mut file = disk.create_new(&path("a")).unwrap();
@@ -139,7 +139,7 @@ fn a_failed_sync_makes_nothing_durable_ever() {
 }
 
 #[test]
-fn a_lie_makes_nothing_durable() {
+fn ignored_sync_makes_nothing_durable() {
     let storm = Storm::new(1, 0);
     let (below, disk) = disks(&storm);
     storm.lies.store(true, Ordering::Relaxed);

@@ -45,7 +45,7 @@ fn amount(jobs: &[Persist]) -> Recovered {
 
 /// Uses the real disk, and opens the log again after every job.
 #[test]
-fn what_is_written_is_read_back() {
+fn log_is_read_back_after_each_job() {
     let dir = tempfile::tempdir().unwrap();
     let disk = Arc::new(RealDisk);
     Wal::create(&*disk, dir.path(), &options()).unwrap();

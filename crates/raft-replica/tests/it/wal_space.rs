@@ -71,7 +71,7 @@ fn a_full_disk_is_waited_for() {
 /// After `make_room` has succeeded, the log has enough space for the batch, whatever its size. No
 /// spare segment is left over on the disk.
 #[test]
-fn room_that_was_made_is_enough() {
+fn make_room_reserves_space_for_any_batch() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
     let (mut index, mut rng) = (0, crate::support::Rng::new(7));

@@ -17,7 +17,7 @@ const MESSAGE_MAX: usize = 4 << 20;
 /// Messages of every size are returned, from those that fit into one frame to those that exceed the
 /// flow-control windows.
 #[tokio::test]
-async fn what_is_sent_comes_back() {
+async fn messages_of_every_size_are_echoed() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     for size in [0, 1, 255, 16_384, 70_000, 3_000_000] {
@@ -29,7 +29,7 @@ async fn what_is_sent_comes_back() {
 
 /// The calls of a connection do not wait for each other.
 #[tokio::test]
-async fn many_at_a_time_and_one_that_takes_long() {
+async fn slow_call_delays_no_other_call() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let under_way = channel.clone();
@@ -52,7 +52,7 @@ async fn many_at_a_time_and_one_that_takes_long() {
 /// Refused calls, calls without a result, and messages that are too large each have the right
 /// status.
 #[tokio::test]
-async fn what_goes_wrong_is_said() {
+async fn failed_calls_have_the_right_status() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let code = async |message: Text, max| {
@@ -72,7 +72,7 @@ async fn what_goes_wrong_is_said() {
 /// Calls that the handler does not serve go to tonic's services, including streams. The client of
 /// this crate makes them.
 #[tokio::test]
-async fn the_rest_is_served_by_the_general_stack() {
+async fn other_calls_fall_back_to_tonic() {
     let rig = Rig::start();
     let mut health = HealthClient::new(rig.connect().await);
     let request = HealthCheckRequest { service: String::new() };
@@ -86,7 +86,7 @@ async fn the_rest_is_served_by_the_general_stack() {
 
 /// tonic's client works with the server of this crate.
 #[tokio::test]
-async fn a_general_client_is_served() {
+async fn tonic_client_is_served() {
     let rig = Rig::start();
     let channel = rig.connect_with_tonic().await;
     let mut grpc = tonic::client::Grpc::new(channel);
@@ -105,7 +105,7 @@ async fn a_general_client_is_served() {
 
 /// A server that stops accepts no connections, answers the open calls, and then ends.
 #[tokio::test]
-async fn the_end_waits_for_answers() {
+async fn stopping_server_answers_open_calls() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let under_way = channel.clone();
@@ -153,7 +153,7 @@ async fn a_broken_connection_says_what_was_sent() {
 
 /// The client closes the connection to a server that does not answer pings.
 #[tokio::test]
-async fn silence_is_found_out() {
+async fn client_closes_connection_without_pongs() {
     let (ours, theirs) = socket_pair();
     let mut mute = JoinSet::new();
     mute.spawn(async move {

@@ -137,7 +137,7 @@ fn head_of(path: &PathAndQuery, headers: &[(&str, &str)]) -> Request<()> {
 
 /// A request that is not a gRPC call is refused with an HTTP status, and has no effect.
 #[tokio::test]
-async fn what_is_no_call_is_refused() {
+async fn request_that_is_not_grpc_is_refused() {
     let rig = Rig::start();
     let (mut requests, _connection) = connect(&rig).await;
     let cases = [

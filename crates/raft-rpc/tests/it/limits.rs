@@ -24,7 +24,7 @@ fn head() -> Request<()> {
 /// Incomplete messages use no more memory than the limit for all connections, and free it when
 /// their calls are cancelled.
 #[tokio::test]
-async fn there_is_room_for_so_many_unfinished_messages() {
+async fn unfinished_messages_stay_within_the_budget() {
     let rig = Rig::start();
     let (requests, connection) = h2::client::handshake(rig.socket(64 << 10).await).await.unwrap();
     let mut tasks = JoinSet::new();
@@ -128,7 +128,7 @@ async fn read(answer: Answer) -> (String, usize) {
 /// reads wait and are answered when it continues to read. For other calls, it learns that the
 /// result is unknown. Other clients are not affected.
 #[tokio::test]
-async fn there_is_room_for_so_many_unread_responses() {
+async fn unread_responses_stay_within_the_budget() {
     const CALLS: usize = 10;
     let rig = Rig::start();
     let (requests, connection) = h2::client::handshake(rig.socket(64 << 10).await).await.unwrap();

@@ -69,7 +69,7 @@ async fn messages_come_back_in_their_order() {
 
 /// All messages that were sent together arrive, and the status arrives after them.
 #[tokio::test]
-async fn the_end_comes_last() {
+async fn status_follows_all_messages() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let mut stream = begin(&channel).await;
@@ -98,7 +98,7 @@ async fn the_end_comes_last() {
 /// Invalid calls are refused: with messages that are too large or incomplete, or for an unknown
 /// method. The connection stays open.
 #[tokio::test]
-async fn what_is_no_message_is_refused() {
+async fn invalid_stream_is_refused() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let mut stream = begin(&channel).await;
@@ -162,7 +162,7 @@ async fn a_broken_connection_ends_a_call() {
 
 /// tonic's client with a bidirectional stream.
 #[tokio::test]
-async fn a_general_client_is_served() {
+async fn tonic_client_is_served() {
     let rig = Rig::start();
     let mut grpc = tonic::client::Grpc::new(rig.connect_with_tonic().await);
     grpc.ready().await.unwrap();
@@ -183,7 +183,7 @@ async fn a_general_client_is_served() {
 
 /// A stream of tonic's server, read by the client of this crate.
 #[tokio::test]
-async fn a_general_server_is_called() {
+async fn tonic_server_is_called() {
     const WATCH: PathAndQuery = PathAndQuery::from_static("/grpc.health.v1.Health/Watch");
     let rig = Rig::start();
     let mut stream = rig.connect().await.open_stream(WATCH, 99).await.unwrap();

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn sets_are_sets() {
+    fn bits_support_set_operations() {
         let mut set = bits(&[70, 3, 200]);
         assert!(set.has(70) && !set.has(71) && !set.has(1_000));
         set.extend(&bits(&[4]));

@@ -324,14 +324,14 @@ mod tests {
     }
 
     #[test]
-    fn what_decides_nothing_is_not_seen() {
+    fn fingerprint_ignores_irrelevant_fields() {
         let other =
             Sample { config: 8, heard: Instant(951), next_seq: 12, durable_seq: 11, ..sample() };
         assert!(same(&sample(), &other));
     }
 
     #[test]
-    fn everything_else_is_seen() {
+    fn fingerprint_covers_relevant_fields() {
         let differ = [
             Sample { heard: Instant(950), ..sample() },
             Sample { heard: Instant(1_051), ..sample() },

@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_those_stay_that_none_covers() {
+    fn covered_states_are_removed() {
         let mut sets = Sets::new();
         let mut set = |numbers: &[u32]| {
             let mut bits = Bits::default();

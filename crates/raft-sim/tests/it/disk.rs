@@ -29,7 +29,7 @@ fn read(disk: &SimDisk) -> Vec<u8> {
 }
 
 #[test]
-fn what_is_synced_survives_whatever_else_is_lost() {
+fn synced_data_survives_a_power_loss() {
     for seed in 0..50 {
         let disk = disk();
         disk.create_new(Path::new("/d/other")).unwrap();
@@ -90,7 +90,7 @@ fn a_directory_without_a_durable_name_takes_its_files_with_it() {
 
 /// After the last allowed change, every operation fails.
 #[test]
-fn a_burnt_fuse_lets_nothing_through() {
+fn operations_fail_after_the_last_allowed_change() {
     let disk = disk();
     disk.light_fuse(1);
     let mut file = disk.open(Path::new(FILE)).unwrap();

@@ -70,7 +70,7 @@ fn a_single_node_and_a_pair() {
 
 /// An exploration without reductions finds the same roles, terms, logs and commit indexes.
 #[test]
-fn what_is_left_out_does_not_matter() {
+fn reductions_lose_no_reachable_state() {
     let bounds = [
         Bounds { nodes: 2, crashes: 1, ..SMALL },
         Bounds { nodes: 2, crashes: 1, entries: 1, ..SMALL },
@@ -107,7 +107,7 @@ fn messages_that_are_left_out_do_not_matter() {
 
 /// The assumptions about omitted messages hold in all states of nodes that the explorer reaches.
 #[test]
-fn what_is_claimed_of_what_is_left_out_holds() {
+fn assumptions_about_omitted_messages_hold() {
     for (bounds, least) in [
         (Bounds { entries: 1, crashes: 1, ..SMALL }, 10_000),
         (Bounds { terms: 2, timeouts: 2, hints: 1, ..SMALL }, 100_000),

@@ -20,7 +20,7 @@ fn a_plan_survives_being_written_down() {
 /// Settings that a plan does not name have the values of a quiet world, so old plans keep their
 /// meaning.
 #[test]
-fn what_is_not_said_is_plain() {
+fn missing_settings_have_quiet_defaults() {
     let plan: Plan = "raft-sim plan 1 # the shortest\n\nrecover all".parse().unwrap();
     assert_eq!(plan.scenario.settings(), Scenario::plain().settings());
     assert!(run(plan, None).violation.is_none());
