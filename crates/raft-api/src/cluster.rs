@@ -1,6 +1,6 @@
 //! `cluster.yaml`: the configuration file that servers, clients and the chaos runner read.
 //!
-//! The file is checked completely before a program can use it: a [`ClusterConfig`] cannot contain a
+//! The file is checked completely before a program can use it: a [`ClusterSpec`] cannot contain a
 //! node twice, use an address twice, or contain timeouts with which no leader could last. Its paths
 //! are absolute, so the file means the same directories from every working directory.
 
@@ -11,24 +11,28 @@ mod validate;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_core::{ClusterId, Member, Membership, NodeId};
 
 use crate::contact::NodeAddresses;
 use raft_console::units::DurationRange;
+use raft_console::yaml::Source;
 
-#[doc(hidden)]
-pub use self::security::Protection;
 pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
+#[expect(deprecated, reason = "the former path")]
+pub use crate::compat::ClusterConfig;
 pub use raft_console::yaml::ConfigError;
 
-/// The configuration of a cluster.
+/// The configuration of a cluster. Only [`ClusterSpec::load`] reads the file, so all settings come from
+/// one version of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterConfig {
-    /// The absolute path of the file.
+#[non_exhaustive]
+pub struct ClusterSpec {
+    /// The absolute path of the file. After [`ClusterSpec::new`], it only appears in messages.
     pub path: PathBuf,
-    /// The name of the cluster. [`ClusterConfig::cluster_id`] is computed from it.
+    /// The name of the cluster. [`ClusterSpec::cluster_id`] is computed from it.
     pub name: String,
     /// The nodes, in ascending order of their ids. There is at least one node.
     pub nodes: Vec<NodeConfig>,
@@ -38,6 +42,16 @@ pub struct ClusterConfig {
     pub storage: StorageConfig,
     /// The settings for starting and stopping processes.
     pub runner: RunnerConfig,
+    /// Whether the cluster uses TLS.
+    pub tls: TlsMode,
+    /// The rights of the clients. `None` means that every client has all rights.
+    pub access: Option<AccessRules>,
+    /// The limits of each node's memory.
+    pub memory_limits: MemoryLimits,
+    /// The host at which the nodes listen, as it stands before a port. `None`: each node listens at
+    /// its addresses.
+    pub listen_host: Option<String>,
+    origin: Arc<validate::Origin>,
 }
 
 /// A node of the cluster.
@@ -98,6 +112,11 @@ pub struct MemoryLimits {
     pub quota: Option<u64>,
 }
 
+impl MemoryLimits {
+    /// The smallest value of `memory` with which a node works.
+    pub const MEMORY_MIN: u64 = 64 << 20;
+}
+
 /// The settings for starting and stopping processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunnerConfig {
@@ -122,10 +141,36 @@ impl NodeConfig {
     }
 }
 
-impl ClusterConfig {
+impl ClusterSpec {
     /// Reads and checks a file.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
         validate::load(path)
+    }
+
+    /// Describes a cluster without a file. `nodes` are the ids with their addresses for peers. All other
+    /// settings are those of a file in `dir` that contains only the name and these nodes.
+    pub fn new(name: &str, nodes: &[(NodeId, &str)], dir: &Path) -> Result<Self, ConfigError> {
+        validate::without_file(name, nodes, dir)
+    }
+
+    /// The file in which a running node finds later changes of the addresses. `None` if the
+    /// configuration comes from a pipe or from a program. It is internal to the project.
+    #[doc(hidden)]
+    pub fn file_with_addresses(&self) -> Option<&Path> {
+        self.origin.is_file.then_some(&self.path)
+    }
+
+    /// The same for changes of the rights. Rights that a program has set are never replaced by those in
+    /// a file. It is internal to the project.
+    #[doc(hidden)]
+    pub fn file_with_rights(&self) -> Option<&Path> {
+        self.file_with_addresses().filter(|_| self.access == self.origin.access)
+    }
+
+    /// The text of the file when it was read. It is internal to the project.
+    #[doc(hidden)]
+    pub fn source(&self) -> &Source {
+        &self.origin.source
     }
 
     /// Finds the cluster file: the given file, or the file in the environment variable
@@ -136,7 +181,7 @@ impl ClusterConfig {
         locate_from(Path::new(""), explicit, named_in_environment().as_deref())
     }
 
-    /// The note for the user if [`ClusterConfig::locate`] takes a file in `configs/` in place of the
+    /// The note for the user if [`ClusterSpec::locate`] takes a file in `configs/` in place of the
     /// named file. It is internal to the project.
     #[doc(hidden)]
     pub fn substitution(explicit: Option<&Path>) -> Option<String> {
@@ -170,7 +215,7 @@ impl ClusterConfig {
     /// Returns the configuration of a joining node, which need not be in the file. Its addresses
     /// and its directory are the same as for a node `{id: ID, addr: ADDR}` in the file.
     pub fn newcomer(&self, id: NodeId, addr: Option<&str>) -> Result<NodeConfig, ConfigError> {
-        validate::newcomer(&self.path, id, addr)
+        validate::newcomer(self, id, addr)
     }
 
     /// Returns the addresses for clients, in the order of the nodes.
@@ -178,52 +223,31 @@ impl ClusterConfig {
         self.nodes.iter().map(|node| node.client.clone()).collect()
     }
 
-    /// Reads from the file at which host the nodes listen, as it stands before a port. `None`: each
-    /// node listens at its addresses.
-    pub fn listen_host(&self) -> Result<Option<String>, ConfigError> {
-        listen::read(&self.path)
-    }
-
-    /// Reads the limits of the nodes' memory from the file.
-    pub fn memory_limits(&self) -> Result<MemoryLimits, ConfigError> {
-        validate::memory_limits(&self.path)
-    }
-
-    /// Reads from the file whether the cluster uses TLS.
-    pub fn tls(&self) -> Result<TlsMode, ConfigError> {
-        Ok(security::read(self)?.tls)
-    }
-
-    /// Reads the rights of the clients from the file. `None` means that every client has all rights.
-    pub fn access(&self) -> Result<Option<AccessRules>, ConfigError> {
-        Ok(security::read(self)?.access)
-    }
-
-    /// Reads who can use the nodes. A file that has disappeared since [`ClusterConfig::load`] is an
-    /// error. A configuration that a program has built without a file has the defaults. This function
-    /// is internal to the project.
-    #[doc(hidden)]
-    pub fn protection(&self) -> Result<Protection, ConfigError> {
-        if security::has_no_file(self) { Ok(Protection::default()) } else { security::read(self) }
-    }
-
     /// Checks whether a program may create the data directories. The result is an error if
     /// `storage.dir` contains a part that only a shell would replace, such as `~` in `~/raft`. Call
     /// this function before creating a data directory. Existing directories remain in use, and
-    /// [`ClusterConfig::warnings`] names them.
+    /// [`ClusterSpec::warnings`] names them.
     pub fn check_data_dirs(&self) -> Result<(), ConfigError> {
         validate::check_data_dirs(self)
     }
 
     /// Checks whether a program may create the directory for the nodes' output, `runner.logs.dir`.
-    /// The rules are the same as for [`ClusterConfig::check_data_dirs`].
+    /// The rules are the same as for [`ClusterSpec::check_data_dirs`].
     pub fn check_logs_dir(&self) -> Result<(), ConfigError> {
         validate::check_logs_dir(self)
     }
 
     /// Returns warnings about settings that are valid but probably a mistake, one line each.
     pub fn warnings(&self) -> Vec<String> {
-        validate::warnings(self)
+        [validate::warnings(self), self.access_warnings()].concat()
+    }
+
+    /// Checks the sections `tls` and `access` again, for a cluster with another name than in its file.
+    pub(crate) fn rename(&mut self, name: &str) -> Result<(), ConfigError> {
+        let raw::File { tls, access, .. } = self.source().parse()?;
+        self.tls = security::check(self.source(), tls, access, &self.origin.base, name)?.0;
+        name.clone_into(&mut self.name);
+        Ok(())
     }
 }
 
@@ -231,7 +255,7 @@ pub(crate) fn named_in_environment() -> Option<PathBuf> {
     std::env::var_os(ENV).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
-/// Implements [`ClusterConfig::locate`] without access to the environment. `here` is the working
+/// Implements [`ClusterSpec::locate`] without access to the environment. `here` is the working
 /// directory, or empty.
 fn locate_from(
     here: &Path,

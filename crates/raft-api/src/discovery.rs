@@ -13,7 +13,7 @@ use std::{fs, io};
 
 use serde::Deserialize;
 
-use crate::cluster::{ClusterConfig, ConfigError, named_in_environment};
+use crate::cluster::{ClusterSpec, ConfigError, named_in_environment};
 
 /// The beginning of a cluster file that `chaos-ctl up` has written.
 pub const MADE: &str = "# Written by `chaos-ctl up`";
@@ -24,52 +24,52 @@ pub const MADE_BY_DEV: &str = "# Written by `raft-server --dev`";
 
 /// The clusters that a command may refer to.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Found {
+pub enum Discovered {
     /// There is no file, and no created cluster runs here.
     Nothing,
     /// The command refers to this cluster.
-    One(Box<ClusterConfig>),
+    One(Box<ClusterSpec>),
     /// Several created clusters run here, and the cluster of the usual file does not run.
-    Several(Vec<ClusterConfig>),
+    Several(Vec<ClusterSpec>),
 }
 
 /// Finds the cluster. The order of priority is: the file that is given here or in `RAFT_CONFIG`,
 /// the usual file if `chaos-ctl` runs its cluster, a running cluster that a program has
 /// created, and the usual file in any other case.
-pub fn find(explicit: Option<&Path>) -> Result<Found, ConfigError> {
+pub fn find(explicit: Option<&Path>) -> Result<Discovered, ConfigError> {
     let is_named = explicit.is_some() || named_in_environment().is_some();
-    let located = ClusterConfig::locate(explicit)?;
-    let located = located.map(|path| ClusterConfig::load(&path)).transpose()?;
+    let located = ClusterSpec::locate(explicit)?;
+    let located = located.map(|path| ClusterSpec::load(&path)).transpose()?;
     let raft = std::path::absolute(".raft").ok();
     Ok(choose(located, is_named, raft.as_deref()))
 }
 
 /// Selects the cluster. `raft` is the directory in which `chaos-ctl up` creates clusters here.
-fn choose(located: Option<ClusterConfig>, is_named: bool, raft: Option<&Path>) -> Found {
+fn choose(located: Option<ClusterSpec>, is_named: bool, raft: Option<&Path>) -> Discovered {
     let located = match located {
-        Some(config) if is_named || is_run(&config) => return Found::One(Box::new(config)),
+        Some(config) if is_named || is_run(&config) => return Discovered::One(Box::new(config)),
         located => located,
     };
     let beside = located.as_ref().and_then(|config| Some(home(config).parent()?.to_owned()));
     let mut made = made_and_run(beside.into_iter().chain(raft.map(Path::to_owned)).collect());
     match (made.len(), located) {
-        (0, Some(config)) => Found::One(Box::new(config)),
-        (0, None) => Found::Nothing,
-        (1, _) => Found::One(Box::new(made.remove(0))),
-        _ => Found::Several(made),
+        (0, Some(config)) => Discovered::One(Box::new(config)),
+        (0, None) => Discovered::Nothing,
+        (1, _) => Discovered::One(Box::new(made.remove(0))),
+        _ => Discovered::Several(made),
     }
 }
 
 /// Returns the directory in which `chaos-ctl` stores the files of a cluster. If the logs are in
 /// `.raft/demo/logs`, this is `.raft/demo`.
-pub fn home(config: &ClusterConfig) -> PathBuf {
+pub fn home(config: &ClusterSpec) -> PathBuf {
     let logs = &config.runner.logs_dir;
     let parent = logs.parent().filter(|_| logs.file_name().is_some_and(|name| name == "logs"));
     parent.unwrap_or(logs).to_owned()
 }
 
 /// Returns the running clusters in these directories that a program has created.
-fn made_and_run(mut dirs: Vec<PathBuf>) -> Vec<ClusterConfig> {
+fn made_and_run(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
     dirs.dedup();
     let entries = dirs.iter().filter_map(|dir| fs::read_dir(dir).ok()).flatten().flatten();
     let files = entries.map(|entry| entry.path().join("cluster.yaml"));
@@ -77,7 +77,7 @@ fn made_and_run(mut dirs: Vec<PathBuf>) -> Vec<ClusterConfig> {
         files.filter(|file| begins_with(file, &[MADE, MADE_BY_DEV])).collect();
     files.sort();
     files.dedup();
-    let configs = files.iter().filter_map(|file| ClusterConfig::load(file).ok());
+    let configs = files.iter().filter_map(|file| ClusterSpec::load(file).ok());
     configs.filter(is_run).collect()
 }
 
@@ -109,7 +109,7 @@ struct RunnerProcess {
 }
 
 /// Whether `chaos-ctl` or `raft-server --dev` currently runs this cluster.
-pub fn is_run(config: &ClusterConfig) -> bool {
+pub fn is_run(config: &ClusterSpec) -> bool {
     state_of_runner(&home(config)).is_some()
 }
 
@@ -130,26 +130,15 @@ fn state_of_runner(home: &Path) -> Option<RunState> {
 
 /// Records that this process runs the cluster, for [`is_run`]. It is internal to the project.
 #[doc(hidden)]
-pub fn record_run(config: &ClusterConfig) -> io::Result<()> {
+pub fn record_run(config: &ClusterSpec) -> io::Result<()> {
     // Without /proc, no other process could check the record.
     let Some(RunnerProcess { pid, start_ticks, boot }) = RunnerProcess::of(std::process::id())
     else {
         return Ok(());
     };
     let runner = format!(r#"{{"pid": {pid}, "start_ticks": {start_ticks}, "boot": "{boot}"}}"#);
-    replace_file(&home(config).join("state.json"), &format!("{{\"runner\": {runner}}}\n"))
-}
-
-/// Writes a file so that it has either its old or its new content, for every reader and also if the
-/// disk is full. It is internal to the project.
-#[doc(hidden)]
-pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
-    let fresh = path.with_added_extension("new");
-    let replaced = fs::write(&fresh, text).and_then(|()| fs::rename(&fresh, path));
-    if replaced.is_err() {
-        drop(fs::remove_file(&fresh)); // The first error is the cause.
-    }
-    replaced
+    let state = format!("{{\"runner\": {runner}}}\n");
+    raft_console::files::write_whole(&home(config).join("state.json"), state.as_bytes())
 }
 
 impl RunnerProcess {
@@ -171,25 +160,14 @@ mod tests {
     use super::*;
 
     /// Writes a cluster file into this directory, with `mark` as its first line.
-    fn write(dir: &Path, name: &str, mark: &str) -> ClusterConfig {
+    fn write(dir: &Path, name: &str, mark: &str) -> ClusterSpec {
         fs::create_dir_all(dir).unwrap();
         let file = dir.join("cluster.yaml");
         let yaml = format!(
             "{mark}\ncluster: {{name: {name}}}\nnodes: [{{id: 1}}]\nrunner: {{logs: {{dir: logs}}}}\n"
         );
         fs::write(&file, yaml).unwrap();
-        ClusterConfig::load(&file).unwrap()
-    }
-
-    #[test]
-    fn a_failed_replacement_keeps_the_old_content() {
-        let dir = tempfile::tempdir().unwrap();
-        let (path, fresh) = (dir.path().join("a.json"), dir.path().join("a.json.new"));
-        replace_file(&path, "old").unwrap();
-        std::os::unix::fs::symlink("missing/directory", &fresh).unwrap();
-        replace_file(&path, "new").unwrap_err();
-        assert_eq!(fs::read_to_string(&path).unwrap(), "old");
-        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+        ClusterSpec::load(&file).unwrap()
     }
 
     #[test]
@@ -198,21 +176,25 @@ mod tests {
         let project = dir.path().join("project");
         let raft = project.join(".raft");
         let usual = write(&project, "usual", "# by hand");
-        let find = |located: Option<&ClusterConfig>, is_named| {
+        let find = |located: Option<&ClusterSpec>, is_named| {
             choose(located.cloned(), is_named, Some(&raft))
         };
-        assert_eq!(find(None, false), Found::Nothing);
+        assert_eq!(find(None, false), Discovered::Nothing);
         let one = write(&raft.join("one"), "one", MADE);
         let other = write(&raft.join("other"), "other", MADE_BY_DEV);
-        assert_eq!(find(None, false), Found::Nothing, "none of them runs");
-        assert_eq!(find(Some(&usual), false), Found::One(Box::new(usual.clone())));
+        assert_eq!(find(None, false), Discovered::Nothing, "none of them runs");
+        assert_eq!(find(Some(&usual), false), Discovered::One(Box::new(usual.clone())));
         record_run(&one).unwrap();
-        assert_eq!(find(None, false), Found::One(Box::new(one.clone())));
-        assert_eq!(find(Some(&usual), false), Found::One(Box::new(one.clone())));
-        assert_eq!(find(Some(&usual), true), Found::One(Box::new(usual.clone())), "it was named");
+        assert_eq!(find(None, false), Discovered::One(Box::new(one.clone())));
+        assert_eq!(find(Some(&usual), false), Discovered::One(Box::new(one.clone())));
+        assert_eq!(
+            find(Some(&usual), true),
+            Discovered::One(Box::new(usual.clone())),
+            "it was named"
+        );
         record_run(&other).unwrap();
-        assert_eq!(find(Some(&usual), false), Found::Several(vec![one, other]));
+        assert_eq!(find(Some(&usual), false), Discovered::Several(vec![one, other]));
         record_run(&usual).unwrap();
-        assert_eq!(find(Some(&usual), false), Found::One(Box::new(usual)));
+        assert_eq!(find(Some(&usual), false), Discovered::One(Box::new(usual)));
     }
 }

@@ -5,27 +5,32 @@ pub mod address;
 pub mod certificate_names;
 #[cfg(feature = "config")]
 pub mod cluster;
+#[cfg(feature = "config")]
+mod compat;
 pub mod contact;
 pub mod convert;
 #[cfg(feature = "config")]
+#[doc(hidden)]
 pub mod discovery;
 #[doc(hidden)]
 pub mod leaderless;
 pub mod pb;
+#[doc(hidden)]
+pub mod reason;
 pub mod status_warnings;
 
 #[cfg(feature = "config")]
-pub use cluster::{ClusterConfig, ConfigError};
+pub use cluster::{ClusterSpec, ConfigError};
 pub use contact::NodeAddresses;
 pub use raft_core::{MEMBERS_MAX, NodeId};
 
 // Former paths of public items, for programs that use them.
+#[cfg(feature = "config")]
+#[expect(deprecated, reason = "the former paths")]
+pub use compat::{ClusterConfig, local};
 #[doc(hidden)]
 #[deprecated(note = "renamed to `NodeAddresses`")]
 pub use contact::NodeAddresses as Contact;
-#[cfg(feature = "config")]
-#[doc(hidden)]
-pub use discovery as local;
 #[cfg(feature = "fold")]
 #[doc(hidden)]
 pub use raft_console::fold;

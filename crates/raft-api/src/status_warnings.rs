@@ -10,15 +10,13 @@ pub const USE_TLS: &str = "`raft-server certs` switches TLS on, and `tls: off` i
 pub const REQUIRE_TLS: &str = "when all nodes and clients use TLS, remove `optional: true` from the \
                                cluster file, and restart the nodes one by one";
 
-/// These words are in the message of a refusal for a used-up quota. Its code is that of a full disk,
-/// because clients of every version know that code.
+/// These words are in the message of a refusal for a used-up quota. Older clients depend on them.
 pub const OVER_QUOTA: &str = "(`storage.quota`)";
 
-/// Begins the refusal of a client at the port for peers.
+/// Begins the refusal of a client at the port for peers. Older clients depend on these words.
 pub const PEER_PORT: &str = "this port is for the nodes of the cluster";
 
-/// A refusal begins with these words if the client lacks the right. In a stream of writes, it has the
-/// code of an invalid command.
+/// Begins the refusal of a client that lacks the right. Older clients depend on these words.
 pub const DENIED: &str = "access denied";
 
 /// The checksum of the rights on a node with TLS and without a section `access`. This constant is

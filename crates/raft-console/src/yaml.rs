@@ -10,11 +10,12 @@ mod error;
 mod links;
 mod messages;
 mod nesting;
-mod pipe;
 mod text;
 mod visitors;
 
 use std::cell::{Cell, RefCell};
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use serde::de::{DeserializeOwned, DeserializeSeed as _};
@@ -26,8 +27,12 @@ use nesting::NESTING_MAX;
 use text::Unreadable;
 use visitors::{Complaint, PositionFinder, Reviewer};
 
+/// The maximum size of a file. No file that a person wrote comes close, and a device such as
+/// `/dev/zero` has no end.
+const MIB_MAX: u64 = 16;
+
 /// The text of a YAML file.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Source {
     path: PathBuf,
     text: String,
@@ -61,7 +66,11 @@ fn parts(steps: &[Step]) -> Vec<Part<'static>> {
 impl Source {
     /// Reads a file.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        let bytes = pipe::read(path).map_err(|error| ConfigError::unreadable(path, error))?;
+        let (mut bytes, max) = (Vec::new(), MIB_MAX << 20);
+        let len = File::open(path).and_then(|file| file.take(max + 1).read_to_end(&mut bytes));
+        if len.map_err(|error| ConfigError::unreadable(path, error))? as u64 > max {
+            return Err(ConfigError::unreadable(path, io::ErrorKind::FileTooLarge.into()));
+        }
         Self::of_bytes(path, &bytes)
     }
 

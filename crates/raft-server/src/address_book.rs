@@ -17,7 +17,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use raft_api::NodeAddresses;
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership, NodeId, Place};
 use tokio::sync::{Mutex, watch};
 use tokio::task::spawn_blocking;
@@ -52,16 +52,16 @@ struct Known {
 pub(crate) struct SharedAddressBook {
     me: NodeId,
     now: watch::Sender<AddressBook>,
-    /// The cluster file. A task holds the lock while it reads the file, so that only one thread
-    /// reads it at a time.
-    file: Mutex<PathBuf>,
+    /// The cluster file, if it can be read again. A task holds the lock while it reads the file, so
+    /// that only one thread reads it at a time.
+    file: Option<Mutex<PathBuf>>,
     data_dir: PathBuf,
 }
 
 impl SharedAddressBook {
     /// Creates the address book from the cluster file and the addresses of the option --dial.
     pub(crate) fn new(
-        config: &ClusterConfig,
+        config: &ClusterSpec,
         me: &NodeConfig,
         dialed: BTreeMap<NodeId, String>,
     ) -> Self {
@@ -70,8 +70,8 @@ impl SharedAddressBook {
             known.insert(node.id, Known { file: node.contact(), ..Known::default() });
         }
         let (now, _) = watch::channel(AddressBook { known, dialed, ..AddressBook::default() });
-        let (file, data_dir) = (Mutex::new(config.path.clone()), me.data_dir.clone());
-        Self { me: me.id, now, file, data_dir }
+        let file = config.file_with_addresses().map(|path| Mutex::new(path.to_owned()));
+        Self { me: me.id, now, file, data_dir: me.data_dir.clone() }
     }
 
     /// Returns a receiver that is notified of every change.
@@ -163,10 +163,11 @@ impl SharedAddressBook {
     /// Reads the cluster file again. If it now contains `address` for this node, uses that address
     /// and returns true.
     pub(crate) async fn follow(&self, id: NodeId, address: &str) -> bool {
-        let path = self.file.lock().await;
+        let Some(file) = &self.file else { return false };
+        let path = file.lock().await;
         let file = path.clone();
         // The file may be on a network disk that does not answer, so another thread reads it.
-        let read = spawn_blocking(move || ClusterConfig::load(&file)).await;
+        let read = spawn_blocking(move || ClusterSpec::load(&file)).await;
         drop(path);
         let Ok(Ok(config)) = read else { return false };
         let node = config.node(id).filter(|node| id != self.me && node.peer == address);

@@ -3,7 +3,6 @@
 mod certs;
 mod dev;
 mod inspect;
-mod pages;
 mod probe;
 mod recover;
 mod replay;
@@ -17,9 +16,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::thread;
 
+use clap::CommandFactory as _;
 use nix::sys::signal::{SigSet, Signal};
-use raft_api::cluster::{ClusterConfig, TlsMode};
+use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_console::command_line::{self, Heading};
+use raft_console::exit::{Failure, Verdict};
+use raft_console::pages::{Completions, ManPages};
 use raft_console::signals::StopRequests;
 use raft_core::NodeId;
 use raft_replica::StateMachine;
@@ -28,13 +30,14 @@ use tokio_util::sync::CancellationToken;
 
 use self::certs::Certs;
 use self::inspect::Inspect;
-use self::pages::{ManualPages, ShellCompletions};
 use self::probe::Probe;
 use self::recover::Recover;
 use self::replay::Replay;
 use self::restore::Restore;
+use crate::error::ServerError;
+use crate::fatal;
 use crate::logging::{self, Lines, LogFormat, LogLevel};
-use crate::{Options, StartError, fatal, start};
+use crate::start::{self, ServerBuilder};
 
 const HEADINGS: [Heading; 3] = [
     Heading { title: "Set up", first: "certs" },
@@ -107,8 +110,8 @@ enum Command {
     Replay(Replay),
     Recover(Recover),
     Restore(Restore),
-    Completions(ShellCompletions),
-    Man(ManualPages),
+    Completions(Completions),
+    Man(ManPages),
 }
 
 /// The options of a node.
@@ -173,23 +176,14 @@ struct Serve {
     log_format: LogFormat,
 }
 
-/// An error before the node serves, with a hint what the operator can do about it.
-struct Failure {
-    error: String,
-    hint: Option<String>,
-}
-
 /// The hint for a user who has no cluster file yet.
 const DEV: &str = "`raft-server --dev` runs a single node without a cluster file";
-
-const EXIT_USAGE: u8 = 2;
-const EXIT_INTERRUPTED: u8 = 130;
 
 /// The complete program around a state machine. It reads the command line, runs a node until it
 /// exits, or runs one of the other commands of `raft-server`, and returns the exit code. A panic
 /// ends the process.
 pub fn main<S: StateMachine + Default>() -> ExitCode {
-    crate::abort_on_panic();
+    fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
     command_line::parse::<Cli>(&HEADINGS).run::<S>()
 }
@@ -203,19 +197,23 @@ impl Cli {
             Some(Command::Recover(recover)) => recover.run::<S>(),
             Some(Command::Restore(restore)) => restore.run::<S>(),
             Some(Command::Probe(probe)) => probe.run(),
-            Some(Command::Completions(completions)) => completions.run(),
-            Some(Command::Man(pages)) => pages.run(),
+            Some(Command::Completions(completions)) => {
+                emit(&completions.run(Self::command())).map(|()| ExitCode::SUCCESS)
+            }
+            Some(Command::Man(pages)) => {
+                pages.run(Self::command()).and_then(|page| emit(&page)).map(|()| ExitCode::SUCCESS)
+            }
             None => self.serve.run::<S>(),
         };
         match done {
             Ok(code) => code,
-            Err(Failure { error, hint }) => {
+            Err(Failure { code, error, hint }) => {
                 fatal::report_exit(fatal::Cause::Other, &error);
                 say("error", error);
                 if let Some(hint) = hint {
                     say("hint", hint);
                 }
-                ExitCode::from(EXIT_USAGE)
+                code.into()
             }
         }
     }
@@ -228,8 +226,7 @@ impl Serve {
         let id = id.map_or_else(id_from_environment, |id| Ok(NodeId(id)))?;
         let (stop, serving) = (CancellationToken::new(), CancellationToken::new());
         listen_to_signals(stop.clone(), serving.clone())?;
-        logging::init(self.log_level, self.log_format)
-            .map_err(|error| Failure { error, hint: None })?;
+        logging::init(self.log_level, self.log_format).map_err(Failure::usage)?;
         if let Err(error) = exit_file {
             tracing::warn!(%error, "cannot use the file of RAFT_EXIT_FILE: continuing without it");
         }
@@ -240,24 +237,24 @@ impl Serve {
         // One thread runs both the network and the replica. On a small machine, passing a request
         // to another core and back costs more than all the work for a small request.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime
-            .map_err(|error| Failure { error: format!("could not start: {error}"), hint: None })?;
-        if matches!(config.tls()?, TlsMode::On(_)) {
+        let runtime =
+            runtime.map_err(|error| Failure::usage(format!("could not start: {error}")))?;
+        if matches!(config.tls, TlsMode::On(_)) {
             drop(runtime.spawn(survive_hangups()));
         }
-        let join = self.join.then_some(self.addr);
         let distrust = self.distrust.into_iter().map(NodeId).collect();
-        let options = Options {
+        let options = ServerBuilder {
             config,
             id,
-            join,
+            joins: self.join,
+            join_address: self.addr,
             record: self.record,
             distrust,
             dial,
             debug_faults: self.debug_faults,
         };
         drop(runtime.spawn(service_manager::report_ready(serving.clone())));
-        let ended = runtime.block_on(start::run_until::<S>(options, stop, serving));
+        let ended = runtime.block_on(start::run::<S>(options, stop, serving));
         runtime.shutdown_background();
         if let Err(error) = &ended {
             fatal::report_exit(error.into(), error);
@@ -275,12 +272,12 @@ fn id_from_environment() -> Result<NodeId, Failure> {
     let text = std::env::var_os("RAFT_ID").unwrap_or_default();
     if text.is_empty() {
         let hint = format!("set --id or RAFT_ID. {DEV}");
-        return Err(Failure { error: "--id is missing".to_owned(), hint: Some(hint) });
+        return Err(Failure::usage("--id is missing").hint(hint));
     }
     let id = text.to_str().and_then(|text| text.parse().ok()).filter(|&id| id > 0);
-    id.map(NodeId).ok_or_else(|| Failure {
-        error: format!("RAFT_ID is `{}`, which is not the id of a node", text.display()),
-        hint: Some("an id is a whole number, from 1 on".to_owned()),
+    id.map(NodeId).ok_or_else(|| {
+        Failure::usage(format!("RAFT_ID is `{}`, which is not the id of a node", text.display()))
+            .hint("an id is a whole number, from 1 on")
     })
 }
 
@@ -299,31 +296,32 @@ fn ways(me: NodeId, list: Vec<(NodeId, String)>) -> Result<BTreeMap<NodeId, Stri
     for (id, address) in list {
         if id == me {
             let error = format!("--dial {}={address}: this is the node itself", id.0);
-            return Err(Failure { error, hint: Some("remove this option".to_owned()) });
+            return Err(Failure::usage(error).hint("remove this option"));
         }
         if let Some(before) = ways.insert(id, address.clone()) {
             let error =
                 format!("--dial has two addresses for node {}: {before} and {address}", id.0);
-            return Err(Failure { error, hint: Some("remove one of them".to_owned()) });
+            return Err(Failure::usage(error).hint("remove one of them"));
         }
     }
     Ok(ways)
 }
 
 /// Reads the cluster file at the given path or at one of the default paths.
-fn load_config(named: Option<&Path>) -> Result<ClusterConfig, Failure> {
-    let path = ClusterConfig::locate(named)?.ok_or_else(|| Failure {
-        error: "no cluster file: this directory has no cluster.yaml or configs/cluster.yaml"
-            .to_owned(),
-        hint: Some(format!("name one with --config FILE or RAFT_CONFIG. {DEV}")),
+fn load_config(named: Option<&Path>) -> Result<ClusterSpec, Failure> {
+    let path = ClusterSpec::locate(named)?.ok_or_else(|| {
+        Failure::usage(
+            "no cluster file: this directory has no cluster.yaml or configs/cluster.yaml",
+        )
+        .hint(format!("name one with --config FILE or RAFT_CONFIG. {DEV}"))
     })?;
-    match ClusterConfig::substitution(named) {
+    match ClusterSpec::substitution(named) {
         // Only a node has a log, and all its lines must have the log's format.
         Some(note) if tracing::dispatcher::has_been_set() => tracing::info!("{note}"),
         Some(note) => say("note", note),
         None => (),
     }
-    let config = ClusterConfig::load(&path)?;
+    let config = ClusterSpec::load(&path)?;
     config.check_data_dirs()?;
     Ok(config)
 }
@@ -334,10 +332,9 @@ fn load_config(named: Option<&Path>) -> Result<ClusterConfig, Failure> {
 /// thread that starts it.
 fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Result<(), Failure> {
     let signals = SigSet::from_iter([Signal::SIGTERM, Signal::SIGINT]);
-    signals.thread_block().map_err(|error| Failure {
-        error: format!("could not handle signals: {error}"),
-        hint: None,
-    })?;
+    signals
+        .thread_block()
+        .map_err(|error| Failure::usage(format!("could not handle signals: {error}")))?;
     let thread = thread::Builder::new().name("signals".to_owned());
     let thread = thread.spawn(move || {
         let mut requests = StopRequests::default();
@@ -347,7 +344,7 @@ fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Res
             }
         }
     });
-    thread.map(drop).map_err(|error| StartError::Thread(error).into())
+    thread.map(drop).map_err(|error| ServerError::Thread(error).into())
 }
 
 /// Handles a signal. The first one stops a serving node cleanly, and a second one ends the process
@@ -357,17 +354,17 @@ fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Res
 fn on_signal(signal: Signal, stop: &CancellationToken, serving: &CancellationToken) {
     let code = if stop.is_cancelled() {
         tracing::warn!("{signal} again: exiting at once");
-        EXIT_INTERRUPTED
+        Verdict::Interrupted
     } else if serving.is_cancelled() {
         tracing::info!("{signal}: stopping");
         service_manager::report_stopping();
         return stop.cancel();
     } else {
         tracing::info!("{signal}: exiting during the start");
-        0
+        Verdict::Done
     };
     fatal::last_words();
-    std::process::exit(code.into())
+    std::process::exit(code.exit_code().into())
 }
 
 /// Keeps SIGHUP from ending the process. Tools that renew certificates send it to all nodes at once.
@@ -403,7 +400,7 @@ fn written(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             let error = format!("could not write to standard output: {error}");
-            Err(Failure { error, hint: None })
+            Err(Failure::usage(error))
         }
         _ => Ok(()),
     }
@@ -415,14 +412,8 @@ fn say(what: &str, text: impl Display) {
     drop(Lines.write_all(format!("{what}: {text}\n").as_bytes()));
 }
 
-impl From<raft_api::cluster::ConfigError> for Failure {
-    fn from(error: raft_api::cluster::ConfigError) -> Self {
-        Self { error: error.to_string(), hint: error.hint().map(str::to_owned) }
-    }
-}
-
-impl From<StartError> for Failure {
-    fn from(error: StartError) -> Self {
-        Self { error: error.to_string(), hint: error.hint() }
+impl From<ServerError> for Failure {
+    fn from(error: ServerError) -> Self {
+        Self::usage(&error).maybe_hint(error.hint())
     }
 }

@@ -10,7 +10,8 @@ use std::time::Duration;
 use nix::errno::Errno;
 use raft_replica::{DiskError, LockError, OpenError, StorageError};
 
-use crate::{StartError, logging, recording};
+use crate::error::{PANIC_IN_APPLY, ServerError};
+use crate::{logging, recording};
 
 /// The file for the cause of an exit, until a cause is written. It is open from the start, because
 /// the process may have no free descriptor at its end.
@@ -75,16 +76,16 @@ impl From<&StorageError> for Cause {
     }
 }
 
-impl From<&StartError> for Cause {
-    fn from(error: &StartError) -> Self {
+impl From<&ServerError> for Cause {
+    fn from(error: &ServerError) -> Self {
         match error {
-            StartError::Open(error) | StartError::Lost { error, .. } => match error {
+            ServerError::Open(error) | ServerError::Lost { error, .. } => match error {
                 OpenError::Storage(error) => error.into(),
                 OpenError::Lock(LockError::Disk(error)) => error.into(),
                 OpenError::Inconsistent { .. } => Self::Damaged,
                 _ => Self::Other,
             },
-            StartError::Listen { error, .. } | StartError::Thread(error) => error.into(),
+            ServerError::Listen { error, .. } | ServerError::Thread(error) => error.into(),
             _ => Self::Other,
         }
     }
@@ -131,10 +132,6 @@ pub(crate) fn report_exit(cause: Cause, message: impl Display) {
 /// Time limit for reporting a panic. The report goes to standard error, which may be a pipe without
 /// an active reader.
 const REPORT_MAX: Duration = Duration::from_secs(3);
-
-/// The advice after a panic of the state machine.
-pub(crate) const PANIC_IN_APPLY: &str =
-    "every node applies this entry, also after a restart: start the nodes with a corrected program";
 
 /// Logs the reason and ends the process at once. After a disk error, the node must not acknowledge,
 /// retry or clean up anything: data that one fsync failed to write is lost, even if the next fsync

@@ -133,6 +133,8 @@ pub(crate) type RequestResult = Result<Outcome, Rejection>;
 pub(crate) enum Rejection {
     /// The replica refused.
     Replica(Refused),
+    /// The client lacks the right for this write of a stream.
+    Denied(String),
     /// The command or query is larger than the limit.
     TooLarge { bytes: usize, max: usize },
     /// The node has applied nothing since its start, so it cannot answer a read.

@@ -20,7 +20,7 @@ use rand::{RngExt as _, SeedableRng as _};
 
 use self::control::{Control, Source};
 use self::ledger::{Counts, Ledger};
-use crate::start::StartError;
+use crate::error::ServerError;
 
 /// Injects the faults into the disk and counts them.
 struct Laboratory {
@@ -44,9 +44,9 @@ pub(crate) fn disk(
     real: Arc<dyn Disk>,
     node: &NodeConfig,
     dir: Option<&Path>,
-) -> Result<Arc<dyn Disk>, StartError> {
+) -> Result<Arc<dyn Disk>, ServerError> {
     let Some(dir) = dir else { return Ok(real) };
-    let wrong = |what: String| StartError::Laboratory { dir: dir.to_owned(), what };
+    let wrong = |what: String| ServerError::FaultInjection { dir: dir.to_owned(), what };
     let laboratory = Laboratory::open(node, dir).map_err(|error| wrong(error.to_string()))?;
     let laboratory = Arc::new(laboratory);
     let mut source = Source::new(dir);
@@ -60,7 +60,7 @@ pub(crate) fn disk(
     );
     let watcher = Arc::clone(&laboratory);
     let thread = std::thread::Builder::new().name("laboratory".to_owned());
-    thread.spawn(move || watcher.watch(&mut source)).map_err(StartError::Thread)?;
+    thread.spawn(move || watcher.watch(&mut source)).map_err(ServerError::Thread)?;
     Ok(Arc::new(VolatileDisk::new(real, &node.data_dir, laboratory)))
 }
 

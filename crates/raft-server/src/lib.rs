@@ -26,7 +26,7 @@
 //! It has the command line, the cluster file, the data files and the services of `raft-server`,
 //! except the service `raft.v1.Kv`. Clients use `Propose` and `Query` of `raft.v1.ManagementRpc`,
 //! and the node passes their data unchanged to the state machine. `examples/counter.rs` is such a
-//! program. A program that already has a command line and a tokio runtime awaits [`run`] instead.
+//! program. A program that already has a command line and a tokio runtime uses a [`ServerBuilder`] instead.
 
 mod address_book;
 mod available_memory;
@@ -35,7 +35,9 @@ mod certificates;
 mod cli;
 mod clock;
 mod cluster_identity;
+mod compat;
 mod driver;
+mod error;
 mod fatal;
 mod handle;
 mod http;
@@ -65,7 +67,10 @@ mod transport;
 mod writer;
 
 pub use cli::main;
+#[expect(deprecated, reason = "the former interface")]
+pub use compat::{Options, RescueError, Rescued, StartError, rescue, run};
+pub use error::{RecoveryError, ServerError};
 pub use fatal::abort_on_panic;
 pub use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};
-pub use rescue::{RescueError, Rescued, rescue};
-pub use start::{Options, StartError, run};
+pub use rescue::{Recovered, recover};
+pub use start::ServerBuilder;

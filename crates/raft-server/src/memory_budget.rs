@@ -14,7 +14,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_replica::{MemoryUse, Replica, StateMachine};
 
@@ -79,9 +79,8 @@ impl MemoryBudget {
 
     /// Returns the node's budget, from the cluster file or from the memory that the process may use.
     /// Nodes on the same host share its memory.
-    pub(crate) fn of(config: &ClusterConfig, node: &NodeConfig) -> Self {
-        // The file was read before, so it can only be missing if the configuration comes from a program.
-        let limits = config.memory_limits().unwrap_or_default();
+    pub(crate) fn of(config: &ClusterSpec, node: &NodeConfig) -> Self {
+        let limits = config.memory_limits;
         let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
         let neighbours = config.nodes.iter().filter(|other| host(other) == host(node)).count();
         let sharers = u64::try_from(neighbours).unwrap_or(u64::MAX);

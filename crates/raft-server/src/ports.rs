@@ -13,7 +13,7 @@ use rustix::net::sockopt::set_ipv6_v6only;
 use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
 use tokio::time::{Instant, sleep};
 
-use crate::start::StartError;
+use crate::error::ServerError;
 
 /// A bound port that does not accept connections yet. The system refuses connections to it.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl Port {
         whom: &'static str,
         address: &str,
         node: NodeId,
-    ) -> Result<Self, StartError> {
+    ) -> Result<Self, ServerError> {
         let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let is_last = give_up <= Instant::now();
@@ -64,7 +64,7 @@ impl Port {
                 Err(error) => error,
             };
             if error.kind() != io::ErrorKind::AddrInUse || is_last {
-                return Err(StartError::Listen { whom, address: address.to_owned(), error });
+                return Err(ServerError::Listen { whom, address: address.to_owned(), error });
             }
             sleep(PAUSE).await;
         }
@@ -76,9 +76,9 @@ impl Port {
     }
 
     /// Starts to accept connections.
-    pub(crate) fn listen(self) -> Result<Listeners, StartError> {
+    pub(crate) fn listen(self) -> Result<Listeners, ServerError> {
         let Self { sockets, whom, address } = self;
-        Listeners::open(sockets).map_err(|error| StartError::Listen { whom, address, error })
+        Listeners::open(sockets).map_err(|error| ServerError::Listen { whom, address, error })
     }
 }
 

@@ -21,8 +21,9 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
+use raft_api::reason::{ProposeAnswer, Reason};
 use raft_api::status_warnings::OVER_QUOTA;
 use raft_console::units::ByteSize;
 use raft_core::{
@@ -59,7 +60,7 @@ pub(crate) struct NodeFacts {
     pub(crate) incarnation: Incarnation,
     pub(crate) identity: Arc<ClusterIdentity>,
     pub(crate) data_dir: PathBuf,
-    pub(crate) config: ClusterConfig,
+    pub(crate) config: ClusterSpec,
     pub(crate) started: Instant,
     pub(crate) stats: Arc<writer::Stats>,
     pub(crate) counters: Arc<Counters>,
@@ -85,13 +86,6 @@ impl Services {
     pub(crate) fn of<S: StateMachine>() -> Self {
         if TypeId::of::<S>() == TypeId::of::<KvStore>() { Self::WithKv } else { Self::General }
     }
-}
-
-/// The fields of a refusal in a gRPC message.
-pub(crate) struct RefusalParts {
-    pub(crate) refusal: pb::Refusal,
-    pub(crate) message: String,
-    pub(crate) leader: Option<NodeId>,
 }
 
 impl ServiceContext {
@@ -148,52 +142,19 @@ impl ServiceContext {
 
     /// Returns the header of a refusal.
     pub(crate) fn refused(&self, declined: Rejection) -> pb::Header {
-        let RefusalParts { refusal, message, leader } = self.refusal(declined);
-        pb::Header {
-            success: false,
-            refusal: refusal.into(),
-            message,
-            leader_id: wire_id(leader),
-            leader_addr: self.client_address(leader),
-            term: self.handle.view().term.0,
-            index: 0,
-            node_id: self.node.id.0,
-            members_as_of: self.handle.view().members_as_of.0,
-        }
+        self.refused_with_reason(declined).0
     }
 
     /// Converts the result of a write.
-    pub(super) fn proposed(&self, ended: RequestResult) -> Result<pb::ProposeResponse, Status> {
-        let node_id = self.node.id.0;
-        let view = self.handle.view();
-        let members_as_of = view.members_as_of.0;
+    pub(super) fn proposed(&self, ended: RequestResult) -> Result<ProposeAnswer, Status> {
         match ended {
-            Ok(Outcome::Applied { id, result, duplicate }) => Ok(pb::ProposeResponse {
-                success: true,
-                leader_id: wire_id(view.leader),
-                leader_addr: self.client_address(view.leader),
-                term: view.term.0,
-                index: id.index.0,
-                result,
-                refusal: pb::Refusal::None.into(),
-                message: String::new(),
-                duplicate,
-                node_id,
-                members_as_of,
-            }),
+            Ok(Outcome::Applied { id, result, duplicate }) => {
+                Ok(ProposeAnswer::done(self.header(id.index), result, duplicate))
+            }
             Ok(other) => Err(mismatch(&other)),
             Err(declined) => {
-                let RefusalParts { refusal, message, leader } = self.refusal(declined);
-                Ok(pb::ProposeResponse {
-                    leader_id: wire_id(leader),
-                    leader_addr: self.client_address(leader),
-                    term: view.term.0,
-                    refusal: refusal.into(),
-                    message,
-                    node_id,
-                    members_as_of,
-                    ..pb::ProposeResponse::default()
-                })
+                let (header, reason) = self.refused_with_reason(declined);
+                Ok(ProposeAnswer::refused(header, reason))
             }
         }
     }
@@ -238,10 +199,9 @@ impl ServiceContext {
 
     /// Explains why there was no space for a write. Clients of all versions know the refusal for a
     /// full disk, so a used-up quota has the same refusal.
-    fn full_message(&self) -> String {
-        let me = self.node.id;
-        if self.node.stats.space() != Space::Enough {
-            return format!("the disk of {me} is full: nothing was written");
+    fn full_message(&self, reason: Reason) -> String {
+        if reason != Reason::OverQuota {
+            return format!("the disk of {} is full: nothing was written", self.node.id);
         }
         let quota = ByteSize(self.node.budget.quota);
         format!(
@@ -249,15 +209,39 @@ impl ServiceContext {
         )
     }
 
-    /// Converts a refusal for a gRPC message, and names the node that the client should ask
-    /// instead.
-    pub(crate) fn refusal(&self, declined: Rejection) -> RefusalParts {
+    /// Returns the header of a refusal, and its reason.
+    pub(crate) fn refused_with_reason(&self, declined: Rejection) -> (pb::Header, Reason) {
+        let reason = match declined {
+            Rejection::Denied(_) => Reason::Denied,
+            Rejection::Replica(Refused::DiskFull) if self.node.stats.space() == Space::Enough => {
+                Reason::OverQuota
+            }
+            _ => Reason::Other,
+        };
+        let (refusal, message, leader) = self.explain(declined, reason);
+        let header = pb::Header {
+            success: false,
+            refusal: refusal.into(),
+            message,
+            leader_id: wire_id(leader),
+            leader_addr: self.client_address(leader),
+            ..self.header(Index(0))
+        };
+        (header, reason)
+    }
+
+    /// Returns the code and the message of a refusal, and the node that the client should ask instead.
+    fn explain(
+        &self,
+        declined: Rejection,
+        reason: Reason,
+    ) -> (pb::Refusal, String, Option<NodeId>) {
         let me = self.node.id;
         let view = self.handle.view();
         // Without this check, a node that is not the leader could refer the client to itself again
         // and again.
         let elsewhere = view.leader.filter(|&leader| leader != me || view.role == RoleName::Leader);
-        let (refusal, message, leader) = match declined {
+        match declined {
             Rejection::Replica(Refused::NotLeader { leader }) => {
                 let (refusal, message) = match leader {
                     Some(leader) => {
@@ -275,7 +259,7 @@ impl ServiceContext {
                 (pb::Refusal::Overloaded, "too many requests are waiting".to_owned(), elsewhere)
             }
             Rejection::Replica(Refused::DiskFull) => {
-                (pb::Refusal::DiskFull, self.full_message(), elsewhere)
+                (pb::Refusal::DiskFull, self.full_message(reason), elsewhere)
             }
             Rejection::Replica(Refused::OutcomeUnknown) => {
                 let message = "the leader stepped down or stopped before the outcome was known";
@@ -301,7 +285,9 @@ impl ServiceContext {
             Rejection::Replica(Refused::Transfer(why)) => {
                 (pb::Refusal::Transfer, transfer_refusal(why, None), elsewhere)
             }
-            Rejection::Replica(Refused::Invalid(why)) => (pb::Refusal::Invalid, why, elsewhere),
+            Rejection::Replica(Refused::Invalid(why)) | Rejection::Denied(why) => {
+                (pb::Refusal::Invalid, why, elsewhere)
+            }
             Rejection::TooLarge { bytes, max } => {
                 let message = format!("{bytes} bytes exceed the limit of {max}");
                 (pb::Refusal::TooLarge, message, elsewhere)
@@ -315,8 +301,7 @@ impl ServiceContext {
                 let other = view.leader.filter(|&leader| leader != me);
                 (pb::Refusal::Stopping, format!("{me} is shutting down"), other)
             }
-        };
-        RefusalParts { refusal, message, leader }
+        }
     }
 }
 

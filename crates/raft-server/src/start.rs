@@ -1,26 +1,27 @@
 //! Starts a node from its configuration, runs it and stops it.
 
 mod addresses;
+mod builder;
 mod disk;
-mod error;
 mod origin;
-mod panic;
 mod surroundings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use raft_api::NodeAddresses;
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership, NodeId};
-use raft_replica::disk::DirLock;
+use raft_replica::disk::{DirLock, UNFINISHED_RECOVERY};
 use raft_replica::{
     Cut, Disk, OpenError, OpenReport, Opened, ReadOnlyDisk, RecordSink, Replica, SnapshotStore,
-    StateMachine, Wal, inspect,
+    StateMachine, StorageError, Wal, inspect, take_unfinished_entry,
 };
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
@@ -28,13 +29,13 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use self::addresses::{ListenAddresses, describe};
+pub use self::builder::ServerBuilder;
 use self::disk::NodeDisk;
-pub use self::error::StartError;
-use self::error::{unknown_node, unopened};
 use crate::address_book::SharedAddressBook;
 use crate::clock::Clock;
 use crate::cluster_identity::{ClusterIdentity, used};
 use crate::driver::{Completion, Counters, Driver, Inbox, Outlets};
+use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};
 use crate::http::Checkup;
 use crate::latency::WriteLatency;
@@ -50,30 +51,6 @@ use crate::transport::places::Places;
 use crate::transport::{Identity, Network, Peers, frame_bytes_max};
 use crate::writer::{self, Writer};
 use crate::{http, laboratory, listeners, private_files, snapshots};
-
-/// The options of a node.
-#[derive(Debug)]
-pub struct Options {
-    /// The configuration of the cluster.
-    pub config: ClusterConfig,
-    /// The id of this node.
-    pub id: NodeId,
-    /// `Some` if a node with a new data directory must wait until it is added to a running cluster,
-    /// instead of starting a new cluster. The inner value is the node's address for peers, if the
-    /// cluster file does not contain it.
-    pub join: Option<Option<String>>,
-    /// The directory for a recording of the node. `None`: the node is not recorded.
-    pub record: Option<PathBuf>,
-    /// Nodes whose state is known to be wrong. This node does not compare its state with the hashes
-    /// that these nodes published in the log.
-    pub distrust: BTreeSet<NodeId>,
-    /// Addresses at which to dial these nodes as peers, as host:port. They have priority over the
-    /// cluster file, the log and the nodes' own announcements.
-    pub dial: BTreeMap<NodeId, String>,
-    /// The directory with the files that inject faults into this node's disk. With this option,
-    /// unsynced data is lost when the process ends.
-    pub debug_faults: Option<PathBuf>,
-}
 
 /// The size of the channel for batches of messages from peers. If it is full, the streams wait.
 const PEER_BATCHES_MAX: usize = 1024;
@@ -91,41 +68,34 @@ const COMPLETIONS_MAX: usize = 1024;
 const CLOSE_MAX: Duration = Duration::from_millis(500);
 const FLUSH_MAX: Duration = Duration::from_secs(3);
 
-/// Runs a node until `stop` is cancelled. Then the node accepts no new requests, answers the open
-/// requests, makes the queued data durable, and returns. The state machine has the type `S` and
-/// begins with its default value. If it panics, the node stops and returns an error.
-pub async fn run<S: StateMachine + Default>(
-    options: Options,
-    stop: CancellationToken,
-) -> Result<(), StartError> {
-    run_until::<S>(options, stop, CancellationToken::new()).await
-}
-
-/// Runs a node like [`run`], and cancels `serving` when the node begins to serve.
-pub(crate) async fn run_until<S: StateMachine + Default>(
-    options: Options,
+/// Runs a node until `stop` is cancelled, and cancels `serving` when the node begins to serve.
+pub(crate) async fn run<S: StateMachine + Default>(
+    options: ServerBuilder,
     stop: CancellationToken,
     serving: CancellationToken,
-) -> Result<(), StartError> {
-    let Options { config, id, join, record, distrust, dial, debug_faults } = options;
-    let node = find_node(&config, id, join.as_ref())?;
-    let bootstrap = if join.is_some() { Membership::default() } else { config.membership() };
-    let protection = surroundings::protection(&config, &node)?;
-    let security = surroundings::security(&protection, &node)?;
+) -> Result<(), ServerError> {
+    surroundings::check_settings(&options.config)?;
+    let node = find_node(&options)?;
+    let ServerBuilder { config, id, joins, join_address, record, distrust, dial, debug_faults } =
+        options;
+    let bootstrap = if joins { Membership::default() } else { config.membership() };
+    let security = surroundings::security(&config, id)?;
     let clock = Clock::start();
     let budget = Arc::new(MemoryBudget::of(&config, &node));
     let limits = Limits::raise(budget.for_buffers());
-    surroundings::check_address(&config, &node, join.as_ref()).await?;
+    if joins && join_address.is_none() {
+        surroundings::check_address(&config, &node).await?;
+    }
     surroundings::wait_for_data_dir(&node).await?;
     // The ports are bound now, so that a node without a port creates no data directory. They are
     // opened only after the log is read: a peer can handle a refused connection, but would treat a
     // silent connection as a fault.
-    let listen = ListenAddresses::of(&protection, &node);
+    let listen = ListenAddresses::of(&config, &node);
     let peers = Port::bind("peers", &listen.peers, id).await?;
     let clients = Port::bind("clients", &listen.clients, id).await?;
     let instruments = Arc::new(OnceLock::new());
     let (_http, checkups) =
-        http::start(id, listen.http, Arc::clone(&instruments)).map_err(StartError::Thread)?;
+        http::start(id, listen.http, Arc::clone(&instruments)).map_err(ServerError::Thread)?;
     let recording = record.map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let disk = laboratory::disk(Arc::<NodeDisk>::default(), &node, debug_faults.as_deref())?;
@@ -171,34 +141,72 @@ pub(crate) async fn run_until<S: StateMachine + Default>(
 }
 
 /// Returns the configuration of this node, which need not be in the cluster file.
-fn find_node(
-    config: &ClusterConfig,
-    id: NodeId,
-    join: Option<&Option<String>>,
-) -> Result<NodeConfig, StartError> {
-    match (join, config.node(id)) {
-        (Some(Some(addr)), _) => config
-            .newcomer(id, Some(addr))
-            .map_err(|error| StartError::Newcomer { id, addr: addr.clone(), error: error.into() }),
-        (Some(None) | None, Some(node)) => Ok(node.clone()),
-        (Some(None) | None, None) => {
-            match (returning(config, id), join) {
-                (Some(node), _) => Ok(node),
-                (None, Some(_)) => config.newcomer(id, None).map_err(|error| {
-                    StartError::Unplaced { id, file: config.path.clone(), error: error.into() }
-                }),
-                (None, None) => Err(unknown_node(config, id)),
-            }
-        }
+fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
+    let (config, id) = (&options.config, options.id);
+    if let Some(addr) = &options.join_address {
+        let error =
+            |error| ServerError::Newcomer { id, addr: addr.clone(), error: Box::new(error) };
+        return config.newcomer(id, Some(addr)).map_err(error);
+    }
+    match config.node(id).cloned().or_else(|| returning(config, id)) {
+        Some(node) => Ok(node),
+        None if options.joins => config.newcomer(id, None).map_err(|error| ServerError::Unplaced {
+            id,
+            file: config.path.clone(),
+            error: error.into(),
+        }),
+        None => Err(unknown_node(config, id)),
     }
 }
 
-fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, StartError> {
-    Recording::start(&dir, id).map_err(|error| StartError::Record { dir, error })
+/// Converts the error of a data directory. If the directory may be permanently unusable, the result
+/// also says how the node can rejoin without it.
+fn unopened(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> ServerError {
+    match error {
+        OpenError::Storage(StorageError::NotOurs { ref found, .. })
+            if found == UNFINISHED_RECOVERY =>
+        {
+            error.into()
+        }
+        OpenError::Inconsistent { .. }
+        | OpenError::Storage(
+            StorageError::Damaged(_) | StorageError::NotOurs { .. } | StorageError::Foreign { .. },
+        ) => {
+            let is_alone = is_only_member(config, node);
+            let rejoin_commands = if is_alone { String::new() } else { way_back(config, node) };
+            ServerError::Lost { error, rejoin_commands }
+        }
+        error => error.into(),
+    }
+}
+
+/// Returns the error for a node that is not in the cluster file.
+fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
+    let known: Vec<_> = config.nodes.iter().map(|node| node.id.0.to_string()).collect();
+    let file = config.path.display().to_string();
+    let known = match known.as_slice() {
+        [one] => format!("node {one} only"),
+        several => format!("nodes {}", several.join(", ")),
+    };
+    ServerError::UnknownNode { id: id.0, file, known }
+}
+
+/// Runs the driver, and turns its panic into an error, for programs in which a panic does not end the
+/// process. The driver is dropped then, so nothing uses its state again.
+async fn catch_panic(driver: impl Future<Output = ()>) -> Result<(), ServerError> {
+    AssertUnwindSafe(driver).catch_unwind().await.map_err(|payload| {
+        let text = payload.downcast_ref::<String>().map(String::as_str);
+        let message = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
+        ServerError::Panic { entry: take_unfinished_entry(), message: message.to_owned() }
+    })
+}
+
+fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
+    Recording::start(&dir, id).map_err(|error| ServerError::Record { dir, error })
 }
 
 fn open<S: StateMachine + Default>(
-    config: &ClusterConfig,
+    config: &ClusterSpec,
     node: &NodeConfig,
     disk: &Arc<dyn Disk>,
     (bootstrap, record, distrust): (Membership, Option<RecordSink>, BTreeSet<NodeId>),
@@ -265,7 +273,7 @@ const CHECK_ENTRIES: u64 = 4096;
 
 /// Logs that the node serves. People and programs wait for this line.
 fn ready(
-    config: &ClusterConfig,
+    config: &ClusterSpec,
     (node, [peers, clients]): (&NodeConfig, &[Vec<SocketAddr>; 2]),
     report: &OpenReport,
 ) {
@@ -355,12 +363,12 @@ struct Running<S: StateMachine> {
 
 impl<S: StateMachine> Running<S> {
     fn start(
-        config: ClusterConfig,
+        config: ClusterSpec,
         (node, me): (NodeConfig, Identity),
         (opened, budget): (Opened<S>, Arc<MemoryBudget>),
         (dial, checkups): (BTreeMap<NodeId, String>, mpsc::Receiver<Checkup>),
         (clock, stop, leave): (Clock, CancellationToken, CancellationToken),
-    ) -> Result<Self, StartError> {
+    ) -> Result<Self, ServerError> {
         let Opened { mut replica, wal, snapshots, report: _, lock } = opened;
         let address_books = Arc::new(SharedAddressBook::new(&config, &node, dial));
         let peers = Peers::default();
@@ -442,23 +450,22 @@ impl<S: StateMachine> Running<S> {
         self,
         doors: BoundPorts,
         leave: CancellationToken,
-    ) -> Result<(), StartError> {
+    ) -> Result<(), ServerError> {
         let node = self.front.node.id;
         let command_bytes_max = self.front.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
-        let (security, file) =
-            (self.front.node.security.clone(), self.front.node.config.path.clone());
+        let security = self.front.node.security.clone();
         clients.spawn(listeners::serve_clients(self.front, doors.clients, leave));
         let mut network = JoinSet::new();
-        network.spawn(security.follow_files(file));
+        network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
         network.spawn(listeners::serve_peers(inbound, doors.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
         let mut driver = JoinSet::new();
-        driver.spawn(panic::caught(self.driver.run()));
+        driver.spawn(catch_panic(self.driver.run()));
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
@@ -496,7 +503,7 @@ impl<S: StateMachine> DiskThreads<S> {
         peers: &Peers,
         stages: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
-    ) -> Result<Self, StartError> {
+    ) -> Result<Self, ServerError> {
         let jobs = Arc::new(Queue::new(writer::JOBS_MAX));
         let preparations = Arc::new(Queue::new(1));
         let snapshots = Arc::new(Queue::new(snapshots::JOBS_MAX));
@@ -531,15 +538,15 @@ impl<S: StateMachine> DiskThreads<S> {
 }
 
 /// Starts a thread that runs until its queue is closed or the process exits.
-fn thread(name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), StartError> {
+fn thread(name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), ServerError> {
     let thread = thread::Builder::new().name(name.to_owned());
-    thread.spawn(work).map(drop).map_err(StartError::Thread)
+    thread.spawn(work).map(drop).map_err(ServerError::Thread)
 }
 
 /// Returns the configuration of a node that has run here before but is not in the cluster file. Its
 /// data directory, at the default path, must belong to this cluster and this node. Its log contains
 /// its addresses.
-fn returning(config: &ClusterConfig, id: NodeId) -> Option<NodeConfig> {
+fn returning(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
     let node = config.newcomer(id, None).ok()?;
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     // An error is ignored here. Opening the directory later reports it.
@@ -561,7 +568,7 @@ fn returning(config: &ClusterConfig, id: NodeId) -> Option<NodeConfig> {
 
 /// Whether this node is the only member of its cluster, according to the cluster file and the
 /// readable part of the node's data directory.
-fn is_only_member(config: &ClusterConfig, node: &NodeConfig) -> bool {
+fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let is_only = |membership: &Membership| membership.members() == BTreeSet::from([node.id]);
     config.nodes.iter().all(|other| other.id == node.id)
@@ -573,7 +580,7 @@ fn is_only_member(config: &ClusterConfig, node: &NodeConfig) -> bool {
 
 /// Returns the commands with which a node that lost its data directory becomes a member again: it
 /// is removed, and then added as a new member.
-fn way_back(config: &ClusterConfig, node: &NodeConfig) -> String {
+fn way_back(config: &ClusterSpec, node: &NodeConfig) -> String {
     let (id, file, dir) = (node.id.0, config.path.display(), node.data_dir.display());
     let peer = &node.peer;
     let addr = match config.node(node.id) {

@@ -27,7 +27,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{ClusterId, Incarnation, Message, NodeId};
 use raft_replica::Reachability;
@@ -136,7 +136,7 @@ impl Network {
 
 impl Identity {
     pub(crate) fn new(
-        config: &ClusterConfig,
+        config: &ClusterSpec,
         id: NodeId,
         incarnation: Incarnation,
         (numbers, security): (Arc<ClusterIdentity>, Security),

@@ -116,7 +116,7 @@ impl SchemaArgs {
 
 #[cfg(test)]
 mod tests {
-    use raft_api::cluster::ClusterConfig;
+    use raft_api::cluster::ClusterSpec;
 
     use super::*;
 
@@ -127,7 +127,7 @@ mod tests {
         let load = |yaml: &str| {
             let file = dir.path().join("cluster.yaml");
             std::fs::write(&file, yaml).unwrap();
-            ClusterConfig::load(&file).unwrap()
+            ClusterSpec::load(&file).unwrap()
         };
         for (nodes, base_port) in [(1, 7000), (3, 7000), (5, 9000)] {
             let init = InitArgs { nodes, base_port, name: "mine".to_owned() };

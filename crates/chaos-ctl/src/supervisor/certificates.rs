@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 
 use super::cluster::server_program;
 use crate::exit::Failure;
@@ -12,10 +12,10 @@ use crate::exit::Failure;
 /// Creates the missing certificates of a cluster, and changes its file so that it uses TLS. `ids` is
 /// the highest node id, because nodes may join that are not in the file.
 pub(crate) fn secure(
-    config: &ClusterConfig,
+    config: &ClusterSpec,
     bin: Option<&Path>,
     ids: u16,
-) -> Result<ClusterConfig, Failure> {
+) -> Result<ClusterSpec, Failure> {
     let mut command = Command::new(server_program(bin, config)?);
     command.arg("certs").arg("--config").arg(&config.path).stdin(Stdio::null());
     for id in 1..=ids {
@@ -27,5 +27,5 @@ pub(crate) fn secure(
         let told = told.trim().trim_start_matches("error: ").replace("\nhint: ", "; ");
         return Err(Failure::usage(format!("could not create certificates: {told}")));
     }
-    Ok(ClusterConfig::load(&config.path)?)
+    Ok(ClusterSpec::load(&config.path)?)
 }

@@ -9,7 +9,7 @@ use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 
 use self::members::Members;
 use crate::NodeId;
@@ -33,7 +33,7 @@ const SNAPSHOT_COUNT: &str = "10000";
 const QUOTA_BYTES: &str = "8589934592";
 
 impl Etcd {
-    pub(crate) fn new(config: &ClusterConfig) -> Self {
+    pub(crate) fn new(config: &ClusterSpec) -> Self {
         let peers = config.nodes.iter().map(|node| (node.id, node.peer.clone()));
         Self { peers: peers.collect(), members: Members::default() }
     }
@@ -60,13 +60,13 @@ impl Etcd {
     }
 
     /// The client addresses of the cluster, in the order of the nodes.
-    pub(crate) fn endpoints(config: &ClusterConfig) -> String {
+    pub(crate) fn endpoints(config: &ClusterSpec) -> String {
         let addresses: Vec<&str> = config.nodes.iter().map(|node| node.client.as_str()).collect();
         addresses.join(",")
     }
 
     /// The command line of a member.
-    pub(crate) fn args(&self, config: &ClusterConfig, node: &NodeConfig) -> Vec<OsString> {
+    pub(crate) fn args(&self, config: &ClusterSpec, node: &NodeConfig) -> Vec<OsString> {
         let mut args: Vec<OsString> = Vec::new();
         let mut add = |option: &str, value: &str| {
             args.extend([OsString::from(option), OsString::from(value)]);

@@ -8,7 +8,7 @@ use std::process::{Command, Output, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::Signal;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 
 use super::servers::{Node, built};
 use super::stage::{finish, signal, text, wait_for};
@@ -97,7 +97,7 @@ fn dev_runs_one_node_and_keeps_its_data() {
     assert!(cleaned.contains("kept: a process has locked it"), "{cleaned}");
     stop(node);
 
-    let config = ClusterConfig::load(&dir.join(".raft/dev-node/cluster.yaml")).unwrap();
+    let config = ClusterSpec::load(&dir.join(".raft/dev-node/cluster.yaml")).unwrap();
     let [only] = config.nodes.as_slice() else { panic!("{config:?}") };
     assert!([&only.peer, &only.client, &only.http].iter().all(|it| it.starts_with("127.0.0.1:")));
     let taken = TcpListener::bind(&only.client).unwrap();

@@ -1,7 +1,6 @@
 //! The host at which all nodes listen, if it is not the host of their addresses.
 
 use std::net::Ipv6Addr;
-use std::path::Path;
 
 use super::raw;
 use crate::address::{Address, check_host};
@@ -25,11 +24,4 @@ pub(super) fn host(source: &Source, cluster: &raw::Cluster) -> Result<Option<Str
             Err(source.error(&at, what).with_hint(hint))
         }
     }
-}
-
-/// Reads the setting from the file.
-pub(super) fn read(path: &Path) -> Result<Option<String>, ConfigError> {
-    let source = Source::read(path)?;
-    let cluster = source.parse::<raw::File>()?.cluster.unwrap_or_default();
-    host(&source, &cluster)
 }

@@ -12,7 +12,7 @@ use self::security::{Rights, Tls};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 
 /// A cluster: its nodes and their settings. Servers, clients and chaos-ctl read this file.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(title = "cluster.yaml"))]
 #[serde(deny_unknown_fields, expecting = "a mapping with `nodes` and other sections")]

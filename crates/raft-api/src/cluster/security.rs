@@ -3,11 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
+use super::ClusterSpec;
 use super::raw::security::{KeyRights, Rights, Tls};
-use super::validate::{base_directory, directory};
-use super::{ClusterConfig, listen, raw};
+use super::validate::directory;
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Part, Source};
@@ -55,48 +54,18 @@ pub enum ClientRights {
 /// The rights of all clients, by their names. Clients that are not listed have no rights.
 pub type AccessRules = BTreeMap<String, ClientRights>;
 
-/// The settings that decide who can use a node, all from one version of the file. It is internal to the
-/// project.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Protection {
-    /// Whether the cluster uses TLS.
-    pub tls: TlsMode,
-    /// The rights of the clients. `None` means that every client has all rights.
-    pub access: Option<AccessRules>,
-    /// The host at which the nodes listen, if it is not the host of their addresses.
-    pub listen_host: Option<String>,
+impl TlsFiles {
+    /// Requires TLS, with the certificates in `dir`. `name` is the name of the cluster in them.
+    pub fn new(dir: impl Into<PathBuf>, name: impl Into<String>) -> Self {
+        Self { dir: dir.into(), name: name.into(), optional: false }
+    }
 }
 
-/// The cluster files that this process has loaded. A program may also build a [`ClusterConfig`] without
-/// a file, and only this list distinguishes it from one whose file has disappeared.
-static LOADED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
-
-/// Notes that a configuration with this path comes from a file.
-pub(super) fn note_loaded(path: &Path) {
-    LOADED.lock().unwrap_or_else(PoisonError::into_inner).insert(path.to_owned());
-}
-
-/// Whether a program has built this configuration, and there is no file for it.
-pub(super) fn has_no_file(config: &ClusterConfig) -> bool {
-    !LOADED.lock().unwrap_or_else(PoisonError::into_inner).contains(&config.path)
-        && matches!(config.path.try_exists(), Ok(false))
-}
-
-/// Reads the file of a configuration again.
-pub(super) fn read(config: &ClusterConfig) -> Result<Protection, ConfigError> {
-    let source = Source::read(&config.path)?;
-    let raw::File { cluster, tls, access, .. } = source.parse()?;
-    let base = base_directory(&config.path);
-    let (tls, access) = check(&source, (tls, access), (&base, &config.name))?;
-    let listen_host = listen::host(&source, &cluster.unwrap_or_default())?;
-    Ok(Protection { tls, access, listen_host })
-}
-
-impl Protection {
-    /// Returns warnings about rights that are valid but probably a mistake, one line each.
-    pub fn warnings(&self) -> Vec<String> {
+impl ClusterSpec {
+    /// Returns warnings about rights that are valid but probably a mistake, one line each. It is
+    /// internal to the project.
+    #[doc(hidden)]
+    pub fn access_warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         let Some(rules) = &self.access else { return warnings };
         if matches!(&self.tls, TlsMode::On(files) if files.optional) {
@@ -121,8 +90,10 @@ impl Protection {
 /// Checks both sections. `base` is the directory at which relative paths begin.
 pub(super) fn check(
     source: &Source,
-    (tls, access): (Option<Tls>, Option<BTreeMap<String, Rights>>),
-    (base, cluster): (&Path, &str),
+    tls: Option<Tls>,
+    access: Option<BTreeMap<String, Rights>>,
+    base: &Path,
+    cluster: &str,
 ) -> Result<(TlsMode, Option<AccessRules>), ConfigError> {
     for (key, has_value, hint) in [
         ("tls", tls.is_some(), "write `tls: {dir: certs}`, or `tls: off`"),
@@ -179,8 +150,8 @@ fn access_rules(
         let rights = match rights {
             Rights::All => ClientRights::All,
             Rights::Limited(KeyRights { read, write }) => ClientRights::Limited {
-                read: prefixes(source, (&client, "read"), read)?,
-                write: prefixes(source, (&client, "write"), write)?,
+                read: prefixes(source, &client, "read", read)?,
+                write: prefixes(source, &client, "write", write)?,
             },
         };
         if rules.insert(client.to_ascii_lowercase(), rights).is_some() {
@@ -195,7 +166,8 @@ fn access_rules(
 /// Checks the list `read` or `write` of a client.
 fn prefixes(
     source: &Source,
-    (client, list): (&str, &str),
+    client: &str,
+    list: &str,
     items: Vec<Option<String>>,
 ) -> Result<Vec<String>, ConfigError> {
     let (mut prefixes, mut seen) = (Vec::new(), BTreeSet::new());

@@ -1,16 +1,17 @@
-//! Checks the content of the file and converts it to a [`ClusterConfig`].
+//! Checks the content of the file and converts it to a [`ClusterSpec`].
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_core::{MEMBERS_MAX, NodeId};
 
-use super::{ClusterConfig, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
-use super::{listen, raw, security};
+use super::{AccessRules, listen, raw, security};
+use super::{ClusterSpec, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
 use crate::address::{Address, check_host};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 use raft_console::yaml::Step::{self, Item, Key};
@@ -51,34 +52,78 @@ const EPHEMERAL_PORTS: RangeInclusive<u16> = 32_768..=60_999;
 
 const NAME_LEN_MAX: usize = 64;
 
+/// The parts of the file that later questions need, so that no function reads it again.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Origin {
+    pub(super) source: Source,
+    /// Whether the text comes from a regular file, which can be read again.
+    pub(super) is_file: bool,
+    /// The directory at which relative paths begin.
+    pub(super) base: PathBuf,
+    pub(super) access: Option<AccessRules>,
+    cluster: ClusterSection,
+    /// `storage.dir` and `runner.logs.dir`, with their placeholders.
+    data_dir: String,
+    logs_dir: String,
+}
+
 /// Reads and checks a file.
-pub(super) fn load(path: &Path) -> Result<ClusterConfig, ConfigError> {
-    load_with(path, None)
+pub(super) fn load(path: &Path) -> Result<ClusterSpec, ConfigError> {
+    let is_file = path.is_file();
+    let source = Source::read(path)?;
+    let file = source.parse()?;
+    let path = absolute(path).map_err(|error| ConfigError::unreadable(path, error))?;
+    check(source, file, path, is_file)
+}
+
+/// Checks a cluster as if a file in `dir` contained it.
+pub(super) fn without_file(
+    name: &str,
+    nodes: &[(NodeId, &str)],
+    dir: &Path,
+) -> Result<ClusterSpec, ConfigError> {
+    let path = std::path::absolute(dir.join("cluster.yaml"));
+    let path = path.map_err(|error| ConfigError::unreadable(dir, error))?;
+    let file = raw::File {
+        cluster: Some(raw::Cluster { name: Some(name.to_owned()), ..raw::Cluster::default() }),
+        nodes: Some(nodes.iter().map(|&(id, addr)| node_at(id, Some(addr))).collect()),
+        ..raw::File::default()
+    };
+    check(Source::of_bytes(&path, b"")?, file, path, false)
+}
+
+fn node_at(id: NodeId, addr: Option<&str>) -> raw::Node {
+    raw::Node { id: id.0, addr: addr.map(str::to_owned), ..raw::Node::default() }
 }
 
 /// Returns the configuration that a node `{id: ID, addr: ADDR}` would have in this file.
 pub(super) fn newcomer(
-    path: &Path,
+    config: &ClusterSpec,
     id: NodeId,
     addr: Option<&str>,
 ) -> Result<NodeConfig, ConfigError> {
-    let config = load_with(path, Some((id, addr)))?;
-    Ok(config.node(id).expect("it was put in").clone())
+    let Origin { source, base, cluster, data_dir, .. } = &*config.origin;
+    let mut nodes: Vec<_> = config.nodes.iter().filter(|node| node.id != id).cloned().collect();
+    nodes.push(cluster.node(source, nodes.len(), node_at(id, addr))?);
+    refuse_duplicates(source, &nodes)?;
+    set_data_dirs(source, &mut nodes, base, &cluster.name, data_dir)?;
+    Ok(nodes.pop().expect("it was put in last"))
 }
 
-fn load_with(
-    path: &Path,
-    newcomer: Option<(NodeId, Option<&str>)>,
-) -> Result<ClusterConfig, ConfigError> {
-    let source = Source::read(path)?;
-    let file: raw::File = source.parse()?;
-    let path = absolute(path).map_err(|error| ConfigError::unreadable(path, error))?;
-    let dir = &*base_directory(&path);
+fn check(
+    source: Source,
+    file: raw::File,
+    path: PathBuf,
+    is_file: bool,
+) -> Result<ClusterSpec, ConfigError> {
+    let base = base_directory(&path);
     if let Some(version) = file.version.filter(|version| *version != 1) {
         let error = source.error(&[Key("version")], format!("unknown version {version}"));
         return Err(error.with_hint("this program reads version 1"));
     }
-    let cluster = ClusterSection::check(&source, file.cluster.unwrap_or_default())?;
+    let cluster = file.cluster.unwrap_or_default();
+    let listen_host = listen::host(&source, &cluster)?;
+    let cluster = ClusterSection::check(&source, cluster)?;
     let storage = file.storage.unwrap_or_default();
     let mut nodes = Vec::new();
     let listed = file.nodes.unwrap_or_default();
@@ -90,32 +135,36 @@ fn load_with(
     for (position, node) in listed.into_iter().enumerate() {
         nodes.push(cluster.node(&source, position, node)?);
     }
-    if let Some((id, addr)) = newcomer {
-        let node = raw::Node { id: id.0, addr: addr.map(str::to_owned), ..raw::Node::default() };
-        nodes.retain(|node| node.id != id);
-        nodes.push(cluster.node(&source, nodes.len(), node)?);
-    }
     if nodes.is_empty() {
         let error = source.error(&[Key("nodes")], "a cluster needs at least one node");
         return Err(error.with_hint("write `nodes: [{id: 1}, {id: 2}, {id: 3}]`"));
     }
     refuse_duplicates(&source, &nodes)?;
-    set_data_dirs(&source, &mut nodes, dir, (&cluster.name, storage.dir.as_deref()))?;
-    security::check(&source, (file.tls, file.access), (dir, &cluster.name))?;
-    security::note_loaded(&path);
+    let data_dir = storage.dir.as_deref().unwrap_or(default::DATA_DIR).to_owned();
+    set_data_dirs(&source, &mut nodes, &base, &cluster.name, &data_dir)?;
+    let (tls, access) = security::check(&source, file.tls, file.access, &base, &cluster.name)?;
     nodes.sort_by_key(|node| node.id);
-    Ok(ClusterConfig {
+    let mut settings = file.runner.unwrap_or_default();
+    let logs_dir = settings.logs.take().and_then(|logs| logs.dir);
+    let logs_dir = logs_dir.unwrap_or_else(|| default::LOGS_DIR.to_owned());
+    let [memory, quota] = [storage.memory, storage.quota].map(|size| size.map(|size| size.0));
+    Ok(ClusterSpec {
         raft: raft(&source, file.raft.unwrap_or_default())?,
         storage: storage_config(&source, &storage)?,
-        runner: runner(&source, file.runner.unwrap_or_default(), dir, &cluster.name)?,
-        name: cluster.name,
+        runner: runner(&source, settings, &base, &cluster.name, &logs_dir)?,
+        name: cluster.name.clone(),
         nodes,
         path,
+        tls,
+        access: access.clone(),
+        memory_limits: MemoryLimits { memory, quota },
+        listen_host,
+        origin: Arc::new(Origin { source, is_file, base, access, cluster, data_dir, logs_dir }),
     })
 }
 
 /// Returns the directory at which the relative paths in a file begin. `path` is absolute.
-pub(super) fn base_directory(path: &Path) -> PathBuf {
+fn base_directory(path: &Path) -> PathBuf {
     // `/dev/fd/63` is a pipe of this process, and has no directory for data.
     let is_nameless = path.starts_with("/dev") || path.starts_with("/proc");
     let parent = path.parent().filter(|_| !is_nameless).map(Path::to_owned);
@@ -123,7 +172,7 @@ pub(super) fn base_directory(path: &Path) -> PathBuf {
 }
 
 /// Returns warnings about settings that are valid but probably a mistake.
-pub(super) fn warnings(config: &ClusterConfig) -> Vec<String> {
+pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
     let mut warnings = Vec::new();
     let count = config.nodes.len();
     if count.is_multiple_of(2) {
@@ -158,11 +207,11 @@ pub(super) fn warnings(config: &ClusterConfig) -> Vec<String> {
             config.raft.election_timeout
         ));
     }
-    warnings.extend(config.protection().unwrap_or_default().warnings());
     warnings
 }
 
 /// The checked section `cluster`.
+#[derive(Debug, PartialEq, Eq)]
 struct ClusterSection {
     name: String,
     host: String,
@@ -171,7 +220,6 @@ struct ClusterSection {
 
 impl ClusterSection {
     fn check(source: &Source, cluster: raw::Cluster) -> Result<Self, ConfigError> {
-        listen::host(source, &cluster)?;
         let name = cluster.name.unwrap_or_else(|| default::NAME.to_owned());
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
         let begins_well = |name: &str| !name.starts_with(['.', '-']);
@@ -304,10 +352,10 @@ fn set_data_dirs(
     source: &Source,
     nodes: &mut [NodeConfig],
     base: &Path,
-    (name, template): (&str, Option<&str>),
+    name: &str,
+    template: &str,
 ) -> Result<(), ConfigError> {
     let at = [Key("storage"), Key("dir")];
-    let template = template.unwrap_or(default::DATA_DIR);
     if !template.contains("{id}") {
         let mut hosts = BTreeMap::new();
         for node in &*nodes {
@@ -369,28 +417,22 @@ fn check_path(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigErro
 
 /// Returns an error if `storage.dir` contains a part that only a shell would replace, unless such
 /// directories already exist.
-pub(super) fn check_data_dirs(config: &ClusterConfig) -> Result<(), ConfigError> {
+pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
     if config.nodes.iter().any(|node| node.data_dir.exists()) {
         return Ok(());
     }
-    let source = Source::read(&config.path)?;
-    let storage = source.parse::<raw::File>()?.storage.unwrap_or_default();
-    let error =
-        storage.dir.and_then(|dir| shell_words(&source, &[Key("storage"), Key("dir")], &dir));
-    error.map_or(Ok(()), Err)
+    let at = [Key("storage"), Key("dir")];
+    shell_words(config.source(), &at, &config.origin.data_dir).map_or(Ok(()), Err)
 }
 
 /// Returns an error if `runner.logs.dir` contains a part that only a shell would replace, unless
 /// the directory already exists.
-pub(super) fn check_logs_dir(config: &ClusterConfig) -> Result<(), ConfigError> {
+pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
     if config.runner.logs_dir.exists() {
         return Ok(());
     }
-    let source = Source::read(&config.path)?;
-    let runner = source.parse::<raw::File>()?.runner.unwrap_or_default();
     let at = [Key("runner"), Key("logs"), Key("dir")];
-    let dir = runner.logs.unwrap_or_default().dir;
-    dir.and_then(|dir| shell_words(&source, &at, &dir)).map_or(Ok(()), Err)
+    shell_words(config.source(), &at, &config.origin.logs_dir).map_or(Ok(()), Err)
 }
 
 /// Returns an error if the path contains a part that a shell would replace. This program does not
@@ -473,7 +515,7 @@ fn storage_config(source: &Source, storage: &raw::Storage) -> Result<StorageConf
     let segment = storage.segment.unwrap_or(ByteSize(default::SEGMENT_BYTES));
     let limits = [
         ("segment", Some(segment), [ByteSize(64 << 10), ByteSize(1 << 30)]),
-        ("memory", storage.memory, [ByteSize(64 << 20), ByteSize(1 << 50)]),
+        ("memory", storage.memory, [ByteSize(MemoryLimits::MEMORY_MIN), ByteSize(1 << 50)]),
         ("quota", storage.quota, [ByteSize(4 << 10), ByteSize(1 << 50)]),
     ];
     for (key, size, bounds) in limits {
@@ -484,18 +526,12 @@ fn storage_config(source: &Source, storage: &raw::Storage) -> Result<StorageConf
     Ok(StorageConfig { segment_bytes: segment.0 })
 }
 
-/// Reads the limits of the nodes' memory. [`load`] has checked them.
-pub(super) fn memory_limits(path: &Path) -> Result<MemoryLimits, ConfigError> {
-    let storage = Source::read(path)?.parse::<raw::File>()?.storage.unwrap_or_default();
-    let [memory, quota] = [storage.memory, storage.quota].map(|size| size.map(|size| size.0));
-    Ok(MemoryLimits { memory, quota })
-}
-
 fn runner(
     source: &Source,
     runner: raw::Runner,
     base: &Path,
     name: &str,
+    logs: &str,
 ) -> Result<RunnerConfig, ConfigError> {
     if let Some(bin) = &runner.bin {
         check_path(source, &[Key("runner"), Key("bin")], bin)?;
@@ -510,8 +546,6 @@ fn runner(
     let grace = runner.stop.unwrap_or_default().grace;
     let grace = grace.unwrap_or(HumanDuration(default::STOP_GRACE));
     within(source, &[Key("runner"), Key("stop"), Key("grace")], grace, bounds)?;
-    let logs = runner.logs.unwrap_or_default().dir;
-    let logs = logs.as_deref().unwrap_or(default::LOGS_DIR);
     let at = [Key("runner"), Key("logs"), Key("dir")];
     let logs_dir = directory(source, &at, base, logs, name)?;
     Ok(RunnerConfig { bin, ready_timeout: ready.0, stop_grace: grace.0, logs_dir })

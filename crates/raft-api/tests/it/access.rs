@@ -1,7 +1,7 @@
 //! No slip in the sections `tls` and `access` gives anybody more rights.
 
-use raft_api::ClusterConfig;
-use raft_api::cluster::{AccessRules, ClientRights, Protection};
+use raft_api::ClusterSpec;
+use raft_api::cluster::{AccessRules, ClientRights};
 
 use crate::cluster::{load, load_err};
 
@@ -15,7 +15,7 @@ fn with_item(list: &str, item: &str) -> String {
 
 fn access(text: &str) -> Option<AccessRules> {
     let (_dir, config) = load(text);
-    config.unwrap().access().unwrap()
+    config.unwrap().access
 }
 
 #[test]
@@ -96,16 +96,30 @@ fn rights_that_do_not_work_as_they_look_get_a_warning() {
     assert!(matches!(&optional[..], [one] if one.contains("optional")), "{optional:?}");
 }
 
-/// A node reads its file again after the program has loaded it.
 #[test]
+fn rights_that_a_program_has_set_follow_no_file() {
+    let (dir, config) = load(&with_item("read", "shared/"));
+    let mut config = config.unwrap();
+    assert_eq!(config.file_with_rights(), Some(&*config.path));
+    config.access = Some(AccessRules::new());
+    assert_eq!(config.file_with_rights(), None);
+    let built = ClusterSpec::new("test", &[(raft_api::NodeId(1), "a:1")], dir.path()).unwrap();
+    assert_eq!(built.file_with_rights(), None);
+}
+
+/// The former type reads the file again after the program has loaded it.
+#[test]
+#[expect(deprecated, reason = "the subject of the test")]
 fn a_file_that_disappears_or_changes_does_not_open_the_node() {
     let (dir, config) = load(&with_item("read", "shared/"));
-    let config = config.unwrap();
+    let spec = config.unwrap();
+    let config = raft_api::ClusterConfig::load(&spec.path).unwrap();
+    assert_eq!(config.to_spec().unwrap(), spec);
     std::fs::write(&config.path, "nodes: [{id: 1}]\naccess: {admin: all}\n").unwrap();
-    assert!(config.protection().unwrap_err().reason().starts_with("rights need TLS"));
+    assert!(config.to_spec().unwrap_err().reason().starts_with("rights need TLS"));
     std::fs::remove_file(&config.path).unwrap();
-    assert!(config.protection().unwrap_err().is_not_found());
+    assert!(config.to_spec().unwrap_err().is_not_found());
 
-    let built = ClusterConfig { path: dir.path().join("never-loaded.yaml"), ..config };
-    assert_eq!(built.protection().unwrap(), Protection::default());
+    let built = raft_api::ClusterConfig { path: dir.path().join("never-loaded.yaml"), ..config };
+    assert_eq!(built.to_spec().unwrap().access, None);
 }

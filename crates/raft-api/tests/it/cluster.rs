@@ -4,20 +4,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use proptest::prelude::*;
-use raft_api::{ClusterConfig, ConfigError};
+use raft_api::{ClusterSpec, ConfigError};
 use raft_core::NodeId;
 use tempfile::TempDir;
 
 /// Writes the text to a file in a new directory, and loads it.
-pub(crate) fn load(text: &str) -> (TempDir, Result<ClusterConfig, ConfigError>) {
+pub(crate) fn load(text: &str) -> (TempDir, Result<ClusterSpec, ConfigError>) {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("cluster.yaml");
     std::fs::write(&path, text).unwrap();
-    let loaded = ClusterConfig::load(&path);
+    let loaded = ClusterSpec::load(&path);
     (dir, loaded)
 }
 
-fn load_ok(text: &str) -> ClusterConfig {
+fn load_ok(text: &str) -> ClusterSpec {
     let (_dir, loaded) = load(text);
     loaded.unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
@@ -36,9 +36,9 @@ pub(crate) fn load_err(text: &str) -> (usize, usize, String, String) {
     (line, column, what.trim().to_owned(), error.hint().unwrap_or_default().to_owned())
 }
 
-fn shipped(name: &str) -> ClusterConfig {
+fn shipped(name: &str) -> ClusterSpec {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../configs").join(name);
-    ClusterConfig::load(&path).unwrap_or_else(|error| panic!("{error}"))
+    ClusterSpec::load(&path).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// The files in `configs/` load without a warning, have the expected content, and use different
@@ -76,7 +76,7 @@ fn the_shipped_file_shows_the_defaults() {
     assert_eq!(shipped.storage, bare.storage);
     assert_eq!(shipped.runner.ready_timeout, bare.runner.ready_timeout);
     assert_eq!(shipped.runner.stop_grace, bare.runner.stop_grace);
-    let addresses = |config: &ClusterConfig| -> Vec<_> {
+    let addresses = |config: &ClusterSpec| -> Vec<_> {
         let all = config.nodes.iter();
         all.map(|node| (node.id, node.peer.clone(), node.client.clone(), node.http.clone()))
             .collect()
@@ -297,7 +297,7 @@ fn an_error_shows_the_place() {
     assert!(tab.contains(":3:1: "), "{tab}");
     let path = dir.path().join("cluster.yaml");
     std::fs::write(&path, "cluster: {name: demo}\nraft:\n  heartbeat: fast   # very\n").unwrap();
-    let shown = ClusterConfig::load(&path).unwrap_err().to_string();
+    let shown = ClusterSpec::load(&path).unwrap_err().to_string();
     let expected = format!(
         "{}:3:14: raft.heartbeat: `fast` is not a duration: write 15s, 500ms or 1m 30s\n   |\n \
          3 |   heartbeat: fast   # very\n   |              ^",
@@ -309,14 +309,14 @@ fn an_error_shows_the_place() {
 #[test]
 fn files_that_cannot_be_read_are_named() {
     let dir = tempfile::tempdir().unwrap();
-    let missing = ClusterConfig::load(&dir.path().join("none.yaml")).unwrap_err();
+    let missing = ClusterSpec::load(&dir.path().join("none.yaml")).unwrap_err();
     assert!(missing.is_not_found());
     assert!(missing.to_string().ends_with("none.yaml: no such file"), "{missing}");
-    let folder = ClusterConfig::load(dir.path()).unwrap_err();
+    let folder = ClusterSpec::load(dir.path()).unwrap_err();
     assert!(!folder.is_not_found());
     assert!(folder.to_string().contains("could not be read"), "{folder}");
     std::fs::write(dir.path().join("binary.yaml"), b"nodes: \xff").unwrap();
-    let binary = ClusterConfig::load(&dir.path().join("binary.yaml")).unwrap_err();
+    let binary = ClusterSpec::load(&dir.path().join("binary.yaml")).unwrap_err();
     assert_eq!(binary.position(), Some((1, 8)));
     assert!(binary.to_string().contains("the byte 0xff is no UTF-8 text"), "{binary}");
     assert!(binary.hint().unwrap().starts_with("save the file in UTF-8"), "{binary:?}");
@@ -331,13 +331,13 @@ fn a_file_that_is_too_large_is_refused() {
     let file = std::fs::File::create(&path).unwrap();
     file.set_len((16 << 20) + 1).unwrap();
     for path in [path.as_path(), Path::new("/dev/zero")] {
-        let error = ClusterConfig::load(path).unwrap_err().to_string();
+        let error = ClusterSpec::load(path).unwrap_err().to_string();
         let expected =
             format!("{}: is larger than 16 MiB, so it is not the right file", path.display());
         assert_eq!(error, expected);
     }
     file.set_len(16 << 20).unwrap();
-    let error = ClusterConfig::load(&path).unwrap_err().to_string();
+    let error = ClusterSpec::load(&path).unwrap_err().to_string();
     assert!(!error.contains("larger"), "{error}");
 }
 
@@ -355,14 +355,14 @@ fn a_broken_link_is_named_with_its_target() {
     let circle = format!("{}, and the links form a circle", at("right.yaml").display());
     for (name, what) in [("one.yaml", missing), ("left.yaml", circle)] {
         let expected = format!("{}: is a symbolic link to {what}", at(name).display());
-        assert_eq!(ClusterConfig::load(&at(name)).unwrap_err().to_string(), expected);
-        let error = ClusterConfig::locate(Some(&at(name))).unwrap_err();
+        assert_eq!(ClusterSpec::load(&at(name)).unwrap_err().to_string(), expected);
+        let error = ClusterSpec::locate(Some(&at(name))).unwrap_err();
         assert_eq!((error.to_string(), error.hint()), (expected, None));
         assert!(error.is_not_found());
     }
     std::fs::create_dir(at("gone")).unwrap();
     std::fs::write(at("gone/three.yaml"), "cluster: {name: demo}").unwrap();
-    assert_eq!(ClusterConfig::locate(Some(&at("one.yaml"))).unwrap(), Some(at("one.yaml")));
+    assert_eq!(ClusterSpec::locate(Some(&at("one.yaml"))).unwrap(), Some(at("one.yaml")));
 }
 
 /// Editors and shells save the same text in many ways: PowerShell uses UTF-16, and old Macs use
@@ -385,7 +385,7 @@ fn a_file_may_be_saved_in_any_usual_way() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("cluster.yaml");
         std::fs::write(&path, &bytes).unwrap();
-        let config = ClusterConfig::load(&path).unwrap_or_else(|error| panic!("{error}"));
+        let config = ClusterSpec::load(&path).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!((&config.name, &config.raft), (&expected.name, &expected.raft));
         assert_eq!(config.nodes[0].env, expected.nodes[0].env);
     }
@@ -455,7 +455,7 @@ fn the_nodes_can_listen_at_another_host() {
     ] {
         let (_dir, loaded) = load(&format!("cluster: {{{listen}}}\nnodes: [id: 1]"));
         let config = loaded.unwrap();
-        assert_eq!(config.listen_host().unwrap().as_deref(), expected);
+        assert_eq!(config.listen_host.as_deref(), expected);
         assert_eq!(config.nodes[0].peer, "127.0.0.1:7001");
     }
 }

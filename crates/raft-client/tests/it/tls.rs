@@ -40,7 +40,7 @@ impl Real {
     }
 
     fn client_address(&self, id: usize) -> String {
-        let config = raft_api::ClusterConfig::load(&self.dir.path().join("cluster.yaml")).unwrap();
+        let config = raft_api::ClusterSpec::load(&self.dir.path().join("cluster.yaml")).unwrap();
         config.nodes[id - 1].client.clone()
     }
 }
@@ -145,7 +145,7 @@ fn a_node_needs_its_own_certificate() {
 
     (1..=2).for_each(|id| real.start_node(id));
     assert!(real.run(&["put", "a", "1"]).status.success());
-    let config = raft_api::ClusterConfig::load(&real.dir.path().join("cluster.yaml")).unwrap();
+    let config = raft_api::ClusterSpec::load(&real.dir.path().join("cluster.yaml")).unwrap();
     let peer_port = &config.nodes[0].peer;
     let client = real.run(&["--endpoints", peer_port, "get", "a"]);
     assert!(text(&client).contains("this port is for the nodes"), "{}", text(&client));

@@ -5,7 +5,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::{links, pipe};
+use super::{MIB_MAX, links};
 
 /// A file that cannot be used. The message has a line such as `cluster.yaml:4:14: the cause`. If
 /// the position is known, the lines below it show that part of the file. [`ConfigError::hint`] says
@@ -53,7 +53,7 @@ impl ConfigError {
     pub fn unreadable(path: &Path, source: io::Error) -> Self {
         let what = match source.kind() {
             io::ErrorKind::FileTooLarge => {
-                format!("is larger than {} MiB, so it is not the right file", pipe::MIB_MAX)
+                format!("is larger than {MIB_MAX} MiB, so it is not the right file")
             }
             kind => match links::describe_broken(path) {
                 Some(what) => what,

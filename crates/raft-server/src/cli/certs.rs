@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use raft_api::certificate_names::{is_usable_client, is_usable_cluster};
-use raft_api::cluster::{ClusterConfig, NodeConfig, TlsFiles, TlsMode};
+use raft_api::cluster::{ClusterSpec, NodeConfig, TlsFiles, TlsMode};
 
 use raft_core::NodeId;
 
@@ -71,29 +71,25 @@ impl Certs {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         let config = super::load_config(self.config.as_deref())?;
         if let Some(client) = self.clients.iter().find(|client| !is_usable_client(client)) {
-            return Err(Failure {
-                error: format!("`{client}` cannot be the name of a client"),
-                hint: Some("use 1 to 63 letters, digits, `_` or `-`".to_owned()),
-            });
+            return Err(Failure::usage(format!("`{client}` cannot be the name of a client"))
+                .hint("use 1 to 63 letters, digits, `_` or `-`"));
         }
-        let mode = config.tls()?;
-        let (dir, cluster) = match &mode {
+        let (dir, cluster) = match &config.tls {
             TlsMode::On(TlsFiles { dir, name, .. }) => (dir.clone(), name.clone()),
             TlsMode::Off => {
-                return Err(Failure {
-                    error: format!("{} says `tls: off`", config.path.display()),
-                    hint: Some("remove this line to use TLS".to_owned()),
-                });
+                return Err(Failure::usage(format!("{} says `tls: off`", config.path.display()))
+                    .hint("remove this line to use TLS"));
             }
             _ if is_usable_cluster(&config.name) => (beside(&config.path), config.name.clone()),
             _ => {
-                return Err(Failure {
-                    error: format!("`{}` cannot be part of a name in a certificate", config.name),
-                    hint: Some(format!(
-                        "add `tls: {{dir: {DIR}, name: NAME}}` to {}",
-                        config.path.display()
-                    )),
-                });
+                return Err(Failure::usage(format!(
+                    "`{}` cannot be part of a name in a certificate",
+                    config.name
+                ))
+                .hint(format!(
+                    "add `tls: {{dir: {DIR}, name: NAME}}` to {}",
+                    config.path.display()
+                )));
             }
         };
         let mut nodes: BTreeMap<NodeId, BTreeSet<String>> =
@@ -113,13 +109,13 @@ impl Certs {
             _ => Change::Renew,
         };
         let done = issue(&wanted, change)
-            .map_err(|error| Failure { error: error.to_string(), hint: error.hint() })?;
+            .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
         let mut told = told(&wanted, &done, change);
         told.push_str(&left_out(&done));
-        if mode == TlsMode::Unset {
+        if config.tls == TlsMode::Unset {
             told.push_str(&switch_on(&config)?);
         }
-        let rules = config.access()?;
+        let rules = &config.access;
         let is_unlisted =
             |client: &&String| rules.as_ref().is_some_and(|it| !it.contains_key(*client));
         for client in wanted.clients.iter().filter(is_unlisted) {
@@ -200,14 +196,14 @@ fn left_out(done: &Done) -> String {
 
 /// Adds `tls` to the cluster file. If the cluster has data, it probably runs without TLS, so its nodes
 /// must accept both kinds of connections at first.
-fn switch_on(config: &ClusterConfig) -> Result<String, Failure> {
+fn switch_on(config: &ClusterSpec) -> Result<String, Failure> {
     let path = config.path.display();
     let has_data = config.nodes.iter().any(|node| node.data_dir.exists());
     let optional = if has_data { ", optional: true" } else { "" };
     let setting = format!("tls: {{dir: {DIR}{optional}}}");
-    let failure = |error: String| Failure {
-        error: format!("could not change {path}: {error}"),
-        hint: Some(format!("the certificates are ready: add the line `{setting}` yourself")),
+    let failure = |error: String| {
+        Failure::usage(format!("could not change {path}: {error}"))
+            .hint(format!("the certificates are ready: add the line `{setting}` yourself"))
     };
     let before = fs::read_to_string(&config.path).map_err(|error| failure(error.to_string()))?;
     let length = before.len() as u64;

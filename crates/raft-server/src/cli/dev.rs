@@ -4,11 +4,11 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::Path;
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_api::discovery::{self, MADE_BY_DEV, ports};
 
 use super::Failure;
-use crate::StartError;
+use crate::error::ServerError;
 
 /// The directory with the cluster file and the data. Clients in the same working directory look for
 /// running clusters in `.raft`.
@@ -17,7 +17,7 @@ const DIR: &str = ".raft/dev-node";
 /// Returns the cluster of this working directory, and lets clients find it while this process runs.
 /// The first start writes the cluster file. Later starts keep it, because the log records the addresses.
 /// The returned file is the lock of the directory.
-pub(super) fn cluster() -> Result<(ClusterConfig, File), Failure> {
+pub(super) fn cluster() -> Result<(ClusterSpec, File), Failure> {
     let lock = fs::create_dir_all(DIR).and_then(|()| File::open(DIR));
     let lock = lock.map_err(|error| unwritable(&error))?;
     lock.try_lock().map_err(|error| match error {
@@ -28,13 +28,13 @@ pub(super) fn cluster() -> Result<(ClusterConfig, File), Failure> {
     if !fs::read(&file).is_ok_and(|text| text.starts_with(MADE_BY_DEV.as_bytes())) {
         create(&file)?;
     }
-    let config = ClusterConfig::load(&file)?;
+    let config = ClusterSpec::load(&file)?;
     // `chaos-ctl up` can run the same cluster file.
     if discovery::is_run(&config) {
         return Err(already_running());
     }
     discovery::record_run(&config).map_err(|error| unwritable(&error))?;
-    if let Ok(Some(unused)) = ClusterConfig::locate(None) {
+    if let Ok(Some(unused)) = ClusterSpec::locate(None) {
         tracing::info!("--dev does not use the cluster file {}", unused.display());
     }
     tracing::info!("--dev: one node, for this machine only. Its data is in {DIR}, and stays there");
@@ -44,18 +44,16 @@ pub(super) fn cluster() -> Result<(ClusterConfig, File), Failure> {
 fn already_running() -> Failure {
     let hint = "`raft-client status` shows it. For a second node, use another directory";
     let error = "a node with --dev already runs in this directory".to_owned();
-    Failure { error, hint: Some(hint.to_owned()) }
+    Failure::usage(error).hint(hint)
 }
 
 fn create(file: &Path) -> Result<(), Failure> {
     if fs::read_dir(DIR).is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(Failure {
-            error: format!("{DIR} is not empty, and was not created by --dev"),
-            hint: Some("start the node in another directory".to_owned()),
-        });
+        return Err(Failure::usage(format!("{DIR} is not empty, and was not created by --dev"))
+            .hint("start the node in another directory"));
     }
     let base = ports::usual_base(1).or_else(|| ports::free_base(1));
-    let base = base.ok_or_else(|| Failure { error: ports::NONE_FREE.to_owned(), hint: None })?;
+    let base = base.ok_or_else(|| Failure::usage(ports::NONE_FREE))?;
     let yaml = format!(
         "{MADE_BY_DEV}.\n\
          cluster: {{name: dev-node, host: 127.0.0.1, base_port: {base}}}\n\
@@ -63,25 +61,23 @@ fn create(file: &Path) -> Result<(), Failure> {
          storage: {{dir: 'n{{id}}'}}\n\
          runner: {{logs: {{dir: logs}}}}\n"
     );
-    discovery::replace_file(file, &yaml).map_err(|error| unwritable(&error))
+    raft_console::files::write_whole(file, yaml.as_bytes()).map_err(|error| unwritable(&error))
 }
 
 fn unwritable(error: &io::Error) -> Failure {
-    Failure {
-        error: format!("could not write to {DIR}: {error}"),
-        hint: Some("start the node in a directory in which you can write".to_owned()),
-    }
+    Failure::usage(format!("could not write to {DIR}: {error}"))
+        .hint("start the node in a directory in which you can write")
 }
 
 /// Converts the error of a start. The user has not chosen the ports, so the hint says how to get others.
-pub(super) fn failure(error: StartError) -> Failure {
+pub(super) fn failure(error: ServerError) -> Failure {
     match &error {
-        StartError::Listen { error: cause, .. } if cause.kind() == io::ErrorKind::AddrInUse => {
+        ServerError::Listen { error: cause, .. } if cause.kind() == io::ErrorKind::AddrInUse => {
             let hint = format!(
                 "the node keeps the ports of its first start. Stop the process that uses this port, \
                  or remove {DIR} with its data to get free ports"
             );
-            Failure { error: error.to_string(), hint: Some(hint) }
+            Failure::usage(error).hint(hint)
         }
         _ => error.into(),
     }

@@ -62,21 +62,14 @@ impl Inspect {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
         let services = Services::of::<S>();
-        let report = look::<S>(&self.data_dir).map_err(|error| Failure {
-            error: error.to_string(),
-            hint: error.hint().map(str::to_owned),
-        })?;
+        let report = look::<S>(&self.data_dir)
+            .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
         if holds_nothing(&report.inspection) {
             let dir = self.data_dir.display();
             let none = format!("{dir} contains no data of a node");
             let problem = report.inspection.problems.first();
-            return Err(Failure {
-                error: problem.map_or(none, ToString::to_string),
-                hint: Some(
-                    "storage.dir in the cluster file is the path of the data directories"
-                        .to_owned(),
-                ),
-            });
+            return Err(Failure::usage(problem.map_or(none, ToString::to_string))
+                .hint("storage.dir in the cluster file is the path of the data directories"));
         }
         let shown = if self.entries {
             entries::show(&report, services)

@@ -12,7 +12,7 @@ use raft_console::units::{ByteSize, Count, UnitError};
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::{EXIT_INTERRUPTED, Failure};
+use super::{Failure, Verdict};
 use crate::probe::{self, Figures, MESSAGE_BYTES, Placement, ProbeError, Stop};
 
 /// Measure the disk and the loopback network
@@ -83,7 +83,7 @@ impl Probe {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         let Some(dir) = self.dir.clone() else {
             let answered = probe::answer_on_stdin();
-            let failed = |error| Failure { error: format!("--answer: {error}"), hint: None };
+            let failed = |error| Failure::usage(format!("--answer: {error}"));
             return answered.map(|()| ExitCode::SUCCESS).map_err(failed);
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -109,7 +109,7 @@ impl Probe {
         })?;
         let report = match measured {
             Ok(report) => report,
-            Err(ProbeError::Stopped) => return Ok(ExitCode::from(EXIT_INTERRUPTED)),
+            Err(ProbeError::Stopped) => return Ok(Verdict::Interrupted.into()),
             Err(error) => return Err(error.into()),
         };
         let shown = if self.json.is_set() {
@@ -228,13 +228,13 @@ fn micros(duration: Duration) -> f64 {
 }
 
 fn could_not_start(error: &io::Error) -> Failure {
-    Failure { error: format!("could not start: {error}"), hint: None }
+    Failure::usage(format!("could not start: {error}"))
 }
 
 impl From<ProbeError> for Failure {
     fn from(error: ProbeError) -> Self {
         let hint = matches!(error, ProbeError::Dir { .. })
             .then(|| "use an existing, writable directory on the disk to measure".to_owned());
-        Self { error: error.to_string(), hint }
+        Self::usage(error).maybe_hint(hint)
     }
 }

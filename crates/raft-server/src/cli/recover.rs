@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use crate::{RescueError, Rescued};
-use raft_api::cluster::{ClusterConfig, TlsMode};
+use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_core::{LogId, NodeId};
-use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, StorageError, inspect};
+use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
+use crate::rescue::{Recovered, recover};
 
 const AFTER_HELP: &str = "\
 Without a majority of its nodes, a cluster cannot accept writes or elect a leader. This command \
@@ -65,16 +65,10 @@ impl Recover {
         let config = super::load_config(self.config.as_deref())?;
         if !self.accept_data_loss {
             say(&outlook(&self.data_dir)?);
-            return Err(Failure {
-                error: "nothing was changed: add --accept-data-loss to create the new cluster".to_owned(),
-                hint: Some(
-                    "if a majority of the old nodes can still start with their data, start them instead"
-                        .to_owned(),
-                ),
-            });
+            return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
         }
-        let rescued = crate::rescue::<S>(&self.data_dir, &config)?;
-        say(&told(&rescued, &config));
+        let recovered = recover::<S>(&self.data_dir, &config)?;
+        say(&told(&recovered, &config));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -82,23 +76,19 @@ impl Recover {
 /// Describes which data the new cluster would contain, and which data may be lost.
 fn outlook(data_dir: &Path) -> Result<String, Failure> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let found: Inspection = inspect(&disk, data_dir)?;
+    let found: Inspection = inspect(&disk, data_dir)
+        .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
     let mut out = String::new();
     let Some(identity) = &found.identity else {
-        return Err(Failure {
-            error: format!("{} is not a readable data directory", data_dir.display()),
-            hint: Some("`raft-server inspect DATA_DIR` shows its content".to_owned()),
-        });
+        return Err(Failure::usage(format!(
+            "{} is not a readable data directory",
+            data_dir.display()
+        ))
+        .hint("`raft-server inspect DATA_DIR` shows its content"));
     };
     if let Some(problem) = found.problems.first() {
-        return Err(Failure {
-            error: format!("{} cannot be used: {problem}", data_dir.display()),
-            hint: Some(
-                "use the data of another surviving node, or restore the damaged files; `raft-server \
-                 inspect DATA_DIR` shows which data is intact"
-                    .to_owned(),
-            ),
-        });
+        return Err(Failure::usage(format!("{} cannot be used: {problem}", data_dir.display())).hint("use the data of another surviving node, or restore the damaged files; `raft-server \
+                 inspect DATA_DIR` shows which data is intact"));
     }
     let (node, last) = (identity.node, found.log.last());
     let snapshot = found.log.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
@@ -127,8 +117,8 @@ fn outlook(data_dir: &Path) -> Result<String, Failure> {
 }
 
 /// Describes the new cluster and the next steps.
-fn told(rescued: &Rescued, config: &ClusterConfig) -> String {
-    let Rescued { state, data_dir, backup } = rescued;
+fn told(recovered: &Recovered, config: &ClusterSpec) -> String {
+    let Recovered { state, data_dir, backup } = recovered;
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
          It has all writes up to entry {index} of term {term} of the old log: {items} items, {sessions} client \
@@ -159,9 +149,9 @@ pub(super) fn new_cluster_id(data_dir: &Path) -> String {
 }
 
 /// Describes how to start a new cluster whose only member is `node`.
-pub(super) fn next_steps(node: NodeId, config: &ClusterConfig) -> String {
+pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
     let (id, file) = (node.0, config.path.display());
-    let security = if config.tls().is_ok_and(|mode| mode == TlsMode::Unset) {
+    let security = if config.tls == TlsMode::Unset {
         "The new cluster file has no `tls`. If the old cluster used TLS, first copy `tls` and `access` from its \
          file, and add `name: OLD_CLUSTER` to `tls`.\n"
     } else {
@@ -179,16 +169,4 @@ pub(super) fn next_steps(node: NodeId, config: &ClusterConfig) -> String {
 /// Prints a text. An error is ignored: without stdout there is no place to report it.
 pub(super) fn say(text: &str) {
     drop(io::stdout().write_all(text.as_bytes()));
-}
-
-impl From<RescueError> for Failure {
-    fn from(error: RescueError) -> Self {
-        Self { error: error.to_string(), hint: error.hint() }
-    }
-}
-
-impl From<StorageError> for Failure {
-    fn from(error: StorageError) -> Self {
-        Self { error: error.to_string(), hint: error.hint().map(str::to_owned) }
-    }
 }

@@ -31,9 +31,8 @@ const PIECE: usize = 1 << 20;
 
 impl Replay {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
-        let unreadable = |error: io::Error| Failure {
-            error: format!("cannot read {}: {error}", self.file.display()),
-            hint: None,
+        let unreadable = |error: io::Error| {
+            Failure::usage(format!("cannot read {}: {error}", self.file.display()))
         };
         let mut file = File::open(&self.file).map_err(unreadable)?;
         let mut trace = Trace::new(self.trace);

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_core::NodeId;
 use raft_replica::StateMachine;
 
@@ -62,7 +62,7 @@ impl Restore {
 }
 
 /// Describes the new cluster and the next steps.
-fn told(restored: &Restored, config: &ClusterConfig) -> String {
+fn told(restored: &Restored, config: &ClusterSpec) -> String {
     let Restored { state, data_dir } = restored;
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
@@ -85,6 +85,6 @@ fn told(restored: &Restored, config: &ClusterConfig) -> String {
 
 impl From<RestoreError> for Failure {
     fn from(error: RestoreError) -> Self {
-        Self { error: error.to_string(), hint: error.hint() }
+        Self::usage(&error).maybe_hint(error.hint())
     }
 }

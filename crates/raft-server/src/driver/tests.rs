@@ -5,7 +5,7 @@ use std::path::Path;
 use std::pin::pin;
 
 use bytes::Bytes;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_core::{Config, Heartbeat, Incarnation, LogId, Membership, Term, VoteRequest};
 use raft_replica::{Consistency, Disk, MemoryUse, Options, RealDisk, RequestKind};
 use tokio::sync::oneshot;
@@ -20,7 +20,7 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
     let file = dir.join("cluster.yaml");
     std::fs::write(&file, "cluster: {name: test}\nnodes: [{id: 1, addr: '127.0.0.1:7001'}]\n")
         .unwrap();
-    let config = ClusterConfig::load(&file).unwrap();
+    let config = ClusterSpec::load(&file).unwrap();
     let (cluster, me, clock) = (config.cluster_id(), NodeId(1), Clock::start());
     let options = Options {
         cluster,
@@ -144,7 +144,7 @@ async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
     for (is_recent, expected) in [(true, &[false, true][..]), (false, &[false])] {
         let dir = tempfile::tempdir().unwrap();
         let mut driver = lonely(dir.path(), Membership::of_voters([1, 2, 3].map(NodeId)));
-        let cluster = ClusterConfig::load(&dir.path().join("cluster.yaml")).unwrap().cluster_id();
+        let cluster = ClusterSpec::load(&dir.path().join("cluster.yaml")).unwrap().cluster_id();
         let message = |from, term, body| Message {
             cluster,
             from: NodeId(from),

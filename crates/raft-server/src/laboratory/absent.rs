@@ -7,15 +7,15 @@ use std::sync::Arc;
 use raft_api::cluster::NodeConfig;
 use raft_replica::Disk;
 
-use crate::start::StartError;
+use crate::error::ServerError;
 
 /// Returns `real`, or an error if faults are requested.
 pub(crate) fn disk(
     real: Arc<dyn Disk>,
     _: &NodeConfig,
     dir: Option<&Path>,
-) -> Result<Arc<dyn Disk>, StartError> {
+) -> Result<Arc<dyn Disk>, ServerError> {
     let Some(dir) = dir else { return Ok(real) };
     let what = "this program was built without fault injection".to_owned();
-    Err(StartError::Laboratory { dir: dir.to_owned(), what })
+    Err(ServerError::FaultInjection { dir: dir.to_owned(), what })
 }

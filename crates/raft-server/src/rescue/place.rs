@@ -13,7 +13,7 @@ use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use raft_replica::disk::{LOCK_FILE, UNFINISHED_RECOVERY, create_dir_all};
 use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError};
 
-use super::{RescueError, during};
+use super::{RecoveryError, during};
 use crate::private_files;
 
 /// The file that makes a directory the data directory of a node.
@@ -32,7 +32,7 @@ const CONTENT: [&str; 2] = ["snapshots", "wal"];
 ///
 /// The other path is inside `dir`, because `dir` may be the mount point of a disk. A node does not
 /// start in a directory that contains other files but no `IDENTITY`, and `IDENTITY` arrives last.
-pub(super) fn create<T, E: From<RescueError>>(
+pub(super) fn create<T, E: From<RecoveryError>>(
     dir: &Path,
     old: Option<&Path>,
     fill: impl FnOnce(&Path) -> Result<T, E>,
@@ -61,7 +61,7 @@ pub(super) fn create<T, E: From<RescueError>>(
     done
 }
 
-fn create_in<T, E: From<RescueError>>(
+fn create_in<T, E: From<RecoveryError>>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
@@ -72,7 +72,7 @@ fn create_in<T, E: From<RescueError>>(
     let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
     let make = |dir: &Path| RealDisk.create_dir(dir).map_err(|error| during("create", dir, error));
     missing.iter().rev().try_for_each(|dir| make(dir))?;
-    let _lock = ReadOnlyDisk::hold(dir).map_err(RescueError::from)?;
+    let _lock = ReadOnlyDisk::hold(dir).map_err(RecoveryError::from)?;
     refuse_complete(dir)?;
     clear(dir)?;
     refuse_other_files(dir)?;
@@ -95,14 +95,14 @@ fn create_in<T, E: From<RescueError>>(
     done
 }
 
-fn refuse_complete(dir: &Path) -> Result<(), RescueError> {
+fn refuse_complete(dir: &Path) -> Result<(), RecoveryError> {
     if dir.join(IDENTITY).exists() {
         return Err(ForceNewClusterError::Exists { dir: dir.into() }.into());
     }
     Ok(())
 }
 
-fn refuse_other_files(dir: &Path) -> Result<(), RescueError> {
+fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
     let names = RealDisk.list(dir).map_err(|error| during("read", dir, error))?;
     let harmless = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
     match names.into_iter().find(|name| !harmless.contains(&name.as_str())) {
@@ -114,7 +114,7 @@ fn refuse_other_files(dir: &Path) -> Result<(), RescueError> {
 }
 
 /// Moves the complete content of `unfinished` to `dir`.
-fn publish(unfinished: &Path, dir: &Path) -> Result<(), RescueError> {
+fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
     let sync = || RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error));
     for name in CONTENT {
         rename(&unfinished.join(name), &dir.join(name))?;
@@ -132,7 +132,7 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RescueError> {
 }
 
 /// Removes the files of an incomplete recovery from `dir`. The directory that marks it stays.
-fn clear(dir: &Path) -> Result<(), RescueError> {
+fn clear(dir: &Path) -> Result<(), RecoveryError> {
     let unfinished = dir.join(UNFINISHED_RECOVERY);
     // As long as `IDENTITY` is still there, the content of `dir` can only come from `publish`.
     if unfinished.join(IDENTITY).exists() {
@@ -154,8 +154,8 @@ fn clear(dir: &Path) -> Result<(), RescueError> {
 /// one. After an error, `dir` is as it was before.
 pub(super) fn replace<T>(
     dir: &Path,
-    fill: impl FnOnce(&Path) -> Result<T, RescueError>,
-) -> Result<(T, PathBuf), RescueError> {
+    fill: impl FnOnce(&Path) -> Result<T, RecoveryError>,
+) -> Result<(T, PathBuf), RecoveryError> {
     // No other data ever has this name, so a directory with this name can be removed.
     let unfinished = beside(dir, &format!(".{UNFINISHED_RECOVERY}"));
     remove(&unfinished)?;
@@ -175,7 +175,7 @@ pub(super) fn replace<T>(
 
 /// Puts the new directory in the place of the old directory, atomically if the file system supports
 /// that. Returns the new path of the old directory.
-fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RescueError> {
+fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let backup = beside(dir, &format!(".before-recovery-{}", since.as_millis()));
     // The old directory must never have the name `new`, because the next recovery removes it.
@@ -200,7 +200,7 @@ fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RescueError> {
 
 /// Gives a new data directory and its content to the owner of `like`. This command often runs as
 /// root, and the node as another user.
-fn set_owner_of_all(path: &Path, like: &Metadata) -> Result<(), RescueError> {
+fn set_owner_of_all(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
     if path.is_dir() {
         for name in RealDisk.list(path).map_err(|error| during("read", path, error))? {
             set_owner_of_all(&path.join(name), like)?;
@@ -210,7 +210,7 @@ fn set_owner_of_all(path: &Path, like: &Metadata) -> Result<(), RescueError> {
     set_owner(path, like)
 }
 
-fn set_owner(path: &Path, like: &Metadata) -> Result<(), RescueError> {
+fn set_owner(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
     match lchown(path, Some(like.uid()), Some(like.gid())) {
         // Only root can do this, and in some containers not even root. The files then belong to the
         // user who runs this command.
@@ -224,16 +224,16 @@ fn set_owner(path: &Path, like: &Metadata) -> Result<(), RescueError> {
     }
 }
 
-fn metadata(path: &Path) -> Result<Metadata, RescueError> {
+fn metadata(path: &Path) -> Result<Metadata, RecoveryError> {
     fs::metadata(path).map_err(|error| during("read", path, error))
 }
 
-fn rename(from: &Path, to: &Path) -> Result<(), RescueError> {
+fn rename(from: &Path, to: &Path) -> Result<(), RecoveryError> {
     RealDisk.rename(from, to).map_err(|error| during("rename", from, error))
 }
 
 /// Removes a directory with its content, if it exists.
-fn remove(dir: &Path) -> Result<(), RescueError> {
+fn remove(dir: &Path) -> Result<(), RecoveryError> {
     match fs::remove_dir_all(dir) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(during("remove", dir, error)),
         _ => Ok(()),
@@ -252,7 +252,7 @@ mod tests {
     use super::*;
 
     /// Writes a directory with the names of a data directory.
-    fn fill(dir: &Path) -> Result<(), RescueError> {
+    fn fill(dir: &Path) -> Result<(), RecoveryError> {
         for name in CONTENT {
             fs::create_dir_all(dir.join(name)).unwrap();
         }
@@ -264,7 +264,7 @@ mod tests {
         write(IDENTITY, "new")
     }
 
-    fn fill_until_full(dir: &Path) -> Result<(), RescueError> {
+    fn fill_until_full(dir: &Path) -> Result<(), RecoveryError> {
         fill(dir)?;
         Err(during("fill", dir, io::ErrorKind::StorageFull.into()))
     }

@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::NodeId;
 use raft_replica::{
     BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
     StorageError, restore_backup,
 };
 
-use super::{BackupSource, RescueError, new_cluster, place, wrong_nodes};
+use super::{BackupSource, RecoveryError, new_cluster, place, wrong_nodes};
 
 /// The result of a restoration.
 #[derive(Debug)]
@@ -26,7 +26,7 @@ pub(crate) struct Restored {
 pub(crate) enum RestoreError {
     /// The cluster file or the new data directory does not fit.
     #[error(transparent)]
-    Place(#[from] RescueError),
+    Place(#[from] RecoveryError),
     /// The backup cannot be used, or the disk failed.
     #[error(transparent)]
     Backup(#[from] BackupError),
@@ -37,7 +37,7 @@ pub(crate) enum RestoreError {
 pub(crate) fn restore<S: StateMachine>(
     backup: &Path,
     id: NodeId,
-    config: &ClusterConfig,
+    config: &ClusterSpec,
 ) -> Result<Restored, RestoreError> {
     let member = only_member(config, id)?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
@@ -52,7 +52,7 @@ pub(crate) fn restore<S: StateMachine>(
 
 /// Returns the only node of the cluster file, which must be node `id`. Otherwise the restoration has
 /// failed, and the node for which it was meant must not start without data.
-fn only_member(config: &ClusterConfig, id: NodeId) -> Result<&NodeConfig, RescueError> {
+fn only_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, RecoveryError> {
     let meant = match config.nodes.as_slice() {
         [member] if member.id == id => return Ok(member),
         [member] => Some(member),
@@ -69,7 +69,7 @@ impl RestoreError {
     /// A hint for the operator how to resolve the error.
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {
-            Self::Place(RescueError::Refound(ForceNewClusterError::Exists { .. })) => {
+            Self::Place(RecoveryError::Refound(ForceNewClusterError::Exists { .. })) => {
                 "it contains the data of a node. If an earlier restoration succeeded there, start its node. \
                  Otherwise set storage.dir to a new directory"
             }

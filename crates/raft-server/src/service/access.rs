@@ -12,6 +12,7 @@ use bytes::Bytes;
 use prost::Message;
 use raft_api::cluster::{AccessRules, ClientRights};
 use raft_api::pb;
+use raft_api::reason::Reason;
 use raft_api::status_warnings::DENIED;
 use raft_kv::{Command, Query};
 use raft_rpc::server::MessageCheck;
@@ -26,7 +27,7 @@ pub(crate) enum Access {
     /// It may read and write some keys.
     Keys(Arc<KeyAccess>),
     /// It has no rights, for this reason.
-    None(Arc<str>),
+    None(Reason, Arc<str>),
 }
 
 /// The keys that a client may read and write.
@@ -109,7 +110,10 @@ impl Access {
             })),
             ClientRights::All => Self::Full,
             // A new kind of rights must not become full access by accident.
-            _ => Self::None("this version does not know the rights of the client".into()),
+            _ => Self::None(
+                Reason::Denied,
+                "this version does not know the rights of the client".into(),
+            ),
         }
     }
 
@@ -118,7 +122,7 @@ impl Access {
         let keys = match self {
             Self::Full => return Ok(()),
             Self::Keys(keys) => keys,
-            Self::None(why) => return Err(denied(why.to_string())),
+            Self::None(reason, why) => return Err(denied(*reason, why.to_string())),
         };
         match need_of(path) {
             Need::SomeWrite if keys.write.is_empty() => Err(keys.denied("may not write any key")),
@@ -158,9 +162,9 @@ pub(crate) fn denied_so_far() -> u64 {
     REFUSALS.load(Ordering::Relaxed)
 }
 
-fn denied(why: String) -> Status {
+fn denied(reason: Reason, why: String) -> Status {
     REFUSALS.fetch_add(1, Ordering::Relaxed);
-    Status::permission_denied(why)
+    reason.attach(Status::permission_denied(why))
 }
 
 impl KeyAccess {
@@ -209,7 +213,7 @@ impl KeyAccess {
     }
 
     fn denied(&self, what: &str) -> Status {
-        denied(format!("{DENIED}: {} {what}", self.client))
+        denied(Reason::Denied, format!("{DENIED}: {} {what}", self.client))
     }
 }
 
@@ -320,7 +324,7 @@ mod tests {
             (&reader, "ManagementRpc/OpenSession", false),
             (&reader, "Kv/OpenSession", false),
             (&reader, status, true),
-            (&Access::None("unknown client".into()), status, false),
+            (&Access::None(Reason::Denied, "unknown client".into()), status, false),
         ] {
             let checked = access.check_method(&format!("/raft.v1.{method}"));
             assert_eq!(checked.is_ok(), may, "{access:?} {method}");

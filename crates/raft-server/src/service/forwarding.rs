@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_api::pb;
+use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::{Index, NodeId};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
@@ -97,6 +98,7 @@ pub(super) struct Served {
 #[derive(Debug)]
 pub(super) struct Setback {
     header: pb::Header,
+    reason: Reason,
     /// Whether the request is a write that may still take effect.
     in_doubt: bool,
 }
@@ -157,7 +159,7 @@ impl Forwarder {
             match self.execute(&task, until).await {
                 // The session has expired, or the cluster closed it to make space for new sessions.
                 // The write had no effect.
-                Err(Setback { header, in_doubt: false })
+                Err(Setback { header, in_doubt: false, .. })
                     if header.refusal() == pb::Refusal::SessionUnknown && !self.is_over(until) =>
                 {
                     self.sessions.remove(session.id);
@@ -377,10 +379,10 @@ impl Forwarder {
             }
         };
         match answer {
-            Ok((header, served)) if header.success => Ok(served),
-            Ok((header, _)) => {
+            Ok((header, _, served)) if header.success => Ok(served),
+            Ok((header, reason, _)) => {
                 let in_doubt = header.refusal() == pb::Refusal::OutcomeUnknown;
-                Err(Setback { header, in_doubt })
+                Err(Setback { header, reason, in_doubt })
             }
             Err(status) => {
                 let broken = status.source().and_then(|source| source.downcast_ref::<Broken>());
@@ -402,7 +404,7 @@ impl Forwarder {
         open: &LeaderConnection,
         task: &Task,
         client: &Owner,
-    ) -> Result<(pb::Header, Served), Status> {
+    ) -> Result<(pb::Header, Reason, Served), Status> {
         let max = self.message_bytes_max;
         let Task::Write { command, session, .. } = task else {
             let request = Forwarded::new(client, Bytes::new(), None);
@@ -411,34 +413,26 @@ impl Forwarder {
             let header = opened.header.unwrap_or_default();
             let index = Index(header.index);
             let served = Served { index, session: opened.session_id, ..Served::default() };
-            return Ok((header, served));
+            return Ok((header, Reason::Other, served));
         };
         let request = Forwarded::new(client, command.clone(), Some(*session));
-        let done: pb::ProposeResponse = open.channel.unary(PROPOSE, &request, max).await?;
-        let header = pb::Header {
-            success: done.success,
-            refusal: done.refusal,
-            message: done.message,
-            leader_id: done.leader_id,
-            leader_addr: done.leader_addr,
-            term: done.term,
-            index: done.index,
-            node_id: done.node_id,
-            members_as_of: done.members_as_of,
-        };
-        let (index, duplicate) = (Index(done.index), done.duplicate);
-        Ok((header, Served { index, result: done.result, duplicate, session: 0 }))
+        let answer: ProposeAnswer = open.channel.unary(PROPOSE, &request, max).await?;
+        let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
+        let (header, result) = answer.into_header_and_result();
+        let served = Served { index: Index(header.index), result, duplicate, session: 0 };
+        Ok((header, reason, served))
     }
 
     fn refused(&self, declined: Rejection) -> Setback {
         let in_doubt = declined == Rejection::Replica(Refused::OutcomeUnknown);
-        Setback { header: self.front.refused(declined), in_doubt }
+        let (header, reason) = self.front.refused_with_reason(declined);
+        Setback { header, reason, in_doubt }
     }
 
     fn setback(&self, refusal: pb::Refusal, message: String) -> Setback {
         let header = self.front.header(Index(0));
         let header = pb::Header { success: false, refusal: refusal.into(), message, ..header };
-        Setback { header, in_doubt: refusal == pb::Refusal::OutcomeUnknown }
+        Setback { header, reason: Reason::Other, in_doubt: refusal == pb::Refusal::OutcomeUnknown }
     }
 
     /// The error for an attempt that took too long. If a leader has received the write, the write
@@ -490,19 +484,20 @@ impl Forwarder {
 
 impl Setback {
     /// Returns the refusal. If any attempt may have taken effect, the outcome is unknown.
-    pub(super) fn into_header(self) -> pb::Header {
-        let Self { mut header, in_doubt } = self;
-        if in_doubt {
-            header.set_refusal(pb::Refusal::OutcomeUnknown);
+    pub(super) fn into_refusal(mut self) -> (pb::Header, Reason) {
+        if self.in_doubt {
+            self.header.set_refusal(pb::Refusal::OutcomeUnknown);
+            self.reason = Reason::Other;
         }
-        header
+        (self.header, self.reason)
     }
 
     /// Returns the status of the call, with the header as trailing metadata. UNAVAILABLE always
     /// means that the request had no effect, because gRPC clients automatically retry after this
     /// code.
     pub(super) fn into_status(self, until: Instant) -> Status {
-        let (in_doubt, mut header) = (self.in_doubt, self.into_header());
+        let in_doubt = self.in_doubt;
+        let (mut header, reason) = self.into_refusal();
         let code = if in_doubt {
             header.message = format!("the write may or may not be done: {}", header.message);
             if until <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
@@ -512,7 +507,7 @@ impl Setback {
         let mut metadata = MetadataMap::new();
         let value = MetadataValue::from_bytes(&prost::Message::encode_to_vec(&header));
         metadata.insert_bin(HEADER_KEY, value);
-        Status::with_metadata(code, header.message, metadata)
+        reason.attach(Status::with_metadata(code, header.message, metadata))
     }
 }
 

@@ -114,7 +114,7 @@ impl ManagementRpc for Management {
 
     async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
         if let Some(forwarder) = relay::forwarder_of(&request) {
-            return Ok(Response::new(relay::propose(&forwarder, request).await));
+            return Ok(relay::propose(&forwarder, request).await.into());
         }
         let client = owners::of_call(&request);
         let pb::ProposeRequest { data, session } = request.into_inner();
@@ -122,7 +122,7 @@ impl ManagementRpc for Management {
             Ok(kind) => self.front.handle.propose(kind, client).await,
             Err(declined) => Err(declined),
         };
-        self.front.proposed(ended).map(Response::new)
+        self.front.proposed(ended).map(Response::from)
     }
 
     type ProposeStreamStream = futures_util::stream::Empty<Result<pb::ProposeResponse, Status>>;

@@ -60,6 +60,7 @@ const UNKNOWN: Owner = Owner::named(Bytes::from_static(b".unknown"));
 #[cfg(test)]
 mod tests {
     use prost::Message as _;
+    use raft_api::reason::Reason;
 
     use super::*;
 
@@ -92,7 +93,10 @@ mod tests {
         let of = |name: &str, access| of_certificate(&[name.to_owned()], "prod", &access);
         assert_eq!(of("web.prod.raft-client.internal", Access::Full).name(), "web");
         assert_eq!(of("any.prod.raft-node.internal", Access::Full), NODES);
-        assert_eq!(of("any.prod.raft-node.internal", Access::None("removed".into())), UNKNOWN);
+        assert_eq!(
+            of("any.prod.raft-node.internal", Access::None(Reason::Certificate, "removed".into())),
+            UNKNOWN
+        );
         for name in ["web.test.raft-client.internal", ".prod.raft-client.internal", "localhost"] {
             assert_eq!(of(name, Access::Full), UNKNOWN, "{name}");
         }

@@ -179,8 +179,8 @@ impl Proposals {
             Some(Ok(request)) => return Some(request),
             // An error status would end the stream, and the outcome of the earlier writes would be unknown.
             Some(Err(status)) if status.code() == Code::PermissionDenied => {
-                let denied = Refused::Invalid(status.message().to_owned());
-                self.taken_up.push_back(Write::Rejection(Rejection::Replica(denied)));
+                let denied = Rejection::Denied(status.message().to_owned());
+                self.taken_up.push_back(Write::Rejection(denied));
                 return None;
             }
             Some(Err(status)) => self.broken = Some(status),
@@ -204,6 +204,6 @@ fn leads_no_longer(ended: &RequestResult) -> bool {
         Rejection::Replica(why) => {
             matches!(why, Refused::NotLeader { .. } | Refused::OutcomeUnknown)
         }
-        Rejection::TooLarge { .. } | Rejection::NoState => false,
+        Rejection::Denied(_) | Rejection::TooLarge { .. } | Rejection::NoState => false,
     }
 }

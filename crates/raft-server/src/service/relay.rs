@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use raft_api::pb;
+use raft_api::reason::ProposeAnswer;
 use tonic::Request;
 
 use super::forwarding::{Forwarder, Served, until_of};
@@ -24,7 +25,7 @@ pub(super) async fn open_session(
     let client = owners::of_call(&request);
     let (header, session_id) = match forwarder.open_session(client, until_of(&request)).await {
         Ok((index, session)) => (forwarder.front.header(index), session),
-        Err(setback) => (setback.into_header(), 0),
+        Err(setback) => (setback.into_refusal().0, 0),
     };
     pb::OpenSessionResponse { header: Some(header), session_id }
 }
@@ -32,26 +33,16 @@ pub(super) async fn open_session(
 pub(super) async fn propose(
     forwarder: &Forwarder,
     request: Request<pb::ProposeRequest>,
-) -> pb::ProposeResponse {
+) -> ProposeAnswer {
     let (client, until) = (owners::of_call(&request), until_of(&request));
     let pb::ProposeRequest { data, session } = request.into_inner();
-    let (header, result, duplicate) = match forwarder.write(data, session, client, until).await {
+    match forwarder.write(data, session, client, until).await {
         Ok(Served { index, result, duplicate, .. }) => {
-            (forwarder.front.header(index), result, duplicate)
+            ProposeAnswer::done(forwarder.front.header(index), result, duplicate)
         }
-        Err(setback) => (setback.into_header(), bytes::Bytes::new(), false),
-    };
-    pb::ProposeResponse {
-        success: header.success,
-        leader_id: header.leader_id,
-        leader_addr: header.leader_addr,
-        term: header.term,
-        index: header.index,
-        result,
-        refusal: header.refusal,
-        message: header.message,
-        duplicate,
-        node_id: header.node_id,
-        members_as_of: header.members_as_of,
+        Err(setback) => {
+            let (header, reason) = setback.into_refusal();
+            ProposeAnswer::refused(header, reason)
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use raft_api::cluster::{NodeConfig, Protection};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 
 /// The addresses at which a node listens, as host:port.
 pub(super) struct ListenAddresses {
@@ -12,8 +12,8 @@ pub(super) struct ListenAddresses {
 }
 
 impl ListenAddresses {
-    pub(super) fn of(protection: &Protection, node: &NodeConfig) -> Self {
-        let at = |address: &String| match (&protection.listen_host, address.rsplit_once(':')) {
+    pub(super) fn of(config: &ClusterSpec, node: &NodeConfig) -> Self {
+        let at = |address: &String| match (&config.listen_host, address.rsplit_once(':')) {
             (Some(host), Some((_, port))) => format!("{host}:{port}"),
             _ => address.clone(),
         };

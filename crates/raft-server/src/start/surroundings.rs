@@ -5,16 +5,17 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use raft_api::NodeAddresses;
-use raft_api::cluster::{ClusterConfig, NodeConfig, Protection, TlsMode};
+use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig, TlsMode};
 use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
+use raft_console::units::ByteSize;
 use raft_core::{Membership, NodeId};
 use raft_replica::{LockError, OpenError, ReadOnlyDisk};
 use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::error::{Unfit, UnfitPart};
-use super::{StartError, addresses};
+use super::addresses;
 use crate::cluster_identity::ClusterIdentity;
+use crate::error::ServerError;
 use crate::transport::security::Security;
 use crate::transport::{Identity, copies};
 
@@ -29,7 +30,7 @@ const EXIT_POLL: Duration = Duration::from_millis(50);
 
 /// Waits until no other process uses the data directory, and returns an error after
 /// [`EXIT_TIMEOUT`].
-pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), StartError> {
+pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), ServerError> {
     let give_up = Instant::now() + EXIT_TIMEOUT;
     let mut is_reported = false;
     // Opening the directory later reports every other error.
@@ -50,24 +51,22 @@ pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), StartErro
 /// machines. Such an address is on the loopback interface, and the node would announce it to all
 /// members.
 pub(super) async fn check_address(
-    config: &ClusterConfig,
+    config: &ClusterSpec,
     node: &NodeConfig,
-    join: Option<&Option<String>>,
-) -> Result<(), StartError> {
-    if join != Some(&None) || config.node(node.id).is_some() || !is_local(&node.peer).await {
+) -> Result<(), ServerError> {
+    if config.node(node.id).is_some() || !is_local(&node.peer).await {
         return Ok(());
     }
     let Some(remote) = find_remote(config, node).await else { return Ok(()) };
     let (id, other) = (node.id, remote.id);
-    let unfit = Unfit {
-        why: format!(
+    Err(ServerError::Preflight {
+        address: node.peer.clone(),
+        reason: format!(
             "{id} is not in the cluster file, and {other} at {} could not connect to this address",
             remote.peer
         ),
         hint: "set the address of this node with --addr HOST:PORT".to_owned(),
-        cause: UnfitPart::Address,
-    };
-    Err(unfit.for_peers(&node.peer))
+    })
 }
 
 /// Refuses a node whose data directory is a copy, if the original node runs.
@@ -75,22 +74,21 @@ pub(super) async fn check_alone(
     me: &Identity,
     node: &NodeConfig,
     membership: &Membership,
-) -> Result<(), StartError> {
+) -> Result<(), ServerError> {
     let in_log = NodeAddresses::decode(&membership.contact(node.id)).peer;
     if in_log.is_empty() || in_log == node.peer {
         return Ok(());
     }
     let Some(address) = copies::find_original(me, &in_log).await else { return Ok(()) };
-    let unfit = Unfit {
-        why: copies::runs_elsewhere(me, address),
+    Err(ServerError::Preflight {
+        address: node.peer.clone(),
+        reason: copies::runs_elsewhere(me, address),
         hint: copies::way_out().to_owned(),
-        cause: UnfitPart::Address,
-    };
-    Err(unfit.for_peers(&node.peer))
+    })
 }
 
 /// Logs the warnings about the cluster file.
-pub(super) fn warn_of_settings(config: &ClusterConfig, node: NodeId) {
+pub(super) fn warn_of_settings(config: &ClusterSpec, node: NodeId) {
     for warning in config.warnings() {
         tracing::warn!(%node, "{warning}");
     }
@@ -98,7 +96,7 @@ pub(super) fn warn_of_settings(config: &ClusterConfig, node: NodeId) {
 
 /// Logs a warning if other machines cannot reach the node, or if they can without a certificate.
 pub(super) async fn warn_of_ports(
-    config: &ClusterConfig,
+    config: &ClusterSpec,
     node: &NodeConfig,
     bound: &[Vec<SocketAddr>; 2],
     numbers: &ClusterIdentity,
@@ -106,9 +104,9 @@ pub(super) async fn warn_of_ports(
     warn_if_unreachable(config, node, &bound[0]).await;
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
     let Some(address) = bound.iter().flatten().find(|address| is_remote(address)) else { return };
-    let advice = match config.tls() {
-        Ok(TlsMode::Unset) => USE_TLS,
-        Ok(TlsMode::On(files)) if files.optional => REQUIRE_TLS,
+    let advice = match &config.tls {
+        TlsMode::Unset => USE_TLS,
+        TlsMode::On(files) if files.optional => REQUIRE_TLS,
         _ => return,
     };
     numbers.note_open();
@@ -120,7 +118,7 @@ pub(super) async fn warn_of_ports(
 
 /// Logs a warning if other machines cannot reach the node. The address 0.0.0.0 leads each machine to
 /// itself, and a node can listen on the loopback interface only.
-async fn warn_if_unreachable(config: &ClusterConfig, node: &NodeConfig, bound: &[SocketAddr]) {
+async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[SocketAddr]) {
     let is_nowhere = names_no_host(&node.peer);
     if !is_nowhere && !bound.iter().all(|it| is_loopback(it.ip())) {
         return;
@@ -134,7 +132,7 @@ async fn warn_if_unreachable(config: &ClusterConfig, node: &NodeConfig, bound: &
              the cluster file. To listen at all of its addresses, set `cluster.listen`"
         );
     } else {
-        let why = if config.listen_host().is_ok_and(|host| host.is_some()) {
+        let why = if config.listen_host.is_some() {
             "`cluster.listen` is a loopback address"
         } else if names_loopback(address) {
             "the address of this node is a loopback address"
@@ -148,24 +146,23 @@ async fn warn_if_unreachable(config: &ClusterConfig, node: &NodeConfig, bound: &
     }
 }
 
-/// Reads from the cluster file who can use this node.
-pub(super) fn protection(
-    config: &ClusterConfig,
-    node: &NodeConfig,
-) -> Result<Protection, StartError> {
-    config.protection().map_err(|error| {
-        let hint = error.hint().unwrap_or("correct the cluster file").to_owned();
-        Unfit { why: error.to_string(), hint, cause: UnfitPart::File }.for_peers(&node.peer)
-    })
+/// Refuses settings that a program can make, although no cluster file can contain them.
+pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
+    let (reason, hint) = if config.access.is_some() && !matches!(config.tls, TlsMode::On(_)) {
+        ("rights need TLS, which identifies the clients", "switch TLS on".to_owned())
+    } else if config.memory_limits.memory.is_some_and(|bytes| bytes < MemoryLimits::MEMORY_MIN) {
+        let min = ByteSize(MemoryLimits::MEMORY_MIN);
+        ("the limit of the memory is too low", format!("give the node at least {min}"))
+    } else {
+        return Ok(());
+    };
+    Err(ServerError::Settings { reason: reason.to_owned(), hint })
 }
 
 /// Reads the certificates of this node if the cluster uses TLS.
-pub(super) fn security(protection: &Protection, node: &NodeConfig) -> Result<Security, StartError> {
-    let unfit = |why: String, hint: &str| {
-        Unfit { why, hint: hint.to_owned(), cause: UnfitPart::Tls }.for_peers(&node.peer)
-    };
-    Security::new((protection.tls.clone(), protection.access.clone()), node.id)
-        .map_err(|error| unfit(error.to_string(), &error.hint(node.id)))
+pub(super) fn security(config: &ClusterSpec, id: NodeId) -> Result<Security, ServerError> {
+    Security::new(config, id)
+        .map_err(|error| ServerError::Tls { reason: error.to_string(), hint: error.hint(id) })
 }
 
 /// Returns the address with which this node must be added to a cluster.
@@ -177,7 +174,7 @@ pub(super) fn address_to_add(node: &NodeConfig) -> String {
 }
 
 /// Returns another node from the cluster file whose address is not on this machine.
-async fn find_remote<'a>(config: &'a ClusterConfig, node: &NodeConfig) -> Option<&'a NodeConfig> {
+async fn find_remote<'a>(config: &'a ClusterSpec, node: &NodeConfig) -> Option<&'a NodeConfig> {
     for other in config.nodes.iter().filter(|other| other.id != node.id) {
         if !is_local(&other.peer).await {
             return Some(other);

@@ -9,6 +9,7 @@ use std::time::Duration;
 use prost::Message as _;
 use raft_api::convert::from_frame;
 use raft_api::pb;
+use raft_api::reason::Reason;
 use raft_core::pack::BytesArena;
 use raft_core::{Incarnation, Message, NodeId, Place, ProcessId, Speaker, Verdict};
 use raft_rpc::BidiStream;
@@ -94,7 +95,7 @@ impl Inbound {
                 let (node, address) = (self.me.id, remote.ip().map(tracing::field::display));
                 tracing::warn!(%node, address, why, "refused a connection to the port for peers");
             }
-            Status::permission_denied(why)
+            Reason::PeerPort.attach(Status::permission_denied(why))
         })
     }
 

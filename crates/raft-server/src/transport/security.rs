@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
-use raft_api::cluster::{AccessRules, ClusterConfig, TlsFiles, TlsMode};
+use raft_api::cluster::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
+use raft_api::reason::Reason;
 use raft_api::status_warnings::{DENIED, PEER_PORT};
 use raft_core::NodeId;
 use raft_rpc::tls::{Credentials, TlsError, few_days_until};
@@ -33,6 +34,8 @@ pub(crate) struct Security(Option<Arc<NodeTls>>);
 pub(crate) struct NodeTls {
     id: NodeId,
     files: TlsFiles,
+    /// The file in which the rights can change.
+    rights_file: Option<PathBuf>,
     certificates: RwLock<Arc<NodeCertificates>>,
     /// The clients about whose certificates the node has warned since the last reminder.
     expiring: Mutex<BTreeSet<String>>,
@@ -70,18 +73,16 @@ pub(crate) struct Remote {
 
 impl Security {
     /// Reads the certificates of this node if the cluster uses TLS.
-    pub(crate) fn new(
-        (mode, rules): (TlsMode, Option<AccessRules>),
-        id: NodeId,
-    ) -> Result<Self, CertificatesError> {
-        let TlsMode::On(files) = mode else { return Ok(Self(None)) };
+    pub(crate) fn new(config: &ClusterSpec, id: NodeId) -> Result<Self, CertificatesError> {
+        let TlsMode::On(files) = &config.tls else { return Ok(Self(None)) };
         let certificates = NodeFiles::read(&files.dir, id)?.check(&files.name, id)?;
         Ok(Self(Some(Arc::new(NodeTls {
             id,
-            files,
+            files: files.clone(),
+            rights_file: config.file_with_rights().map(Path::to_owned),
             certificates: RwLock::new(Arc::new(certificates)),
             expiring: Mutex::default(),
-            rules: RwLock::new(rules),
+            rules: RwLock::new(config.access.clone()),
             generation: watch::Sender::new(0),
             authorities_since: AtomicU64::new(0),
             reload_error: Mutex::default(),
@@ -103,7 +104,7 @@ impl Security {
     }
 
     /// Reads the files again and again, until the node stops.
-    pub(crate) async fn follow_files(self, cluster_file: PathBuf) {
+    pub(crate) async fn follow_files(self) {
         let Some(tls) = self.0 else { return };
         let (mut warned, mut reminded) = (None, Instant::now());
         loop {
@@ -113,14 +114,15 @@ impl Security {
             }
             warned = tls.warn_of_expiry(warned.as_ref());
             sleep(REREAD).await;
-            let (reader, file) = (Arc::clone(&tls), cluster_file.clone());
+            let reader = Arc::clone(&tls);
             // The files may be on a network disk that does not answer, so another thread reads them.
-            let mut reading = spawn_blocking(move || reader.reread(&file));
+            let mut reading = spawn_blocking(move || reader.reread());
             let read = match timeout(READ_MAX, &mut reading).await {
                 Ok(read) => read,
                 Err(_late) => {
-                    let (file, dir) = (cluster_file.display(), tls.files.dir.display());
-                    tls.note_reload(format!("reading {file} or a file in {dir} does not end"));
+                    let file = tls.rights_file.as_ref().map(|it| format!("{} or ", it.display()));
+                    let (file, dir) = (file.unwrap_or_default(), tls.files.dir.display());
+                    tls.note_reload(format!("reading {file}a file in {dir} does not end"));
                     reading.await
                 }
             };
@@ -194,13 +196,14 @@ impl Security {
                 return Access::Full;
             }
             let why = format!("the certificate is for a node that is not a member of {cluster}");
-            return Access::None(why.into());
+            return Access::None(Reason::Certificate, why.into());
         }
         let ours = names.iter().filter_map(|name| client_and_cluster(name));
         let mut ours = ours.filter(|(_, other)| other.eq_ignore_ascii_case(cluster));
         let Some((client, _)) = ours.next() else {
             let names = names.join(", ");
             return Access::None(
+                Reason::Certificate,
                 format!("the certificate is for {names}, and for no client of {cluster}").into(),
             );
         };
@@ -209,6 +212,7 @@ impl Security {
             None => Access::Full,
             Some(Some(rights)) => Access::of(client, rights, has_keys),
             Some(None) => Access::None(
+                Reason::Denied,
                 format!(
                     "{DENIED}: the section `access` of the cluster file does not name {client}"
                 )
@@ -279,10 +283,10 @@ impl NodeTls {
     /// Reads the files again. Returns whether the node uses anything new, and the problems of the
     /// files, which are usually empty. A damaged certificate does not keep the node from revoking a
     /// client, and a damaged cluster file does not keep it from using a renewed certificate.
-    fn reread(&self, cluster_file: &Path) -> (bool, String) {
+    fn reread(&self) -> (bool, String) {
         let authorities = || self.certificates().files.authorities().to_vec();
         let before = authorities();
-        let results = [self.reread_certificates(), self.reread_rights(cluster_file)];
+        let results = [self.reread_certificates(), self.reread_rights()];
         let has_changed = results.contains(&Ok(true));
         if has_changed {
             let has_other_authorities = before != authorities();
@@ -310,9 +314,9 @@ impl NodeTls {
     }
 
     /// Uses the rights in the cluster file if they are new and valid.
-    fn reread_rights(&self, cluster_file: &Path) -> Result<bool, String> {
-        let read = ClusterConfig::load(cluster_file).and_then(|config| config.protection());
-        let read = read.map_err(|error| error.to_string())?;
+    fn reread_rights(&self) -> Result<bool, String> {
+        let Some(cluster_file) = &self.rights_file else { return Ok(false) };
+        let read = ClusterSpec::load(cluster_file).map_err(|error| error.to_string())?;
         let mut known = self.rules.write().unwrap_or_else(PoisonError::into_inner);
         if *known == read.access {
             return Ok(false);
@@ -329,7 +333,7 @@ impl NodeTls {
         }
         known.clone_from(&read.access);
         drop(known);
-        for warning in read.warnings() {
+        for warning in read.access_warnings() {
             tracing::warn!(node = %self.id, "{warning}");
         }
         Ok(true)

@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use raft_api::ClusterConfig;
+use raft_api::ClusterSpec;
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -67,8 +67,8 @@ fn the_cluster_file_for_kubernetes_is_valid() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("cluster.yaml");
     std::fs::write(&path, file).unwrap();
-    let config = ClusterConfig::load(&path).unwrap();
-    assert_eq!(config.listen_host().unwrap().as_deref(), Some("0.0.0.0"));
+    let config = ClusterSpec::load(&path).unwrap();
+    assert_eq!(config.listen_host.as_deref(), Some("0.0.0.0"));
     assert_eq!(config.nodes.len(), 3);
     for node in &config.nodes {
         for (name, address) in

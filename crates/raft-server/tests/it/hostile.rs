@@ -1,6 +1,6 @@
 //! Invalid and unknown senders on the port for peers.
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use raft_replica::LEVEL_MAX;
@@ -60,7 +60,7 @@ pub(crate) async fn speak(
 }
 
 pub(crate) fn frame(cluster: &Cluster) -> Frame {
-    let config = ClusterConfig::load(&cluster.config()).unwrap();
+    let config = ClusterSpec::load(&cluster.config()).unwrap();
     Frame {
         cluster: config.cluster_id().0,
         from: 2,

@@ -1,4 +1,6 @@
-//! A program that embeds a node learns of a panic of its state machine.
+//! A program that embeds a node learns of a panic of its state machine, also through the former interface.
+
+#![expect(deprecated, reason = "the subject of the test")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};

@@ -9,15 +9,19 @@ use std::process::Command as Process;
 use bytes::Bytes;
 use futures_util::stream::{self, Stream};
 use prost::Message;
-use raft_api::pb;
+use raft_api::cluster::{AccessRules, ClientRights, TlsFiles};
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_api::reason::{ProposeAnswer, Reason};
+use raft_api::{ClusterSpec, NodeId, pb};
 use raft_kv::{Command, Query};
 use raft_rpc::tls::{Credentials, TlsStream};
+use raft_server::{KvStore, ServerBuilder, ServerError};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 use tonic::client::Grpc;
 use tonic::codec::CompressionEncoding;
 use tonic::transport::Channel;
@@ -174,8 +178,9 @@ async fn every_route_checks_the_keys() {
         let writes = [propose("web/a"), propose("secret"), unreadable, propose("web/b")];
         let writes = Request::new(stream::iter(writes));
         let answers = exchange(web, "ManagementRpc/ProposeStream", writes).await.unwrap();
-        let done: Vec<bool> = answers.iter().map(|it: &pb::ProposeResponse| it.success).collect();
-        assert_eq!(done, [true, false, false, true]);
+        let ends = answers.iter().map(|it: &ProposeAnswer| (it.response.success, it.reason()));
+        let (done, refused) = ((true, Reason::Other), (false, Reason::Denied));
+        assert_eq!(ends.collect::<Vec<_>>(), [done, refused, refused, done]);
     }
     let mut request = Request::new(stream::iter([query("secret")]));
     request.metadata_mut().insert("grpc-encoding", "deflate".parse().unwrap());
@@ -191,6 +196,47 @@ async fn every_route_checks_the_keys() {
             [Ok(()), denied]
         );
     }
+}
+
+#[tokio::test]
+async fn builder_sets_tls_rights_and_limits_without_a_file() {
+    let cluster = Cluster::new(1);
+    certs(&cluster, &["web"]);
+    fs::remove_file(cluster.config()).unwrap();
+    let (dir, id) = (cluster.dir.path(), NodeId(1));
+    let mut spec = ClusterSpec::new("test", &[(id, &cluster.peer_address(1))], dir).unwrap();
+    (spec.nodes[0].client, spec.nodes[0].http) =
+        (cluster.client_address(1), cluster.http_address(1));
+    let rights = ClientRights::Limited { read: Vec::new(), write: vec!["web/".to_owned()] };
+    let rules = AccessRules::from([("web".to_owned(), rights)]);
+    let builder = || ServerBuilder::new(spec.clone(), id).access(rules.clone());
+    let with_tls = |certs| builder().tls(TlsFiles::new(dir.join(certs), "test"));
+    let stop = CancellationToken::new();
+    let run = |builder: ServerBuilder| builder.run::<KvStore>(stop.clone());
+
+    assert!(matches!(run(builder()).await, Err(ServerError::Settings { .. })));
+    assert!(matches!(run(with_tls("certs").memory(1)).await, Err(ServerError::Settings { .. })));
+    assert!(matches!(run(with_tls("missing")).await, Err(ServerError::Tls { .. })));
+
+    let client = async {
+        let address = cluster.client_address(1);
+        until("the port", async || TcpStream::connect(&address).await.is_ok()).await;
+        let web = connect(&cluster, "web").await;
+        call(&web, "Kv/Put", put("web/a")).await.unwrap();
+        let large = pb::PutRequest { value: vec![0; 8 << 10].into(), ..put("web/a") };
+        for (request, reason) in [(put("secret"), Reason::Denied), (large, Reason::OverQuota)] {
+            let request = Request::new(stream::iter([request]));
+            let status = exchange::<_, ()>(web.clone(), "Kv/Put", request).await.unwrap_err();
+            assert_eq!(status.metadata().get("raft-reason").unwrap(), &(reason as i32).to_string());
+        }
+        let request = Request::new(stream::iter([()]));
+        let memory: Vec<pb::GetMemoryResponse> =
+            exchange(web, "ClusterRpc/GetMemory", request).await.unwrap();
+        assert_eq!((memory[0].budget_bytes, memory[0].quota_bytes), (100 << 20, 4 << 10));
+        stop.cancel();
+    };
+    let (ended, ()) = tokio::join!(run(with_tls("certs").memory(100 << 20).quota(4 << 10)), client);
+    ended.unwrap();
 }
 
 #[tokio::test]

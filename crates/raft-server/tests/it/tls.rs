@@ -86,7 +86,7 @@ async fn a_certificate_of_another_authority_is_refused() {
     let (cluster, other) = (started().await, Cluster::new(3));
     certs(&other, &[]);
     // A test of the port is no failed handshake.
-    let config = raft_api::ClusterConfig::load(&cluster.config()).unwrap();
+    let config = raft_api::ClusterSpec::load(&cluster.config()).unwrap();
     drop(TcpStream::connect(&config.nodes[0].peer).await.unwrap());
     let refusal = dial(&cluster, &node_2_of(&other, &cluster)).await.unwrap_err().to_string();
     assert!(refusal.contains("authority"), "{refusal}");

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_core::{Incarnation, NodeId};
@@ -20,7 +20,7 @@ impl Cluster {
     /// Creates three nodes with new data directories in the format of the first version.
     fn founded_at_level_1() -> Self {
         let cluster = Self::new(3);
-        let config = ClusterConfig::load(&cluster.config()).unwrap();
+        let config = ClusterSpec::load(&cluster.config()).unwrap();
         for id in cluster.ids() {
             let identity = Identity {
                 cluster_name: config.name.clone(),

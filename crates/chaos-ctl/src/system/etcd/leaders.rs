@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 
 use crate::NodeId;
 use crate::system::log_of;
@@ -16,7 +16,7 @@ use crate::system::log_of;
 pub(crate) type LeadersByTerm = BTreeMap<u64, BTreeSet<NodeId>>;
 
 /// Reads the logs of all nodes.
-pub(crate) fn read(config: &ClusterConfig) -> Result<LeadersByTerm, String> {
+pub(crate) fn read(config: &ClusterSpec) -> Result<LeadersByTerm, String> {
     let mut leaders = LeadersByTerm::new();
     for node in &config.nodes {
         let log = log_of(config, node.id);

@@ -23,7 +23,7 @@ pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<Exi
         Err(error) if is_damaged => format!("{error}\n"),
         Err(error) => {
             let hint = hint_for(error).map(str::to_owned);
-            return Err(Failure { error: error.to_string(), hint });
+            return Err(Failure::usage(error).maybe_hint(hint));
         }
     };
     super::super::emit(&shown)?;

@@ -1,0 +1,197 @@
+//! The former interface to the cluster file, as adapters around [`ClusterSpec`].
+
+#![expect(deprecated, reason = "this module defines the deprecated items")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use raft_core::{ClusterId, Membership, NodeId};
+
+use crate::cluster::{
+    AccessRules, ClusterSpec, ConfigError, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig,
+    StorageConfig, TlsMode,
+};
+
+/// A part of a [`ClusterSpec`]. The fields and the methods mean the same as there, but most methods read
+/// the file again.
+#[deprecated(note = "use `ClusterSpec`")]
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "`ClusterSpec` describes the fields")]
+pub struct ClusterConfig {
+    pub path: PathBuf,
+    pub name: String,
+    pub nodes: Vec<NodeConfig>,
+    pub raft: RaftConfig,
+    pub storage: StorageConfig,
+    pub runner: RunnerConfig,
+}
+
+/// What a [`ClusterConfig`] has no field for.
+struct Loaded {
+    /// The paths of all loaded files. Only they distinguish a file that has disappeared from a
+    /// configuration that a program has built.
+    paths: BTreeSet<PathBuf>,
+    /// The content of the pipes, because a pipe can be read only once.
+    pipes: BTreeMap<(u64, u64), ClusterSpec>,
+}
+
+fn loaded() -> MutexGuard<'static, Loaded> {
+    static LOADED: Mutex<Loaded> =
+        Mutex::new(Loaded { paths: BTreeSet::new(), pipes: BTreeMap::new() });
+    LOADED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The device and the inode of a pipe, which can have several paths.
+fn pipe_at(path: &Path) -> Option<(u64, u64)> {
+    path.metadata().ok().filter(|about| !about.is_file()).map(|about| (about.dev(), about.ino()))
+}
+
+fn read(path: &Path) -> Result<ClusterSpec, ConfigError> {
+    let known = pipe_at(path).and_then(|pipe| loaded().pipes.get(&pipe).cloned());
+    known.map_or_else(|| ClusterSpec::load(path).inspect(remember), Ok)
+}
+
+fn remember(spec: &ClusterSpec) {
+    let pipe = pipe_at(&spec.path).map(|pipe| (pipe, spec.clone()));
+    let mut loaded = loaded();
+    loaded.paths.insert(spec.path.clone());
+    loaded.pipes.extend(pipe);
+}
+
+#[expect(missing_docs, reason = "`ClusterSpec` describes the methods")]
+impl ClusterConfig {
+    pub fn load(path: &Path) -> Result<Self, ConfigError> {
+        read(path).map(Self::of)
+    }
+
+    pub fn locate(explicit: Option<&Path>) -> Result<Option<PathBuf>, ConfigError> {
+        ClusterSpec::locate(explicit)
+    }
+
+    pub fn node(&self, id: NodeId) -> Option<&NodeConfig> {
+        self.nodes.iter().find(|node| node.id == id)
+    }
+
+    pub fn cluster_id(&self) -> ClusterId {
+        self.with_defaults().cluster_id()
+    }
+
+    pub fn membership(&self) -> Membership {
+        self.with_defaults().membership()
+    }
+
+    pub fn client_endpoints(&self) -> Vec<String> {
+        self.with_defaults().client_endpoints()
+    }
+
+    pub fn newcomer(&self, id: NodeId, addr: Option<&str>) -> Result<NodeConfig, ConfigError> {
+        read(&self.path)?.newcomer(id, addr)
+    }
+
+    pub fn listen_host(&self) -> Result<Option<String>, ConfigError> {
+        Ok(self.with_file()?.listen_host)
+    }
+
+    pub fn memory_limits(&self) -> Result<MemoryLimits, ConfigError> {
+        Ok(self.with_file()?.memory_limits)
+    }
+
+    pub fn tls(&self) -> Result<TlsMode, ConfigError> {
+        Ok(self.with_file()?.tls)
+    }
+
+    pub fn access(&self) -> Result<Option<AccessRules>, ConfigError> {
+        Ok(self.with_file()?.access)
+    }
+
+    pub fn check_data_dirs(&self) -> Result<(), ConfigError> {
+        self.to_spec()?.check_data_dirs()
+    }
+
+    pub fn check_logs_dir(&self) -> Result<(), ConfigError> {
+        self.to_spec()?.check_logs_dir()
+    }
+
+    pub fn warnings(&self) -> Vec<String> {
+        self.with_file().unwrap_or_else(|_| self.with_defaults()).warnings()
+    }
+
+    /// Adds the other settings from the file. A file that has disappeared since
+    /// [`ClusterConfig::load`] is an error. A configuration that never had a file gets the defaults.
+    pub fn to_spec(&self) -> Result<ClusterSpec, ConfigError> {
+        let was_loaded = loaded().paths.contains(&self.path);
+        if !was_loaded && matches!(self.path.try_exists(), Ok(false)) {
+            return Ok(self.with_defaults());
+        }
+        self.with_file()
+    }
+
+    /// Adds the defaults of the other settings, such as no TLS. It is internal to the project.
+    #[doc(hidden)]
+    pub fn with_defaults(&self) -> ClusterSpec {
+        let spec = ClusterSpec::new("default", &[(NodeId(1), "127.0.0.1:7001")], Path::new("/"));
+        self.put_into(spec.expect("these settings are valid"))
+    }
+
+    fn with_file(&self) -> Result<ClusterSpec, ConfigError> {
+        let mut spec = read(&self.path)?;
+        spec.rename(&self.name)?;
+        Ok(self.put_into(spec))
+    }
+
+    fn put_into(&self, mut spec: ClusterSpec) -> ClusterSpec {
+        Self {
+            path: spec.path,
+            name: spec.name,
+            nodes: spec.nodes,
+            raft: spec.raft,
+            storage: spec.storage,
+            runner: spec.runner,
+        } = self.clone();
+        spec
+    }
+
+    fn of(spec: ClusterSpec) -> Self {
+        remember(&spec);
+        let ClusterSpec { path, name, nodes, raft, storage, runner, .. } = spec;
+        Self { path, name, nodes, raft, storage, runner }
+    }
+}
+
+/// The functions of [`crate::discovery`] for a [`ClusterConfig`].
+#[doc(hidden)]
+#[deprecated(note = "use `discovery`")]
+pub mod local {
+    use std::path::{Path, PathBuf};
+
+    use super::{ClusterConfig, ConfigError};
+    use crate::discovery::{self, Discovered};
+    pub use crate::discovery::{MADE, is_made};
+
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub enum Found {
+        Nothing,
+        One(Box<ClusterConfig>),
+        Several(Vec<ClusterConfig>),
+    }
+
+    pub fn find(explicit: Option<&Path>) -> Result<Found, ConfigError> {
+        Ok(match discovery::find(explicit)? {
+            Discovered::Nothing => Found::Nothing,
+            Discovered::One(spec) => Found::One(Box::new(ClusterConfig::of(*spec))),
+            Discovered::Several(all) => {
+                Found::Several(all.into_iter().map(ClusterConfig::of).collect())
+            }
+        })
+    }
+
+    pub fn home(config: &ClusterConfig) -> PathBuf {
+        discovery::home(&config.with_defaults())
+    }
+
+    pub fn is_run(config: &ClusterConfig) -> bool {
+        discovery::is_run(&config.with_defaults())
+    }
+}

@@ -1,0 +1,205 @@
+//! The reason for a refusal where [`pb::Refusal`] or the code of a gRPC status has several meanings.
+//! This module is internal to the programs of this workspace.
+//!
+//! The generated types cannot gain fields, so a node sends the number of the reason beside them: as
+//! field 101 of a `ProposeResponse` if it encodes the message itself, and otherwise as metadata.
+
+use bytes::{Buf, BufMut, Bytes};
+use prost::encoding::{DecodeContext, WireType, int32};
+use prost::{DecodeError, Message};
+use tonic::metadata::MetadataMap;
+use tonic::{Code, Response, Status};
+
+use crate::pb;
+use crate::status_warnings::{DENIED, OVER_QUOTA, PEER_PORT};
+
+const METADATA_KEY: &str = "raft-reason";
+const FIELD: u32 = 101;
+
+/// Why a node has refused a request. The numbers are part of the API.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
+#[non_exhaustive]
+pub enum Reason {
+    /// The refusal or the code says everything, or this version does not know the reason.
+    Other = 0,
+    /// The write would exceed `storage.quota`.
+    OverQuota = 1,
+    /// The section `access` does not give the client this right.
+    Denied = 2,
+    /// A client has called the port for peers.
+    PeerPort = 3,
+    /// The certificate belongs neither to a client nor to a member of the cluster.
+    Certificate = 4,
+}
+
+impl Reason {
+    /// The reason of a call that has ended with an error.
+    pub fn of_status(status: &Status) -> Self {
+        let message = status.message();
+        Self::in_metadata(status.metadata()).unwrap_or_else(|| match status.code() {
+            Code::PermissionDenied if message.contains(DENIED) => Self::Denied,
+            Code::PermissionDenied if message.contains(PEER_PORT) => Self::PeerPort,
+            Code::PermissionDenied if message.contains("certificate") => Self::Certificate,
+            Code::ResourceExhausted if message.contains(OVER_QUOTA) => Self::OverQuota,
+            _ => Self::Other,
+        })
+    }
+
+    /// Returns the status with this reason.
+    pub fn attach(self, mut status: Status) -> Status {
+        self.put_into(status.metadata_mut());
+        status
+    }
+
+    fn put_into(self, metadata: &mut MetadataMap) {
+        metadata.insert(METADATA_KEY, i32::from(self).into());
+    }
+
+    fn in_metadata(metadata: &MetadataMap) -> Option<Self> {
+        let number = metadata.get(METADATA_KEY)?.to_str().ok().and_then(|it| it.parse().ok());
+        Some(number.map_or(Self::Other, Self::of_number))
+    }
+
+    fn of_number(number: i32) -> Self {
+        Self::try_from(number).unwrap_or(Self::Other)
+    }
+}
+
+/// The answer to a write, with the reason for a refusal.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ProposeAnswer {
+    /// The answer as every version knows it.
+    pub response: pb::ProposeResponse,
+    /// `None` if the write is done, or if the node is too old to send a reason.
+    reason: Option<Reason>,
+}
+
+impl ProposeAnswer {
+    /// The answer to a write that is done.
+    pub fn done(header: pb::Header, result: Bytes, duplicate: bool) -> Self {
+        let response = pb::ProposeResponse {
+            success: header.success,
+            refusal: header.refusal,
+            message: header.message,
+            leader_id: header.leader_id,
+            leader_addr: header.leader_addr,
+            term: header.term,
+            index: header.index,
+            node_id: header.node_id,
+            members_as_of: header.members_as_of,
+            result,
+            duplicate,
+        };
+        Self { response, reason: None }
+    }
+
+    /// The answer to a write that was refused.
+    pub fn refused(header: pb::Header, reason: Reason) -> Self {
+        Self { reason: Some(reason), ..Self::done(header, Bytes::new(), false) }
+    }
+
+    /// The reason for a refusal. The wording counts only if the node is too old to send a reason.
+    pub fn reason(&self) -> Reason {
+        let message = &self.response.message;
+        self.reason.unwrap_or_else(|| match self.response.refusal() {
+            pb::Refusal::Invalid if message.starts_with(DENIED) => Reason::Denied,
+            pb::Refusal::DiskFull if message.contains(OVER_QUOTA) => Reason::OverQuota,
+            _ => Reason::Other,
+        })
+    }
+
+    /// Returns the fields that other answers have in their header, and the state machine's result.
+    pub fn into_header_and_result(self) -> (pb::Header, Bytes) {
+        let response = self.response;
+        let header = pb::Header {
+            success: response.success,
+            refusal: response.refusal,
+            message: response.message,
+            leader_id: response.leader_id,
+            leader_addr: response.leader_addr,
+            term: response.term,
+            index: response.index,
+            node_id: response.node_id,
+            members_as_of: response.members_as_of,
+        };
+        (header, response.result)
+    }
+}
+
+impl From<Response<pb::ProposeResponse>> for ProposeAnswer {
+    fn from(response: Response<pb::ProposeResponse>) -> Self {
+        Self { reason: Reason::in_metadata(response.metadata()), response: response.into_inner() }
+    }
+}
+
+impl From<ProposeAnswer> for Response<pb::ProposeResponse> {
+    fn from(answer: ProposeAnswer) -> Self {
+        let mut response = Self::new(answer.response);
+        if let Some(reason) = answer.reason {
+            reason.put_into(response.metadata_mut());
+        }
+        response
+    }
+}
+
+impl Message for ProposeAnswer {
+    fn encode_raw(&self, buffer: &mut impl BufMut) {
+        self.response.encode_raw(buffer);
+        if let Some(reason) = self.reason {
+            int32::encode(FIELD, &reason.into(), buffer);
+        }
+    }
+
+    fn merge_field(
+        &mut self,
+        tag: u32,
+        wire_type: WireType,
+        buffer: &mut impl Buf,
+        context: DecodeContext,
+    ) -> Result<(), DecodeError> {
+        if tag != FIELD {
+            return self.response.merge_field(tag, wire_type, buffer, context);
+        }
+        let mut number = 0;
+        int32::merge(wire_type, &mut number, buffer, context)?;
+        self.reason = Some(Reason::of_number(number));
+        Ok(())
+    }
+
+    fn encoded_len(&self) -> usize {
+        let reason = self.reason.map_or(0, |reason| int32::encoded_len(FIELD, &reason.into()));
+        self.response.encoded_len() + reason
+    }
+
+    fn clear(&mut self) {
+        *self = Self::default();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answer_wording_counts_only_without_a_reason() {
+        let (refusal, message) = (pb::Refusal::Invalid.into(), format!("{DENIED} to the vault"));
+        let header = pb::Header { refusal, message, ..pb::Header::default() };
+        let sent = ProposeAnswer::refused(header, Reason::Other);
+        let bytes = sent.encode_to_vec();
+        assert_eq!(ProposeAnswer::decode(&*bytes).unwrap().reason(), Reason::Other);
+        assert_eq!(ProposeAnswer::from(Response::from(sent.clone())), sent);
+
+        let old = pb::ProposeResponse::decode(&*bytes).unwrap();
+        assert_eq!(old, sent.response);
+        assert_eq!(ProposeAnswer::decode(&*old.encode_to_vec()).unwrap().reason(), Reason::Denied);
+    }
+
+    #[test]
+    fn status_wording_counts_only_without_a_reason() {
+        let mut status = Status::permission_denied(PEER_PORT);
+        assert_eq!(Reason::of_status(&status), Reason::PeerPort);
+        assert_eq!(Reason::of_status(&Reason::Denied.attach(status.clone())), Reason::Denied);
+        status.metadata_mut().insert(METADATA_KEY, 99.into());
+        assert_eq!(Reason::of_status(&status), Reason::Other);
+    }
+}
