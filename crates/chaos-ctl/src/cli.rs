@@ -5,7 +5,6 @@ mod archive;
 mod clean;
 mod cluster_args;
 mod compare;
-mod completions;
 mod control;
 mod doctor;
 mod down;
@@ -17,17 +16,16 @@ mod report;
 mod run;
 mod status;
 mod status_text;
-mod table;
 mod up;
 mod verify;
 
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, Parser, Subcommand};
 use raft_console::command_line::{self, Heading};
+use raft_console::{exit, pages};
 
-use self::cluster_args::ClusterArgs;
 use crate::exit::{Failure, Verdict};
 use crate::output;
 
@@ -38,7 +36,7 @@ use crate::output;
     version,
     propagate_version = true,
     after_help = EXAMPLES,
-    after_long_help = format!("{EXAMPLES}\n\n{EXIT_CODES}"),
+    after_long_help = format!("{EXAMPLES}\n\n{}", exit::help(&[Verdict::Refused, Verdict::NotFound, Verdict::TimedOut])),
     max_term_width = command_line::COLUMNS_MAX
 )]
 struct Cli {
@@ -57,14 +55,6 @@ const EXAMPLES: &str = "\
 Examples:
   chaos-ctl up --kill-interval 15-30s   run a cluster, and kill random nodes
   chaos-ctl run kill-leader             kill leaders under load, and check";
-
-const EXIT_CODES: &str = "\
-Exit codes:
-  0  success                                  6  too slow, or not recovered
-  1  internal error                           8  the cluster is degraded
-  2  wrong usage or configuration             9  a node exited by itself
-  3  no cluster runs, or it is not ready     10  inconclusive
-  5  a safety guarantee was violated        130  interrupted";
 
 #[derive(Debug, Subcommand)]
 enum Command {
@@ -96,8 +86,8 @@ enum Command {
     Init(init::InitArgs),
     Schema(init::SchemaArgs),
     Doctor(doctor::DoctorArgs),
-    Completions(completions::CompletionsArgs),
-    Man(completions::ManArgs),
+    Completions(pages::Completions),
+    Man(pages::ManPages),
 }
 
 /// Runs the program, and returns its exit code.
@@ -160,14 +150,21 @@ fn run(command: Command) -> Result<Verdict, Failure> {
             Command::Init(it) => Ok(it.run()),
             Command::Schema(it) => Ok(it.run()),
             Command::Doctor(it) => it.run(),
-            Command::Completions(it) => Ok(it.run()),
-            Command::Man(it) => it.run(),
+            Command::Completions(it) => Ok(print(&it.run(Cli::command()))),
+            Command::Man(it) => Ok(print(&it.run(Cli::command())?)),
         }
     })
+}
+
+fn print(text: &str) -> Verdict {
+    if !text.is_empty() {
+        output::Output::stdout().line(text.trim_end());
+    }
+    Verdict::Done
 }
 
 /// Prints the error and its hint to standard error.
 fn complain(failure: &Failure) {
     let hint = failure.hint.as_ref().map(|hint| format!("\nhint: {hint}\n")).unwrap_or_default();
-    output::complain(&format!("error: {:#}\n{hint}", failure.error));
+    output::complain(&format!("error: {}\n{hint}", failure.error));
 }

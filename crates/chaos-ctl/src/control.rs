@@ -205,9 +205,7 @@ impl Answer {
     pub(crate) fn of(outcome: Result<Vec<String>, Failure>) -> Self {
         match outcome {
             Ok(lines) => Self::Done { lines },
-            Err(failure) => {
-                Self::Refused { why: format!("{:#}", failure.error), hint: failure.hint }
-            }
+            Err(failure) => Self::Refused { why: failure.error, hint: failure.hint },
         }
     }
 

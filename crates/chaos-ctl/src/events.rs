@@ -5,15 +5,13 @@
 //! compared with the times in a client's history.
 
 mod clock;
-mod event;
+pub(crate) mod cost;
 mod journal;
 mod summary;
 mod text;
-mod words;
 
-pub(crate) use chaos_report::grouped;
+pub(crate) use chaos_run::events::Event;
 pub(crate) use clock::{micros, monotonic_us};
-pub(crate) use event::Event;
-pub(crate) use journal::{EventSink, Format, Journal, StateLine};
+pub(crate) use journal::{EventSink, Format, Journal};
+pub(crate) use raft_console::numbers::{Shown, counted, grouped};
 pub(crate) use summary::Summary;
-pub(crate) use words::{EFFECT_MAX_US, Shown, counted, outage_in_words};

@@ -2,7 +2,6 @@
 
 #[cfg(test)]
 mod golden;
-mod width;
 
 use std::io::{self, ErrorKind, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,7 +15,7 @@ use crate::exit::{Failure, Verdict};
 
 #[cfg(test)]
 pub(crate) use golden::expect_view;
-pub(crate) use width::TextWidth;
+pub(crate) use raft_console::width::TextWidth;
 
 /// Writes lines until the reader closes the output, as `head` does. This is no error: later lines
 /// are dropped, and the nodes keep running.

@@ -20,7 +20,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterConfig;
+use chaos_run::events::LeaderLoss;
+use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 use raft_sdk::health::StateHashes;
 use tokio::time::{sleep, sleep_until};
@@ -28,8 +29,8 @@ use tokio::time::{sleep, sleep_until};
 use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal, micros};
-use crate::exit::{Code, Failure};
-use crate::observe::status::{CatchUp, StatusPoller, View, role_name};
+use crate::exit::{Failure, Verdict};
+use crate::observe::status::{CatchUp, StatusPoller, View, recorded_role};
 use crate::output::Output;
 use crate::process::node_process::Exit;
 use crate::process::signals::Signals;
@@ -37,7 +38,7 @@ use crate::process::signals::Signals;
 pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
 pub(crate) use nodes::{EndedNode, ExitCause, Shutdown};
-pub(crate) use shutdown::{COMPARE_MAX, Recovery, left_over};
+pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
 
 /// How long a node may take to answer when all nodes are asked at once.
 const TIME_LIMIT: Duration = Duration::from_millis(100);
@@ -125,7 +126,7 @@ struct Election {
     since: Instant,
     term: u64,
     /// How the leader was lost, for example by a kill or a crash.
-    cause: &'static str,
+    cause: LeaderLoss,
 }
 
 /// The condition for the end of a cluster's start.
@@ -165,7 +166,7 @@ pub(crate) enum Turn<T> {
 impl Supervisor {
     /// Prepares a cluster, without starting its nodes.
     pub(crate) async fn prepare(
-        config: ClusterConfig,
+        config: ClusterSpec,
         setup: &ClusterSetup,
         format: Format,
     ) -> Result<Self, Failure> {
@@ -220,7 +221,7 @@ impl Supervisor {
     /// the cause. Otherwise the user has interrupted the run.
     pub(crate) fn stopped_early(&self, interrupted: &str) -> Failure {
         let unwritten = self.journal.write_error();
-        unwritten.unwrap_or_else(|| Failure::new(Code::Interrupted, interrupted))
+        unwritten.unwrap_or_else(|| Failure::new(Verdict::Interrupted, interrupted))
     }
 
     /// The last known leader and its term.
@@ -305,7 +306,7 @@ impl Supervisor {
             }
             tokio::select! { biased;
                 signal = self.signals.next() => {
-                    return Err(Failure::new(Code::Interrupted, format!("{signal} before it was ready")));
+                    return Err(Failure::new(Verdict::Interrupted, format!("{signal} before it was ready")));
                 }
                 exit = self.cluster.next_exit() => {
                     let exit = exit?;
@@ -316,7 +317,7 @@ impl Supervisor {
                         return Err(failure);
                     }
                     self.set_phase(exit.id, Phase::Down { since: Instant::now(), restart: None });
-                    problems.push(failure.error.to_string());
+                    problems.push(failure.error);
                 }
                 () = sleep(Duration::from_millis(20)) => (),
             }
@@ -344,7 +345,7 @@ impl Supervisor {
             if status.node_id != id.0 || !right_pid {
                 let (node, pid) = (status.node_id, status.pid);
                 let what = format!("process {pid} answers as n{node} at the address of {id}");
-                return Err(Failure::new(Code::NotReady, what).hint("stop that process"));
+                return Err(Failure::new(Verdict::NotReady, what).hint("stop that process"));
             }
         }
         Ok(())
@@ -357,7 +358,7 @@ impl Supervisor {
         for (id, answer) in &view.nodes {
             lines.push(match answer {
                 Ok(status) => {
-                    let (role, term) = (role_name(status.role()), status.term);
+                    let (role, term) = (recorded_role(status.role()), status.term);
                     let (leader, commit) = (status.leader_id, status.commit_index);
                     format!("  {id}  {role}, term {term}, leader n{leader}, commit {commit}")
                 }
@@ -371,7 +372,7 @@ impl Supervisor {
             lines.extend(view.short_of(claim.commit_index));
         }
         let file = self.cluster.config().path.display();
-        Failure::new(Code::NotReady, lines.join("\n"))
+        Failure::new(Verdict::NotReady, lines.join("\n"))
             .hint(format!("if it needs more time, increase runner.ready_timeout in {file}"))
     }
 
@@ -476,5 +477,5 @@ impl Supervisor {
 fn died_early(exit: &Exit) -> Failure {
     let mut lines = vec![format!("{} exited before it was ready: {}", exit.id, exit.cause())];
     lines.extend(exit.tail.iter().map(|line| format!("  | {line}")));
-    Failure::new(Code::NotReady, lines.join("\n"))
+    Failure::new(Verdict::NotReady, lines.join("\n"))
 }

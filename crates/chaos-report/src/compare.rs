@@ -8,13 +8,15 @@ mod spread;
 
 use std::path::{Path, PathBuf};
 
+use chaos_run::load_report::{Latency, LoadReport};
+use chaos_run::results::Results;
+use raft_console::numbers::grouped;
 use serde::Serialize;
 
 use crate::run::Run;
-use crate::run::results::{Clients, Results};
 use crate::run::span::Span;
 use crate::run::states::States;
-use crate::text::{grouped, micros, real};
+use crate::text::{micros, real};
 use crate::{ReportError, page};
 
 /// Latencies and rates of fewer operations allow no comparison. The 99th percentile then rests on ten
@@ -27,9 +29,6 @@ const NOISE: f64 = 0.5;
 
 /// Internal: the directory of the calm run, in the directory of the run with faults.
 pub const CALM_DIR: &str = "calm";
-
-/// Internal: the check of a run with faults that stands for all checks of its calm run.
-pub const CALM_CHECK: &str = "the calm run passed";
 
 /// Internal: the names of a calm run and of a run with faults.
 pub const CALM_NAMES: [&str; 2] = ["calm", "chaos"];
@@ -112,7 +111,7 @@ impl Comparison {
     /// Reads two runs. The timelines of both get the same time axis.
     pub fn read(dirs: [&Path; 2]) -> Result<Self, ReportError> {
         let length = |dir: &Path| -> Result<u64, ReportError> {
-            Ok(Span::of(&Results::read(&dir.join("results.json"))?).length_us)
+            Ok(Span::of(&crate::run::read_results(dir)?).length_us)
         };
         let length_us = length(dirs[0])?.max(length(dirs[1])?);
         let runs =
@@ -121,7 +120,7 @@ impl Comparison {
         let results = [&runs[0].results, &runs[1].results];
         let names = names::of(&summaries, results);
         let changes = runs.each_ref().map(|run| {
-            let whole = run.states.as_ref().ok().filter(|states| states.tally.note().is_none());
+            let whole = run.states.as_ref().ok().filter(|states| states.tally.is_intact());
             whole.map(States::leader_changes)
         });
         let (figures, notes) = (figures(results, changes), notes(&runs, &names));
@@ -189,7 +188,7 @@ impl Comparison {
 /// Internal: the figures of the calm run and of the run with faults, from the text of `results.json`.
 /// Empty if there was no calm run.
 pub fn calm_figures(results: &str) -> Vec<Figure> {
-    serde_json::from_str(results).map(|results| against_calm(&results)).unwrap_or_default()
+    Results::parse(results.as_bytes()).map(|results| against_calm(&results)).unwrap_or_default()
 }
 
 pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
@@ -206,8 +205,8 @@ fn summary(dir: &Path, run: &Run) -> RunSummary {
     RunSummary {
         dir: dir.to_owned(),
         scenario: scenario.clone(),
-        system: if system.is_empty() { "raft".to_owned() } else { system.clone() },
-        verdict: verdict.clone(),
+        system: system.to_string(),
+        verdict: verdict.to_string(),
         why: why.clone(),
     }
 }
@@ -218,16 +217,17 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     let [before, after] = [&outages[0], &outages[1]];
     let value = |of: fn(&Vec<u64>) -> Option<u64>| [of(before), of(after)];
     let clients = results.map(Results::clients);
-    let count = |clients: &[&Clients]| clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);
+    let count =
+        |clients: &[&LoadReport]| clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);
     let counts = [count(&clients[0]), count(&clients[1])];
-    let rate = |clients: &[&Clients]| {
+    let rate = |clients: &[&LoadReport]| {
         (!clients.is_empty()).then(|| rounded(clients.iter().map(|it| it.ops_per_s).sum()))
     };
-    let latency = |name: &str| {
-        results.map(|it| it.registers.as_ref().and_then(|it| *it.latency_us.get(name)?))
+    let latency = |of: fn(&Latency) -> u64| {
+        results.map(|it| Some(of(&it.registers.as_ref()?.latency_us)).filter(|us| *us > 0))
     };
     let answered = results.map(|it| it.registers.as_ref().map_or(0, |it| it.ok));
-    let (p50, p99, mean) = (latency("p50"), latency("p99"), latency("mean"));
+    let (p50, p99, mean) = (latency(|it| it.p50), latency(|it| it.p99), latency(|it| it.mean));
     let without_write = results.map(|it| it.lists.as_ref().map(|it| it.longest_gap_us));
     let plain = |name, title, both| Figure::new(name, title, both, Trend::NotCompared);
     let longer = |both| noisy(both, answered, Trend::Worse);
@@ -256,10 +256,10 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         Figure::new("latency_mean_us", "average latency", mean, longer(mean)),
         // A single value does not show how much equal runs differ.
         plain("longest_without_write_us", "longest time without a write", without_write),
-        plain("writes_lost", "writes lost", results.map(Results::writes_lost)),
+        plain("writes_lost", "writes lost", results.map(|it| it.writes_lost)),
     ];
     // Other programs slow a run down in a way that its own spread does not show.
-    if results.into_iter().any(|it| it.busy_percent().is_some()) {
+    if results.into_iter().any(|it| it.busy.is_some()) {
         for figure in &mut figures {
             figure.verdict = Trend::NotCompared;
         }
@@ -352,14 +352,14 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
     }
     for (name, run) in [(first, &runs[0]), (second, &runs[1])] {
         notes.extend(run.damage().into_iter().map(|why| format!("{name}: {why}")));
-        if let Some(lag_us) = run.results.registers.as_ref().and_then(Clients::notable_lag_us) {
+        if let Some(lag_us) = run.results.registers.as_ref().and_then(LoadReport::notable_lag_us) {
             notes.push(format!(
                 "{name}: the clients could not keep their rate, so the latencies include a median wait of {} \
                  before an operation was sent. The timeline leaves this wait out",
                 micros(lag_us)
             ));
         }
-        if let Some(percent) = run.results.busy_percent() {
+        if let Some(percent) = run.results.busy.map(|busy| busy.percent) {
             notes.push(format!(
                 "{name}: other programs used {percent} % of the processor time, so no figure is called better or worse"
             ));

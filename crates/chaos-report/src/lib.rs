@@ -23,16 +23,18 @@ mod violation;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use raft_console::files;
+
+pub use chaos_run::check::is_busy;
+pub use chaos_run::load_report::LAG_US_MIN;
 use chart::picture::{self, Scheme};
 #[doc(hidden)]
-pub use compare::{CALM_CHECK, CALM_DIR, CALM_NAMES, calm_figures};
+pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
 pub use compare::{Comparison, Figure, RunSummary, Trend};
 pub use dashboard::dashboard_page;
+pub use raft_console::numbers::{Shown, grouped};
 use run::Run;
-use run::results::Results;
-pub use run::results::{LAG_US_MIN, is_busy};
 use run::span::Span;
-pub use text::{Shown, grouped};
 pub use violation::{account, found, in_short, title, without_name};
 
 /// Name of the page in the directory of the run.
@@ -58,7 +60,7 @@ pub enum ReportError {
         source: serde_json::Error,
     },
     /// Another version of `chaos-ctl` wrote the results.
-    #[error("{path} has schema {found:?}, but this program reads {expected:?}", path = path.display(), expected = run::SCHEMA)]
+    #[error("{path} has schema {found:?}, but this program reads {expected:?}", path = path.display(), expected = chaos_run::results::SCHEMA)]
     Schema {
         /// Path of `results.json`.
         path: PathBuf,
@@ -78,7 +80,7 @@ pub enum ReportError {
 /// Writes `report.html` into the directory of a run, replaces an older report, and returns the path
 /// of the page. If the run was compared with a calm run, the page shows both.
 pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
-    let calm = Results::read(&dir.join("results.json"))?.calm;
+    let calm = run::read_results(dir)?.calm;
     // The timelines of both runs get the same time axis.
     let run = Run::read_at_least(dir, calm.as_ref().map_or(0, |calm| Span::of(calm).length_us))?;
     let calm = calm.map(|_| Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us));
@@ -111,7 +113,7 @@ pub fn write_pictures(dir: &Path, file: &Path) -> Result<Vec<PathBuf>, ReportErr
 /// Writes a file, and follows symbolic links.
 fn write_whole(path: &Path, text: &str) -> Result<(), ReportError> {
     let written = match std::fs::canonicalize(path) {
-        Ok(target) if target.is_file() => replace(&target, text),
+        Ok(target) if target.is_file() => files::write_whole(&target, text.as_bytes()),
         // A device, a FIFO or a directory. Only the last one is an error.
         Ok(_) => std::fs::OpenOptions::new()
             .write(true)
@@ -119,21 +121,7 @@ fn write_whole(path: &Path, text: &str) -> Result<(), ReportError> {
             .and_then(|mut file| file.write_all(text.as_bytes())),
         // The target of the link does not exist yet.
         Err(_) if path.is_symlink() => std::fs::write(path, text),
-        Err(_) => replace(path, text),
+        Err(_) => files::write_whole(path, text.as_bytes()),
     };
     written.map_err(|source| ReportError::NotWritten { path: path.to_owned(), source })
-}
-
-/// Writes a file that gets its final name only when it is complete, so that no reader sees half of
-/// it.
-fn replace(path: &Path, text: &str) -> std::io::Result<()> {
-    let mut unfinished = path.as_os_str().to_owned();
-    unfinished.push(".unfinished");
-    let written =
-        std::fs::write(&unfinished, text).and_then(|()| std::fs::rename(&unfinished, path));
-    if written.is_err() {
-        // The first error says more than an error of this call.
-        drop(std::fs::remove_file(&unfinished));
-    }
-    written
 }

@@ -21,11 +21,9 @@ mod get_leader;
 mod golden;
 mod hash;
 mod health;
-mod leadership;
 mod member;
 mod memory;
 mod output;
-mod pages;
 mod propose;
 mod put;
 mod range;
@@ -34,7 +32,6 @@ mod shell;
 mod stages;
 mod status;
 mod survey;
-mod table;
 mod target;
 mod terminal;
 mod trace;
@@ -47,8 +44,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_console::command_line::{self, Heading};
+use raft_console::exit::{self, Verdict};
+use raft_console::pages;
 use raft_console::units::{HumanDuration, UnitError};
 use raft_sdk::Client;
 use tracing_subscriber::EnvFilter;
@@ -58,17 +57,6 @@ use failure::Failure;
 use format::{Format, RequestedFormat};
 use output::{Done, complain, emit, finish, say};
 use target::ClusterTarget;
-
-/// Exit codes, the same in all programs of this project.
-const EXIT_CODES: &str = "\
-Exit codes:
-  0 success   1 internal error   2 invalid usage or configuration
-  3 no cluster or no leader found   4 the server refused the request
-  5 an acknowledged write is lost or applied twice, or the nodes differ
-  6 a bench missed an expectation, or is worse than its baseline
-  7 the key does not exist, or does not have the expected value
-  8 the cluster is degraded   10 the result is inconclusive
-  124 time limit reached: a write may have been done   130 interrupted";
 
 /// Default time limit of a command.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -95,7 +83,7 @@ const HEADINGS: [Heading; 4] = [
     name = "raft-client",
     version,
     after_help = EXAMPLES,
-    after_long_help = format!("{EXAMPLES}\n\n{EXIT_CODES}"),
+    after_long_help = format!("{EXAMPLES}\n\n{}", exit::help(&[Verdict::Crashed])),
     max_term_width = command_line::COLUMNS_MAX
 )]
 struct Arguments {
@@ -231,14 +219,12 @@ enum Command {
     Bench(Box<bench::BenchArguments>),
     /// Read commands line by line, with one session and a history.
     Shell(shell::ShellCommand),
-    /// Print the completion script for a shell.
+    #[command(after_help = "Examples:
+  raft-client completions bash > /etc/bash_completion.d/raft-client
+  raft-client completions fish > ~/.config/fish/completions/raft-client.fish")]
     Completions(pages::Completions),
-    /// Print the manual page, or write the pages of all commands.
     Man(pages::ManPages),
 }
-
-/// Exit code: the key does not exist, or has another value than expected.
-const NOT_FOUND: u8 = 7;
 
 /// What commands need besides their own arguments.
 struct Context {
@@ -285,11 +271,11 @@ fn obey() -> ExitCode {
         Err(error) => {
             if error.use_stderr() {
                 complain(Failure::misuse_in_words(&error).trim_end());
-            } else {
-                // If printing fails, there is no other place to report it.
-                drop(error.print());
+                return Verdict::Usage.into();
             }
-            return u8::try_from(error.exit_code()).unwrap_or(failure::USAGE).into();
+            // If printing fails, there is no other place to report it.
+            drop(error.print());
+            return ExitCode::SUCCESS;
         }
     };
     match format {
@@ -334,7 +320,7 @@ fn run(arguments: Arguments, format: Format) -> Result<Done, Failure> {
 async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure> {
     let Arguments { config, endpoints, cert, timeout, trace, command, .. } = arguments;
     let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
-    if let Some(note) = target.source.as_ref().and(ClusterConfig::substitution(config.as_deref())) {
+    if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
         say(format, "note", &format!("note: {note}"));
     }
     target.certificate = target.find_certificate(cert.as_deref())?;
@@ -354,7 +340,7 @@ impl Command {
         let writes = self.writes();
         let done = self.execute(context).await?;
         // `cas` changes nothing if the key has another value.
-        Ok(Done { may_have_changed: writes && done.code != NOT_FOUND, ..done })
+        Ok(Done { may_have_changed: writes && done.code != Verdict::NotFound, ..done })
     }
 
     async fn execute(self, context: &Context) -> Result<Done, Failure> {
@@ -377,8 +363,8 @@ impl Command {
             Self::Health(command) => command.run(context).await,
             Self::Hash(command) => command.run(context).await,
             Self::Shell(command) => Box::pin(command.run(context)).await,
-            Self::Completions(command) => command.run(),
-            Self::Man(command) => command.run(),
+            Self::Completions(command) => Ok(Done::with(command.run(program()))),
+            Self::Man(command) => Ok(Done::with(command.run(program())?)),
             Self::Bench(command) => Box::pin(command.run(&context.target, context.format)).await,
         }
     }

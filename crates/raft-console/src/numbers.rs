@@ -1,5 +1,6 @@
-//! Formats numbers and times for people. The load generator and the program `raft-client` use it.
+//! Formats numbers and times for people.
 
+use std::fmt;
 use std::time::Duration;
 
 /// Groups the digits of a number by three.
@@ -13,6 +14,55 @@ pub fn grouped(number: u64) -> String {
         out.push(digit);
     }
     out
+}
+
+/// Displays microseconds in a readable unit: `61 ms`, `1.25 s`, `2m05s`.
+#[derive(Clone, Copy, Debug)]
+pub struct Shown(pub u64);
+
+impl fmt::Display for Shown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let seconds = Duration::from_micros(self.0).as_secs_f64();
+        let minutes = self.0 / 60_000_000;
+        f.pad(&match self.0 {
+            0..999_500 => format!("{} ms", (self.0 + 500) / 1000),
+            999_500..120_000_000 => format!("{seconds:.2} s"),
+            120_000_000..3_600_000_000 => format!("{}m{:02}s", minutes, self.0 / 1_000_000 % 60),
+            _ => format!("{}h{:02}m", minutes / 60, minutes % 60),
+        })
+    }
+}
+
+impl Shown {
+    /// The same for times that are not precise: `3.1 s`.
+    pub fn rounded(self) -> String {
+        match self.0 {
+            1_000_000..120_000_000 => {
+                format!("{:.1} s", Duration::from_micros(self.0).as_secs_f64())
+            }
+            _ => self.to_string(),
+        }
+    }
+
+    /// The same with three significant digits: `812 µs`, `21.4 ms`.
+    pub fn precise(self) -> String {
+        match self.0 {
+            0..1_000 => format!("{} µs", self.0),
+            1_000..999_500 => format!("{} ms", three_digits(self.0)),
+            _ => self.to_string(),
+        }
+    }
+}
+
+/// A count with its noun in the singular or plural: `1 fault`, `1 204 entries`.
+pub fn counted(count: impl TryInto<u64>, noun: &str) -> String {
+    let count = count.try_into().unwrap_or(u64::MAX);
+    let number = grouped(count);
+    match noun.strip_suffix('y').filter(|stem| !stem.ends_with(['a', 'e', 'o'])) {
+        _ if count == 1 => format!("{number} {noun}"),
+        Some(stem) => format!("{number} {stem}ies"),
+        None => format!("{number} {noun}s"),
+    }
 }
 
 /// Formats a number of bytes with three significant digits.
@@ -120,5 +170,29 @@ mod tests {
         assert_eq!(grouped(999), "999");
         assert_eq!(grouped(370_563), "370 563");
         assert_eq!(grouped(1_000_000), "1 000 000");
+    }
+
+    #[test]
+    fn times_and_counts_are_readable() {
+        let shown = [
+            (400, "0 ms"),
+            (61_499, "61 ms"),
+            (999_700, "1.00 s"),
+            (1_250_000, "1.25 s"),
+            (125_000_000, "2m05s"),
+            (3_723_000_000, "1h02m"),
+        ];
+        for (micros, text) in shown {
+            assert_eq!(Shown(micros).to_string(), text);
+        }
+        assert_eq!(format!("[{:>7}]", Shown(61_000)), "[  61 ms]");
+        assert_eq!([61_000, 3_140_000].map(|us| Shown(us).rounded()), ["61 ms", "3.1 s"]);
+        assert_eq!([812, 61_000].map(|us| Shown(us).precise()), ["812 µs", "61.0 ms"]);
+        assert_eq!(
+            [0, 1, 1204].map(|it| counted(it, "fault")),
+            ["0 faults", "1 fault", "1 204 faults"]
+        );
+        assert_eq!([1, 2].map(|it| counted(it, "retry")), ["1 retry", "2 retries"]);
+        assert_eq!(counted(2_usize, "key"), "2 keys");
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_api::pb;
 use raft_api::pb::{FORWARD, Refusal};
+use raft_api::reason::{ProposeAnswer, Reason};
 use raft_rpc::client::{Broken, Channel};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
@@ -14,6 +15,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Response, Status};
 
+use crate::cause::NodeFault;
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
 use crate::link::{Connection, Link};
@@ -60,7 +62,7 @@ impl Reply {
 /// A failed attempt.
 #[derive(Clone, Debug)]
 pub(crate) struct AttemptError {
-    pub(crate) fault: Fault,
+    pub(crate) fault: NodeFault,
     /// The leader's id and address, according to the node that refused.
     pub(crate) hint: Option<(u64, String)>,
     /// The term of the node that refused.
@@ -72,9 +74,9 @@ pub(crate) struct AttemptError {
     pub(crate) members_as_of: u64,
 }
 
-impl From<Fault> for AttemptError {
-    fn from(fault: Fault) -> Self {
-        Self { fault, hint: None, term: 0, refusal: Refusal::None, members_as_of: 0 }
+impl<F: Into<NodeFault>> From<F> for AttemptError {
+    fn from(fault: F) -> Self {
+        Self { fault: fault.into(), hint: None, term: 0, refusal: Refusal::None, members_as_of: 0 }
     }
 }
 
@@ -166,7 +168,7 @@ impl Ask<'_> {
         let mut answer = answer.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
-            let fault = if self.is_write() { fault_of(&status) } else { fault_at(link, &status) };
+            let fault = if self.is_write() { of_status(&status) } else { fault_at(link, &status) };
             if !fault.kind.is_answer() {
                 link.discard(&connection);
             }
@@ -178,7 +180,7 @@ impl Ask<'_> {
             // The node does not reach the leader either, or its program is older and forwards nothing.
             link.redial(Duration::ZERO);
             if let Some((leader, _)) = error.hint {
-                error.fault = Fault::of_failed_leader(leader).because(&error.fault.detail);
+                error.fault = NodeFault::of_failed_leader(leader, &error.fault.detail);
             }
         }
         answer
@@ -198,12 +200,15 @@ fn request<T>(message: T, forward_until: Option<Instant>) -> Request<T> {
 
 /// Converts a fault that occurred before the client could send the request. The request had no
 /// effect, so the result is never a fault after which it may have happened.
-fn before_request(fault: Fault) -> Fault {
-    match fault.kind {
-        FaultKind::TimedOut => Fault::new(FaultKind::Unreachable, fault.kind.to_string()),
-        kind if kind.may_have_happened() => Fault { kind: FaultKind::ConnectionClosed, ..fault },
-        _ => fault,
+fn before_request(mut error: NodeFault) -> NodeFault {
+    match error.kind {
+        kind @ FaultKind::TimedOut => {
+            error.fault = Fault::new(FaultKind::Unreachable, kind.to_string());
+        }
+        kind if kind.may_have_happened() => error.fault.kind = FaultKind::ConnectionClosed,
+        _ => (),
     }
+    error
 }
 
 async fn open_session(
@@ -213,7 +218,8 @@ async fn open_session(
     let request = request(pb::OpenSessionRequest {}, forward_until);
     let answer = api.open_session(request).await?.into_inner();
     let header = answer.header.unwrap_or_default();
-    Ok(judge(header).map(|receipt| Reply { session: answer.session_id, ..Reply::bare(receipt) }))
+    Ok(judge(header, Reason::Other)
+        .map(|receipt| Reply { session: answer.session_id, ..Reply::bare(receipt) }))
 }
 
 async fn set_configuration(
@@ -222,13 +228,13 @@ async fn set_configuration(
 ) -> Result<Result<Reply, AttemptError>, Status> {
     let answer = api.set_configuration(request.clone()).await?.into_inner();
     let header = answer.header.unwrap_or_default();
-    Ok(judge(header).map(Reply::bare))
+    Ok(judge(header, Reason::Other).map(Reply::bare))
 }
 
 async fn transfer(mut api: Api, to: u64) -> Result<Result<Reply, AttemptError>, Status> {
     let answer = api.transfer_leadership(pb::TransferLeadershipRequest { to }).await?;
     let header = answer.into_inner().header.unwrap_or_default();
-    Ok(judge(header).map(Reply::bare))
+    Ok(judge(header, Reason::Other).map(Reply::bare))
 }
 
 async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Status> {
@@ -237,7 +243,8 @@ async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Statu
         channel.unary(PATH, &pb::UpgradeRequest {}, MESSAGE_BYTES_MAX).await?;
     let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = answer;
     let upgraded = Upgraded { level, level_before, rules, rules_before };
-    Ok(judge(header.unwrap_or_default()).map(|receipt| Reply { upgraded, ..Reply::bare(receipt) }))
+    Ok(judge(header.unwrap_or_default(), Reason::Other)
+        .map(|receipt| Reply { upgraded, ..Reply::bare(receipt) }))
 }
 
 async fn propose(
@@ -253,7 +260,7 @@ async fn propose_forwarded(
     write: pb::ProposeRequest,
     until: Option<Instant>,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    Ok(proposed(api.propose(request(write, until)).await?.into_inner()))
+    Ok(proposed(api.propose(request(write, until)).await?.into()))
 }
 
 /// Sends the write over the connection's stream.
@@ -269,22 +276,11 @@ async fn propose_piped(
     }
 }
 
-fn proposed(answer: pb::ProposeResponse) -> Result<Reply, AttemptError> {
-    let header = pb::Header {
-        success: answer.success,
-        refusal: answer.refusal,
-        message: answer.message,
-        leader_id: answer.leader_id,
-        leader_addr: answer.leader_addr,
-        term: answer.term,
-        index: answer.index,
-        node_id: answer.node_id,
-        members_as_of: answer.members_as_of,
-    };
-    judge(header).map(|receipt| Reply {
-        result: answer.result,
-        ..Reply::bare(Receipt { duplicate: answer.duplicate, ..receipt })
-    })
+fn proposed(answer: ProposeAnswer) -> Result<Reply, AttemptError> {
+    let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
+    let (header, result) = answer.into_header_and_result();
+    judge(header, reason)
+        .map(|receipt| Reply { result, ..Reply::bare(Receipt { duplicate, ..receipt }) })
 }
 
 async fn read(
@@ -300,10 +296,11 @@ async fn read(
     let request = pb::QueryRequest { data: query.clone(), consistency: consistency.into() };
     let answer: pb::QueryResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
     let header = answer.header.unwrap_or_default();
-    Ok(judge(header).map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
+    Ok(judge(header, Reason::Other)
+        .map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
 }
 
-pub(crate) fn judge(header: pb::Header) -> Result<Receipt, AttemptError> {
+pub(crate) fn judge(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
     let refusal = header.refusal();
     if header.success {
         return Ok(Receipt {
@@ -317,14 +314,15 @@ pub(crate) fn judge(header: pb::Header) -> Result<Receipt, AttemptError> {
         });
     }
     let hint = (!header.leader_addr.is_empty()).then_some((header.leader_id, header.leader_addr));
-    let fault = Fault::new(FaultKind::of_refusal(refusal, &header.message), header.message);
+    let fault = Fault::new(FaultKind::of_refusal(refusal, reason), header.message);
+    let fault = NodeFault::with_reason(fault, reason);
     let members_as_of = header.members_as_of;
     Err(AttemptError { fault, hint, term: header.term, refusal, members_as_of })
 }
 
 /// Measures the time in which a node refuses an invalid write. The write has sequence number 0, and
 /// a session's numbers begin at 1.
-pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, Fault> {
+pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, NodeFault> {
     let connection = timeout(within, link.connection(0)).await.unwrap_or_else(silent)?;
     let request = pb::ProposeRequest { data: Bytes::new(), session: Some(pb::Session::default()) };
     let began = Instant::now();
@@ -334,12 +332,12 @@ pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, Fau
             link.discard(&connection);
             Err(fault_at(link, &status))
         }
-        Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "")),
+        Err(elapsed) => silent(elapsed),
     }
 }
 
-fn silent<T>(_elapsed: Elapsed) -> Result<T, Fault> {
-    Err(Fault::new(FaultKind::TimedOut, ""))
+fn silent<T>(_elapsed: Elapsed) -> Result<T, NodeFault> {
+    Err(Fault::new(FaultKind::TimedOut, "").into())
 }
 
 /// Asks a node for information about itself, even if the node belongs to another cluster.
@@ -347,7 +345,7 @@ pub(crate) async fn ask_node<T: Told>(
     link: &Link,
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
-) -> Result<T, Fault> {
+) -> Result<T, NodeFault> {
     ask_whom(link, within, call).await.map(|(answer, _)| answer)
 }
 
@@ -356,7 +354,7 @@ pub(crate) async fn ask_whom<T: Told>(
     link: &Link,
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
-) -> Result<(T, Arc<NodeIdentity>), Fault> {
+) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
     let began = Instant::now();
     let span = link.span(T::WHAT);
     let asking = async {
@@ -378,10 +376,13 @@ pub(crate) async fn ask_whom<T: Told>(
 
 /// Converts a gRPC status of this node. If the service at this address does not speak HTTP/2, the
 /// fault names this cause and not the broken connection.
-pub(crate) fn fault_at(link: &Link, status: &Status) -> Fault {
-    let fault = fault_of(status);
-    let strangeness = link.strangeness().filter(|_| !fault.kind.is_answer());
-    strangeness.unwrap_or(fault)
+pub(crate) fn fault_at(link: &Link, status: &Status) -> NodeFault {
+    let fault = of_status(status);
+    link.protocol_fault().filter(|_| !fault.kind.is_answer()).unwrap_or(fault)
+}
+
+fn of_status(status: &Status) -> NodeFault {
+    NodeFault::with_reason(fault_of(status), Reason::of_status(status))
 }
 
 /// Converts a gRPC status.
@@ -402,9 +403,7 @@ pub fn fault_of(status: &Status) -> Fault {
         // the same status.
         _ => FaultKind::ConnectionLost,
     };
-    let said = status.message();
-    let noise = said.is_empty() || said == "transport error";
-    Fault::new(kind, if noise { String::new() } else { said.to_owned() })
+    Fault::new(kind, status.message())
 }
 
 /// Whether the client closed the connection because no data arrived, not even the answer to a ping.

@@ -137,7 +137,7 @@ impl Client {
         let leader = self.route(&mut tries).await?;
         // If a connection breaks, the client opens it again when it needs it.
         if let Ok(Err(fault)) = timeout_at(tries.deadline, leader.link.connect_all()).await {
-            tracing::debug!(addr = &**leader.link.addr(), %fault, "not all connections were made");
+            tracing::debug!(addr = &**leader.link.addr(), fault = %*fault, "not all connections were made");
         }
         Ok(leader.info())
     }

@@ -16,8 +16,9 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tonic::codegen::http::uri::Authority;
 
+use crate::cause::NodeFault;
 use crate::dial::dial;
-use crate::{ClientCertificate, Fault, FaultKind};
+use crate::{ClientCertificate, Fault, FaultCause, FaultKind};
 
 /// Largest command, in bytes. No server can be configured to accept more.
 pub(crate) const COMMAND_BYTES_MAX: usize = 16 << 20;
@@ -45,11 +46,13 @@ pub(crate) type Api = ManagementRpcClient<Channel>;
 pub async fn channel(
     addr: &str,
     within: Duration,
-    (greeting, certificate): (&Arc<Greeting>, Option<&ClientCertificate>),
+    greeting: &Arc<Greeting>,
+    certificate: Option<&ClientCertificate>,
     keepalive: KeepAlive,
-) -> Result<Channel, Fault> {
-    let unreachable =
-        |error: &dyn std::fmt::Display| Fault::new(FaultKind::Unreachable, error.to_string());
+) -> Result<Channel, NodeFault> {
+    let unreachable = |error: &dyn std::fmt::Display| {
+        NodeFault::from(Fault::new(FaultKind::Unreachable, error.to_string()))
+    };
     let authority = Authority::try_from(addr)
         .map_err(|error| unreachable(&format_args!("not an address: {error}")))?;
     let mut stream = dial(&authority, within).await?;
@@ -74,7 +77,7 @@ pub async fn channel(
                 stream = dial(&authority, within).await?;
             }
             Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
-            Err(error) => return Err(Fault::of_handshake(&error)),
+            Err(error) => return Err(NodeFault::of_handshake(&error)),
         }
     }
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
@@ -93,14 +96,14 @@ const TLS: u8 = 2;
 
 impl Greeting {
     /// The fault if the service does not speak HTTP/2.
-    pub fn fault(&self) -> Option<Fault> {
+    pub fn fault(&self) -> Option<NodeFault> {
         match self.0.load(Ordering::Relaxed) {
             0 => None,
             TLS => {
                 let why = "it requires TLS: name your certificate with --cert or RAFT_CERT";
-                Some(Fault::new(FaultKind::Rejected, why))
+                Some(NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, why))
             }
-            _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2")),
+            _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2").into()),
         }
     }
 

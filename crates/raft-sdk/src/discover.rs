@@ -16,9 +16,10 @@ use raft_api::pb;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
+use crate::cause::NodeFault;
 use crate::identity::ClusterBinding;
 use crate::link::Link;
-use crate::{ClientCertificate, Fault, LeaderInfo, Options, Reasons};
+use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 
 /// After the first node has answered a search, the client waits this much longer for the other
 /// nodes.
@@ -333,7 +334,7 @@ impl Directory {
         &self,
         leader: &Leader,
         within: Duration,
-    ) -> Result<pb::GetConfigurationResponse, Fault> {
+    ) -> Result<pb::GetConfigurationResponse, NodeFault> {
         let (_link, answer) = self.ask_members(Arc::clone(&leader.link), within).await;
         answer.map(|(answer, _identity)| answer).inspect(|answer| self.note_members(answer))
     }

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_api::pb::Refusal;
-use raft_api::status_warnings::{DENIED, OVER_QUOTA};
-use raft_rpc::tls::TlsError;
+use raft_api::reason::Reason;
+
+use crate::cause::{FaultCause, NodeFault};
 
 /// An operation that failed, or whose outcome is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -139,7 +140,7 @@ impl fmt::Display for Unknown {
 /// The last answer or error of each node, by its address. Displayed as ` (address: reason; …)`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reasons {
-    pub(crate) by_addr: BTreeMap<Arc<str>, Fault>,
+    pub(crate) by_addr: BTreeMap<Arc<str>, NodeFault>,
     /// If the nodes belong to different clusters: a message that names the cluster of each node.
     conflict: Option<Arc<str>>,
 }
@@ -147,7 +148,12 @@ pub struct Reasons {
 impl Reasons {
     /// The addresses and their reasons, in the order of the addresses.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Fault)> {
-        self.by_addr.iter().map(|(addr, fault)| (&**addr, fault))
+        self.by_addr.iter().map(|(addr, fault)| (&**addr, &**fault))
+    }
+
+    /// The cause of the fault at this address, if its kind does not say everything.
+    pub fn cause(&self, addr: &str) -> Option<FaultCause> {
+        self.by_addr.get(addr)?.cause
     }
 
     /// The details of all reasons, without the addresses.
@@ -160,13 +166,14 @@ impl Reasons {
     /// refuses the client, for example because of its certificate.
     pub(crate) fn are_final(&self) -> bool {
         let is_final =
-            |fault: &Fault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
+            |fault: &NodeFault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
         !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
     }
 
     /// Whether the client has refused the certificate of each node.
     fn are_untrusted_nodes(&self) -> bool {
-        !self.by_addr.is_empty() && self.by_addr.values().all(Fault::is_of_untrusted_node)
+        let is_untrusted = |fault: &NodeFault| fault.cause == Some(FaultCause::UntrustedNode);
+        !self.by_addr.is_empty() && self.by_addr.values().all(is_untrusted)
     }
 
     /// Adds that the client cannot tell which of several clusters it should use.
@@ -202,8 +209,8 @@ impl Reasons {
 
     /// Stores the reason of a node. Internal.
     #[doc(hidden)]
-    pub fn add(&mut self, addr: &Arc<str>, fault: Fault) {
-        self.by_addr.insert(Arc::clone(addr), fault);
+    pub fn add(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
+        self.by_addr.insert(Arc::clone(addr), fault.into());
     }
 }
 
@@ -225,63 +232,11 @@ pub struct Fault {
     pub detail: String,
 }
 
-/// The details of these faults begin with these words.
-const SERVES: &str = "it serves";
-const NAMES: &str = "it names";
-const DISTRUSTS: &str = "this client refuses the certificate of the node";
-
 impl Fault {
     /// Internal.
     #[doc(hidden)]
     pub fn new(kind: FaultKind, detail: impl Into<String>) -> Self {
         Self { kind, detail: detail.into() }
-    }
-
-    /// The node serves the cluster `found`, and the user named the cluster `meant`.
-    pub(crate) fn of_other_name(found: &str, meant: &str) -> Self {
-        Self::new(FaultKind::OtherCluster, format!("{SERVES} '{found}', not '{meant}'"))
-    }
-
-    /// The node named a leader that had just failed to serve the client.
-    pub(crate) fn of_failed_leader(leader: u64) -> Self {
-        Self::new(FaultKind::NotLeader, format!("{NAMES} n{leader}, which did not serve us"))
-    }
-
-    /// Adds the node's own words, if there are any.
-    pub(crate) fn because(self, words: &str) -> Self {
-        if words.is_empty() {
-            self
-        } else {
-            Self::new(self.kind, format!("{}: {words}", self.detail))
-        }
-    }
-
-    /// One end has refused the TLS handshake.
-    pub(crate) fn of_handshake(error: &TlsError) -> Self {
-        let detail = match error {
-            TlsError::Untrusted(why) => format!("{DISTRUSTS}: {why}"),
-            TlsError::Refused(why) => {
-                format!("the node refuses the certificate of this client: {why}")
-            }
-            other => other.to_string(),
-        };
-        Self::new(FaultKind::Rejected, detail)
-    }
-
-    /// Whether the client has refused the certificate of the node. Internal.
-    #[doc(hidden)]
-    pub fn is_of_untrusted_node(&self) -> bool {
-        self.kind == FaultKind::Rejected && self.detail.starts_with(DISTRUSTS)
-    }
-
-    /// Whether the node serves a cluster with another name than the user's cluster.
-    pub fn is_of_other_name(&self) -> bool {
-        self.kind == FaultKind::OtherCluster && self.detail.starts_with(SERVES)
-    }
-
-    /// Whether the node named a leader that did not serve the client.
-    pub fn names_failed_leader(&self) -> bool {
-        self.kind == FaultKind::NotLeader && self.detail.starts_with(NAMES)
     }
 }
 
@@ -391,7 +346,7 @@ impl FaultKind {
         self as usize
     }
 
-    pub(crate) fn of_refusal(refusal: Refusal, message: &str) -> Self {
+    pub(crate) fn of_refusal(refusal: Refusal, reason: Reason) -> Self {
         match refusal {
             Refusal::NotLeader => Self::NotLeader,
             Refusal::Removed => Self::Removed,
@@ -402,11 +357,11 @@ impl FaultKind {
             Refusal::SessionUnknown => Self::SessionUnknown,
             Refusal::SessionStale => Self::SessionStale,
             Refusal::TooLarge => Self::TooLarge,
-            Refusal::Invalid if message.starts_with(DENIED) => Self::Rejected,
+            Refusal::Invalid if reason == Reason::Denied => Self::Rejected,
             Refusal::Invalid => Self::Invalid,
             Refusal::Stopping => Self::Stopping,
             // Only deletions make space, so the client does not try again.
-            Refusal::DiskFull if message.contains(OVER_QUOTA) => Self::Rejected,
+            Refusal::DiskFull if reason == Reason::OverQuota => Self::Rejected,
             Refusal::DiskFull => Self::DiskFull,
             Refusal::Transferring => Self::Transferring,
             Refusal::MembershipSenseless

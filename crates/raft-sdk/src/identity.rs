@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_api::pb;
 
+use crate::cause::NodeFault;
 use crate::{ClientCertificate, Fault, FaultKind, Reasons};
 
 /// The identity of a node: its process and its cluster.
@@ -315,17 +316,17 @@ impl ClusterBinding {
     }
 
     /// Whether a node's cluster has the name that the user has given.
-    fn check_name(&self, found: &str) -> Result<(), Fault> {
+    fn check_name(&self, found: &str) -> Result<(), NodeFault> {
         match &self.name {
             Some(meant) if !found.is_empty() && meant != found => {
-                Err(Fault::of_other_name(found, meant))
+                Err(NodeFault::of_other_name(found, meant))
             }
             _ => Ok(()),
         }
     }
 
     /// Whether the node belongs to the client's cluster, as far as the client knows its cluster.
-    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), Fault> {
+    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
         self.check_name(&node.cluster)?;
         let chosen = self.cluster_id();
         let is_ours = if chosen == 0 {
@@ -347,9 +348,9 @@ impl ClusterBinding {
                 "n{} does not know the id of this cluster: its data directory may be new",
                 node.node
             );
-            Err(Fault::new(FaultKind::OtherCluster, why))
+            Err(Fault::new(FaultKind::OtherCluster, why).into())
         } else {
-            Err(foreign(node))
+            Err(foreign(node).into())
         }
     }
 }

@@ -15,11 +15,13 @@
 
 mod attempt;
 mod backoff;
+mod cause;
 mod certificate;
 mod choice;
 mod client;
 mod connect;
 mod counters;
+mod deprecated;
 mod dial;
 mod discover;
 mod error;
@@ -33,9 +35,12 @@ mod propose_stream;
 mod retry;
 mod session;
 mod store;
+#[doc(hidden)]
+pub mod survey;
 mod trace;
 mod transfer;
 
+pub use cause::FaultCause;
 pub use certificate::{CertificateError, ClientCertificate};
 pub use client::{
     Applied, BackupStream, Client, Consistency, Found, LeaderInfo, NodeMemory, NodeStatus,
@@ -59,6 +64,7 @@ pub use transfer::{TransferError, Transferred};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::attempt::fault_of;
+    pub use crate::cause::NodeFault;
     pub use crate::choice::ConnectionChoice;
     pub use crate::connect::{Greeting, MESSAGE_BYTES_MAX, channel};
     pub use crate::counters::Tally;

@@ -4,6 +4,7 @@
 //! immediately. Only the retry loop makes pauses: a pause here would lengthen every failover. On
 //! each new connection, the client first asks for the node's identity.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -14,12 +15,13 @@ use tokio::time::Instant;
 use tonic::Code;
 
 use crate::attempt::fault_at;
+use crate::cause::NodeFault;
 use crate::choice::ConnectionChoice;
 use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
 use crate::identity::{ClusterBinding, NodeIdentity};
 use crate::propose_stream::Pipe;
 use crate::trace::Span;
-use crate::{Fault, FaultKind, Options, Tracer};
+use crate::{FaultCause, FaultKind, Options, Tracer};
 
 /// After a node has not answered, the client asks other nodes first for this time.
 const AVOIDANCE: Duration = Duration::from_secs(2);
@@ -36,6 +38,8 @@ pub(crate) struct Link {
     tracer: Option<Tracer>,
     /// The protocol of the last peer at this address.
     greeting: Arc<Greeting>,
+    /// Whether the client refused the certificate of the last peer at this address.
+    pub(crate) is_untrusted: AtomicBool,
     /// Until this time, requests that any member can answer go to other nodes first, because this
     /// node did not answer.
     avoided_until: Mutex<Option<Instant>>,
@@ -54,7 +58,7 @@ struct Slot {
 struct Connecting {
     /// The last error and its time. Tasks that waited for the same connection return this error
     /// too.
-    failure: Option<(Instant, Fault)>,
+    failure: Option<(Instant, NodeFault)>,
     /// A connection on which the node has not answered who it is. It remains for the next attempt
     /// if the node is slow.
     unidentified: Option<Arc<Channel>>,
@@ -117,6 +121,7 @@ impl Link {
             pipelined: options.pipelined,
             tracer: options.tracer.clone(),
             greeting: Arc::default(),
+            is_untrusted: AtomicBool::default(),
             avoided_until: Mutex::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
             choice: ConnectionChoice::default(),
@@ -175,13 +180,13 @@ impl Link {
     }
 
     /// The fault if the service at this address does not speak HTTP/2.
-    pub(crate) fn strangeness(&self) -> Option<Fault> {
+    pub(crate) fn protocol_fault(&self) -> Option<NodeFault> {
         self.greeting.fault()
     }
 
     /// A connection to a node of the client's cluster, for a request of this size. Opens a
     /// connection if there is none.
-    pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, Fault> {
+    pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, NodeFault> {
         let slot = self.choice.choose(bytes, self.slots.len());
         let connection = self.connection_at(slot).await?;
         if connection.trusted_for == Some(self.binding.cluster_id()) {
@@ -192,19 +197,19 @@ impl Link {
 
     /// A connection to the node at this address, of any cluster. Opens a connection if there is
     /// none.
-    pub(crate) async fn any_connection(&self) -> Result<Connection, Fault> {
+    pub(crate) async fn any_connection(&self) -> Result<Connection, NodeFault> {
         self.connection_at(self.choice.choose(0, self.slots.len())).await
     }
 
     /// Opens all missing connections.
-    pub(crate) async fn connect_all(&self) -> Result<(), Fault> {
+    pub(crate) async fn connect_all(&self) -> Result<(), NodeFault> {
         for slot in 0..self.slots.len() {
             self.connection_at(slot).await?;
         }
         Ok(())
     }
 
-    async fn connection_at(&self, slot: usize) -> Result<Connection, Fault> {
+    async fn connection_at(&self, slot: usize) -> Result<Connection, NodeFault> {
         if let Some(connection) = self.current(slot) {
             return Ok(connection);
         }
@@ -248,11 +253,11 @@ impl Link {
     async fn connect(
         &self,
         unidentified: &mut Option<Arc<Channel>>,
-    ) -> Result<(Arc<Channel>, NodeIdentity), Fault> {
+    ) -> Result<(Arc<Channel>, NodeIdentity), NodeFault> {
         if let Some(channel) = unidentified.clone() {
             let identity = self.identify(&channel).await;
             *unidentified = None;
-            let is_broken = |fault: &Fault| {
+            let is_broken = |fault: &NodeFault| {
                 matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost)
             };
             // If the connection has broken meanwhile, open a new connection.
@@ -260,17 +265,19 @@ impl Link {
                 return Ok((channel, identity?));
             }
         }
-        let security = (&self.greeting, self.binding.certificate());
-        let connecting = channel(&self.addr, self.connect_timeout, security, KEEPALIVE);
-        let made = connecting.await?;
-        let channel = Arc::clone(unidentified.insert(Arc::new(made)));
+        let certificate = self.binding.certificate();
+        let made =
+            channel(&self.addr, self.connect_timeout, &self.greeting, certificate, KEEPALIVE).await;
+        let cause = made.as_ref().err().and_then(|fault| fault.cause);
+        self.is_untrusted.store(cause == Some(FaultCause::UntrustedNode), Ordering::Relaxed);
+        let channel = Arc::clone(unidentified.insert(Arc::new(made?)));
         let identity = self.identify(&channel).await;
         *unidentified = None;
         Ok((channel, identity?))
     }
 
     /// Asks for the node's identity. Programs of older versions only name the members.
-    async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, Fault> {
+    async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, NodeFault> {
         let span = self.span("identity");
         let mut cluster =
             ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
@@ -305,7 +312,7 @@ impl Link {
         &self,
         since: Instant,
         connection: &Connection,
-    ) -> Result<Arc<NodeIdentity>, Fault> {
+    ) -> Result<Arc<NodeIdentity>, NodeFault> {
         let identified_at = self.lock(connection.slot).identified_at;
         let is_recent = identified_at.is_some_and(|at| since <= at);
         if is_recent || connection.identity.cluster_id != 0 {
@@ -314,7 +321,10 @@ impl Link {
         self.identify_again(connection).await
     }
 
-    async fn identify_again(&self, connection: &Connection) -> Result<Arc<NodeIdentity>, Fault> {
+    async fn identify_again(
+        &self,
+        connection: &Connection,
+    ) -> Result<Arc<NodeIdentity>, NodeFault> {
         let identity = Arc::new(self.identify(&connection.channel).await?);
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
@@ -326,7 +336,7 @@ impl Link {
 
     /// Returns the connection if the node belongs to the client's cluster. If the node had no
     /// cluster id, the client asks again, because it may have got the id meanwhile.
-    async fn trusted(&self, connection: Connection) -> Result<Connection, Fault> {
+    async fn trusted(&self, connection: Connection) -> Result<Connection, NodeFault> {
         let cluster_id = self.binding.cluster_id();
         let mut identity = Arc::clone(&connection.identity);
         if identity.cluster_id == 0 && self.binding.check(&identity).is_err() {

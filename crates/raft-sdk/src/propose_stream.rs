@@ -10,6 +10,7 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use prost::Message as _;
 use raft_api::pb;
+use raft_api::reason::ProposeAnswer;
 use raft_rpc::client::Channel;
 use raft_rpc::{BidiStream, Disconnected};
 use tokio::sync::{mpsc, oneshot};
@@ -44,7 +45,7 @@ struct Asked {
     answer: AnswerSender,
 }
 
-type AnswerSender = oneshot::Sender<Result<pb::ProposeResponse, Loss>>;
+type AnswerSender = oneshot::Sender<Result<ProposeAnswer, Loss>>;
 
 /// Why a request has no answer.
 #[derive(Clone, Debug)]
@@ -84,10 +85,7 @@ impl Pipe {
     }
 
     /// Sends a write and waits for its answer. The caller limits the wait.
-    pub(crate) async fn propose(
-        &self,
-        request: pb::ProposeRequest,
-    ) -> Result<pb::ProposeResponse, Loss> {
+    pub(crate) async fn propose(&self, request: pb::ProposeRequest) -> Result<ProposeAnswer, Loss> {
         let (answer, answered) = oneshot::channel();
         let asked = Asked { request, answer };
         self.requests.send(asked).await.map_err(|_ended| Loss::NotTakenUp)?;
@@ -120,7 +118,7 @@ impl Ends {
     fn answer(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
         let message = message.ok_or(Loss::NotTakenUp)?.map_err(Loss::Broken)?;
         let broken = |why: &str| Loss::Broken(Status::internal(why));
-        let answer = pb::ProposeResponse::decode(message)
+        let answer = ProposeAnswer::decode(message)
             .map_err(|error| broken(&format!("invalid answer: {error}")))?;
         let next = self.waiting.pop_front().ok_or_else(|| broken("an answer without a request"))?;
         // An operation that has given up does not receive its answer.

@@ -6,11 +6,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use crate::backoff::Backoff;
+use crate::cause::NodeFault;
 use crate::counters::Tally;
 use crate::link::Link;
-use crate::{
-    ClientError, Failed, FailedKind, Fault, FaultKind, Options, Reasons, Step, Tracer, Unknown,
-};
+use crate::{ClientError, Failed, FailedKind, FaultKind, Options, Reasons, Step, Tracer, Unknown};
 
 /// The state of an operation across its attempts.
 pub(crate) struct RetryState {
@@ -135,7 +134,8 @@ impl RetryState {
     /// Stores why a node did not help, for the error message. If the operation's deadline cut the
     /// attempt short, an earlier reason of this node stays, because it says more. Do not call this
     /// function after an attempt that may have taken effect: that fault must always be stored.
-    pub(crate) fn blame(&mut self, addr: &Arc<str>, fault: Fault) {
+    pub(crate) fn blame(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
+        let fault = fault.into();
         let had_no_time = fault.kind == FaultKind::TimedOut && self.left().is_zero();
         if !had_no_time || !self.reasons.knows(addr) {
             self.reasons.add(addr, fault);
@@ -146,7 +146,7 @@ impl RetryState {
         &mut self,
         tally: &Tally,
         link: &Link,
-        fault: Fault,
+        fault: NodeFault,
     ) -> Result<(), RequestError> {
         let kind = fault.kind;
         tally.fault(kind);
@@ -158,6 +158,7 @@ impl RetryState {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Fault;
 
     #[test]
     fn an_attempt_that_the_deadline_cut_short_does_not_hide_what_was_learnt() {

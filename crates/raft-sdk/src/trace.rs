@@ -8,6 +8,7 @@ use std::time::Duration;
 use raft_api::pb;
 use tokio::time::Instant;
 
+use crate::cause::NodeFault;
 use crate::{Fault, NodeIdentity};
 
 /// A step of an operation. The client reports it when it ends.
@@ -83,7 +84,11 @@ impl<'a> Span<'a> {
         Self { followed: tracer.map(|tracer| (tracer, Instant::now())), addr, what }
     }
 
-    pub(crate) fn end<T>(mut self, answer: Result<&T, &Fault>, words: impl FnOnce(&T) -> String) {
+    pub(crate) fn end<T>(
+        mut self,
+        answer: Result<&T, &NodeFault>,
+        words: impl FnOnce(&T) -> String,
+    ) {
         if let Some(followed) = self.followed.take() {
             let outcome = match answer {
                 Ok(answer) => Outcome::Answered(words(answer)),

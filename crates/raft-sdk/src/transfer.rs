@@ -147,7 +147,7 @@ impl RunningTransfer<'_> {
         if error.refusal == Refusal::Transfer {
             // The transfer that is under way may be the result of this client's earlier request.
             if self.in_doubt_since.is_none_or(|since| since.elapsed() > DOUBT) {
-                let message = error.fault.detail;
+                let message = error.fault.detail.clone();
                 return Err(TransferError::Refused { by: leader.info(), message });
             }
             self.tries.pause(FailedKind::Unserved).await?;

@@ -35,8 +35,8 @@ use self::recover::Recover;
 use self::replay::Replay;
 use self::restore::Restore;
 use crate::error::ServerError;
-use crate::fatal;
 use crate::logging::{self, Lines, LogFormat, LogLevel};
+use crate::process::fatal;
 use crate::start::{self, ServerBuilder};
 
 const HEADINGS: [Heading; 3] = [

@@ -6,7 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
+use raft_console::numbers::binary_size;
 
 use crate::events::counted;
 use crate::exit::{Failure, Verdict};
@@ -56,7 +57,7 @@ struct FoundRun {
 impl CleanArgs {
     pub(super) fn run(mut self) -> Result<Verdict, Failure> {
         if let Some(file) = self.config.take() {
-            let config = ClusterConfig::load(&file)?;
+            let config = ClusterSpec::load(&file)?;
             let run_dir = RunDir::of(&config).dir().to_owned();
             if !run_dir.is_dir() {
                 Output::stdout().line(&format!("nothing in {}", run_dir.display()));
@@ -86,7 +87,7 @@ impl CleanArgs {
                 DirState::Live(who) => format!("kept: {who}"),
                 DirState::Strange => "kept: not created by this project".to_owned(),
             };
-            let size = shown(it.bytes);
+            let size = binary_size(it.bytes);
             let files = counted(it.files, "file");
             let line = format!("{size:>9} {files:>12}  {:<24} {what}", it.name);
             output.line(&width.fold(&line, 26));
@@ -95,14 +96,14 @@ impl CleanArgs {
         let dead: Vec<&FoundRun> =
             found.iter().filter(|it| it.standing == DirState::Dead).collect();
         if !self.yes {
-            let size = shown(total);
+            let size = binary_size(total);
             output.line(&format!("\nremovable {}, {size}; --yes removes them", dead.len()));
             return Ok(Verdict::Done);
         }
         for it in &dead {
             remove(&it.path)?;
         }
-        output.line(&format!("\nremoved {}, {}", dead.len(), shown(total)));
+        output.line(&format!("\nremoved {}, {}", dead.len(), binary_size(total)));
         Ok(Verdict::Done)
     }
 
@@ -193,32 +194,4 @@ fn size(dir: &Path) -> (u64, u64) {
         }
     }
     (bytes, files)
-}
-
-/// Formats a size with one digit after the point.
-fn shown(bytes: u64) -> String {
-    let mut scaled = bytes;
-    let mut tenths = 0;
-    for unit in ["B", "KiB", "MiB", "GiB"] {
-        if scaled < 1024 {
-            let point = if unit == "B" { String::new() } else { format!(".{tenths}") };
-            return format!("{scaled}{point} {unit}");
-        }
-        (scaled, tenths) = (scaled / 1024, scaled % 1024 * 10 / 1024);
-    }
-    format!("{scaled}.{tenths} TiB")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn sizes_read_well() {
-        let all = [(0, "0 B"), (1023, "1023 B"), (1536, "1.5 KiB"), (1 << 30, "1.0 GiB")];
-        for (bytes, text) in all {
-            assert_eq!(shown(bytes), text);
-        }
-        assert_eq!(shown(3 << 40), "3.0 TiB");
-    }
 }

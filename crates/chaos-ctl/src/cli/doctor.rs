@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_console::command_line::JsonFlag;
 use serde::Serialize;
 
@@ -54,7 +54,7 @@ use CheckStatus::{Bad, Good, Less};
 
 impl DoctorArgs {
     pub(super) fn run(&self) -> Result<Verdict, Failure> {
-        let located = ClusterConfig::locate(self.which.config.as_deref()).ok().flatten();
+        let located = ClusterSpec::locate(self.which.config.as_deref()).ok().flatten();
         let named = self.which.config.is_some() || self.which.offset.port_offset.is_some();
         let config = if named || located.is_some() { Some(self.which.load()?) } else { None };
         let findings = examine(config.as_ref());
@@ -82,7 +82,7 @@ fn shown(findings: &[Finding], width: TextWidth) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-fn examine(config: Option<&ClusterConfig>) -> Vec<Finding> {
+fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
     let found = |about, (verdict, text)| Finding { about, verdict, text };
     vec![
         found("programs", programs(config)),
@@ -94,7 +94,7 @@ fn examine(config: Option<&ClusterConfig>) -> Vec<Finding> {
     ]
 }
 
-fn programs(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
+fn programs(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
     let find = |name: &str| match config {
         Some(config) => find_program(Path::new(name), config).ok(),
         None => programs::find(Path::new(name), programs::own_dir()),
@@ -110,18 +110,18 @@ fn programs(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
     }
 }
 
-fn ports(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
+fn ports(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
     let Some(config) = config else {
         return (Good, "no cluster.yaml here; `up` chooses free ports".to_owned());
     };
-    if super::up::runner_of(&RunDir::of(config)).is_some() {
+    if RunDir::of(config).supervisor().is_some() {
         return (Good, format!("in use by cluster {}, which is running", config.name));
     }
     match check_ports(&config.nodes, "change cluster.base_port") {
         Ok(()) => {
             (Good, format!("all {} of cluster {} are free", 3 * config.nodes.len(), config.name))
         }
-        Err(failure) => (Bad, format!("{:#}", failure.error)),
+        Err(failure) => (Bad, failure.error),
     }
 }
 
@@ -149,7 +149,7 @@ fn cores() -> (CheckStatus, String) {
     }
 }
 
-fn disk(config: Option<&ClusterConfig>) -> (CheckStatus, String) {
+fn disk(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
     let dir = config.map(|config| RunDir::of(config).dir().to_owned());
     let here = std::env::current_dir().unwrap_or_default();
     let dir = dir.unwrap_or_else(|| here.join(".raft"));

@@ -1,12 +1,11 @@
 //! `chaos-ctl list-faults` lists the kinds of faults, and whether this machine supports them.
 
-use std::iter;
-
+use chaos_run::fault::FaultKind as Kind;
 use clap::Args;
 use raft_console::command_line::JsonFlag;
+use raft_console::table::table_within;
 use serde::Serialize;
 
-use super::table::table;
 use crate::exit::{Failure, Verdict};
 use crate::faults::capabilities::faketime;
 use crate::output::{Output, TextWidth};
@@ -21,14 +20,14 @@ pub(super) struct ListFaultsArgs {
 
 #[derive(Clone, Copy, Debug)]
 struct FaultEntry {
-    kind: &'static str,
+    kind: Kind,
     what: &'static str,
     needs: NodeFault,
     order: &'static str,
 }
 
 const fn known(
-    kind: &'static str,
+    kind: Kind,
     what: &'static str,
     needs: NodeFault,
     order: &'static str,
@@ -39,27 +38,27 @@ const fn known(
 /// Each fault has its name in scenarios, a description, its requirement, and the command that
 /// injects it manually.
 const FAULTS: [FaultEntry; 16] = [
-    known("kill", "the node is killed and started later", NodeFault::None, "kill"),
-    known("power_loss", "a kill that also drops unsynced data", NodeFault::Disk, "power-loss"),
-    known("restart", "the node is stopped and started at once", NodeFault::None, "restart"),
-    known("pause", "the node is paused for some time", NodeFault::None, "pause"),
-    known("partition", "some nodes cannot reach other nodes", NodeFault::Net, "partition"),
-    known("link", "links are slow, lossy or broken", NodeFault::Net, "link"),
-    known("swizzle", "links are cut and repaired one by one", NodeFault::Net, ""),
-    known("slow_disk", "every sync takes longer", NodeFault::Disk, "disk --slow-fsync"),
-    known("disk_error", "the next sync fails", NodeFault::Disk, "disk --io-error"),
-    known("disk_full", "writes fail because the disk is full", NodeFault::Disk, "disk --full"),
-    known("bit_flip", "a bit flips in a stopped node's files", NodeFault::None, ""),
-    known("clock", "the wall clock jumps or drifts", NodeFault::Clock, ""),
-    known("fds", "the node cannot open more files", NodeFault::None, ""),
-    known("block_log", "the node's log output is not read", NodeFault::Log, ""),
-    known("transfer", "leadership moves to another node", NodeFault::None, ""),
-    known("membership", "a member is replaced, added or removed", NodeFault::None, ""),
+    known(Kind::Kill, "the node is killed and started later", NodeFault::None, "kill"),
+    known(Kind::PowerLoss, "a kill that also drops unsynced data", NodeFault::Disk, "power-loss"),
+    known(Kind::Restart, "the node is stopped and started at once", NodeFault::None, "restart"),
+    known(Kind::Pause, "the node is paused for some time", NodeFault::None, "pause"),
+    known(Kind::Partition, "some nodes cannot reach other nodes", NodeFault::Net, "partition"),
+    known(Kind::Link, "links are slow, lossy or broken", NodeFault::Net, "link"),
+    known(Kind::Swizzle, "links are cut and repaired one by one", NodeFault::Net, ""),
+    known(Kind::SlowDisk, "every sync takes longer", NodeFault::Disk, "disk --slow-fsync"),
+    known(Kind::DiskError, "the next sync fails", NodeFault::Disk, "disk --io-error"),
+    known(Kind::DiskFull, "writes fail because the disk is full", NodeFault::Disk, "disk --full"),
+    known(Kind::BitFlip, "a bit flips in a stopped node's files", NodeFault::None, ""),
+    known(Kind::Clock, "the wall clock jumps or drifts", NodeFault::Clock, ""),
+    known(Kind::FileDescriptors, "the node cannot open more files", NodeFault::None, ""),
+    known(Kind::BlockLog, "the node's log output is not read", NodeFault::Log, ""),
+    known(Kind::Transfer, "leadership moves to another node", NodeFault::None, ""),
+    known(Kind::Membership, "a member is replaced, added or removed", NodeFault::None, ""),
 ];
 
 #[derive(Debug, Serialize)]
 struct FaultRow {
-    fault: &'static str,
+    fault: Kind,
     what: &'static str,
     possible: bool,
     /// The mechanism of the fault, or the reason why the machine does not support it.
@@ -87,14 +86,13 @@ fn shown(rows: &[FaultRow], width: TextWidth) -> String {
     let header = ["fault", "here", "effect", "command", "mechanism"];
     let cells = rows.iter().map(|row| {
         let supported = if row.possible { "yes" } else { "no" };
-        [row.fault, supported, row.what, row.order, &row.how]
+        [row.fault.name(), supported, row.what, row.order, &row.how]
     });
-    let cells = iter::once(header).chain(cells).map(|row| row.map(str::to_owned));
-    let cells: Vec<[String; 5]> = cells.collect();
-    let mut lines = table(&cells, width, &[MECHANISM]);
-    if !lines[0].contains(&cells[0][MECHANISM]) {
-        let missing = cells.iter().filter(|row| row[1] == "no");
-        let missing = missing.map(|row| format!("\n{}: {}", row[0], row[MECHANISM]));
+    let cells = cells.map(|row| row.map(str::to_owned));
+    let mut lines = table_within(header, cells, width, &[header[MECHANISM]]);
+    if !lines[0].contains(header[MECHANISM]) {
+        let missing = rows.iter().filter(|row| !row.possible);
+        let missing = missing.map(|row| format!("\n{}: {}", row.fault, row.how));
         lines.extend(missing.map(|line| width.fold(&line, 2)));
     }
     lines.join("\n")
@@ -125,8 +123,8 @@ mod tests {
     use crate::plan::{Fault, Step};
 
     /// The shortest form of this fault in a scenario.
-    fn example(kind: &str) -> Fault {
-        let with = match kind {
+    fn example(kind: Kind) -> Fault {
+        let with = match kind.name() {
             "kill" | "power_loss" | "restart" | "bit_flip" | "transfer" => "{}",
             "pause" | "partition" | "swizzle" | "disk_error" | "disk_full" | "fds"
             | "block_log" => "{for: 1s}",
@@ -144,7 +142,7 @@ mod tests {
     fn the_faults_fit_the_terminal() {
         let missing = "libfaketime is not installed (Debian: apt-get install libfaketime)";
         let rows = FAULTS.map(|fault| match fault.kind {
-            "clock" => FaultRow { possible: false, how: missing.to_owned(), ..row(fault) },
+            Kind::Clock => FaultRow { possible: false, how: missing.to_owned(), ..row(fault) },
             _ => row(fault),
         });
         expect_view("list-faults.txt", |width| shown(&rows, width));
@@ -161,7 +159,8 @@ mod tests {
         let named = error.split('`').skip(3).step_by(2);
         let named: Vec<&str> =
             named.filter(|name| !["weight", "at", "until"].contains(name)).collect();
-        assert_eq!(named, FAULTS.map(|known| known.kind));
+        assert_eq!(named, FAULTS.map(|known| known.kind.name()));
+        assert_eq!(Kind::ALL, FAULTS.map(|known| known.kind));
         // The schema must contain the same kinds.
         let schema = include_str!("../../../../docs/scenario.schema.json");
         let schema: serde_json::Value = serde_json::from_str(schema).unwrap();

@@ -4,21 +4,21 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use raft_api::cluster::ClusterConfig;
-use raft_api::discovery::{self, Found};
+use raft_api::cluster::ClusterSpec;
+use raft_api::discovery::{self, Discovered};
+use raft_console::table::table_within;
 
 use super::status_text::leads;
-use super::table::table;
 use crate::NodeId;
 use crate::events::{Shown, counted, micros};
 use crate::output::TextWidth;
 
 /// The columns that a narrow terminal does not show: the peer address and the data directory.
-const OPTIONAL: [usize; 2] = [2, 5];
+const OPTIONAL: [&str; 2] = ["peer", "data"];
 
 /// A cluster that is ready.
 pub(super) struct ReadyText<'a> {
-    pub(super) config: &'a ClusterConfig,
+    pub(super) config: &'a ClusterSpec,
     /// The leader and its term.
     pub(super) leader: Option<(u64, u64)>,
     /// The time of the start.
@@ -44,13 +44,13 @@ impl ReadyText<'_> {
     }
 
     fn nodes(&self, width: TextWidth) -> Vec<String> {
-        let header = ["node", "pid", "peer", "client", "http", "data"].map(str::to_owned);
+        let header = ["node", "pid", "peer", "client", "http", "data"];
         let rows = self.config.nodes.iter().map(|node| {
             let pid = self.pids.get(&node.id).map_or_else(|| "-".to_owned(), ToString::to_string);
             let [peer, client, http] = [&node.peer, &node.client, &node.http].map(Clone::clone);
             [node.id.to_string(), pid, peer, client, http, near(&node.data_dir)]
         });
-        table(&[header].into_iter().chain(rows).collect::<Vec<_>>(), width, &OPTIONAL)
+        table_within(header, rows, width, &OPTIONAL)
     }
 
     /// Commands for this cluster. They are not folded, so that they can be copied.
@@ -75,9 +75,9 @@ impl ReadyText<'_> {
 }
 
 /// Whether commands in this directory find the cluster without an option, also in another terminal.
-fn is_found(config: &ClusterConfig) -> bool {
+fn is_found(config: &ClusterSpec) -> bool {
     std::env::var_os("RAFT_CONFIG").is_none_or(|value| value.is_empty())
-        && matches!(discovery::find(None), Ok(Found::One(found)) if found.path == config.path)
+        && matches!(discovery::find(None), Ok(Discovered::One(found)) if found.path == config.path)
 }
 
 /// The path relative to the current directory, if it is below this directory.
@@ -97,7 +97,7 @@ mod tests {
         let file = dir.path().join("cluster.yaml");
         let yaml = "cluster: {name: demo}\nnodes: [{id: 1}, {id: 2}, {id: 3}]\n";
         std::fs::write(&file, yaml).unwrap();
-        let mut config = ClusterConfig::load(&file).unwrap();
+        let mut config = ClusterSpec::load(&file).unwrap();
         config.path = "/srv/demo/cluster.yaml".into();
         for node in &mut config.nodes {
             node.data_dir = format!("/srv/demo/{}", node.id).into();

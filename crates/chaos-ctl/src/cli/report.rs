@@ -69,5 +69,5 @@ pub(super) fn unreadable(error: ReportError) -> Failure {
         }
         ReportError::Schema { .. } => Some("use the version of `chaos-ctl` that wrote the file"),
     };
-    Failure { error: error.into(), hint: hint.map(str::to_owned), ..Failure::usage("") }
+    Failure::usage(format!("{:#}", anyhow::Error::from(error))).maybe_hint(hint)
 }

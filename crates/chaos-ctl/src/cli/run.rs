@@ -2,12 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use chaos_report::CALM_CHECK;
+use chaos_run::check::CheckId;
+use chaos_run::fault::FaultKind;
+use chaos_run::results::{Results, SystemKind};
 use clap::Args;
-use raft_api::cluster::{ClusterConfig, TlsMode};
+use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_console::units::HumanDuration;
 
 use super::archive::archive;
+use super::cluster_args::ClusterArgs;
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, Verdict};
@@ -297,7 +300,7 @@ impl RunArgs {
             which.nodes = u16::try_from(config.nodes.len()).ok();
         }
         let (scenario, seed) = which.scenario()?;
-        if scenario.faults().any(|fault| fault.kind() == "membership")
+        if scenario.faults().any(|fault| fault.kind() == FaultKind::Membership)
             && config.as_ref().is_some_and(|(_, fresh)| !fresh)
         {
             let what = "a scenario with membership changes must begin with the members in the \
@@ -340,7 +343,7 @@ impl RunArgs {
         let outcome = Box::pin(run.run()).await;
         if let Some(dashboard) = dashboard {
             if let Err(failure) = &outcome {
-                dashboard.feed().verdict("HARNESS ERROR", &format!("{:#}", failure.error));
+                dashboard.feed().verdict("HARNESS ERROR", &failure.error);
             }
             dashboard.end().await;
         }
@@ -367,10 +370,10 @@ fn usual_dir(
 }
 
 impl RunArgs {
-    fn config(&self) -> Result<Option<(ClusterConfig, bool)>, Failure> {
+    fn config(&self) -> Result<Option<(ClusterSpec, bool)>, Failure> {
         let Some(path) = self.config.clone() else { return Ok(None) };
-        let config = super::ClusterArgs { config: Some(path), ..super::ClusterArgs::default() }
-            .load_to_start()?;
+        let config =
+            ClusterArgs { config: Some(path), ..ClusterArgs::default() }.load_to_start()?;
         Ok(Some((config, self.fresh)))
     }
 }
@@ -417,10 +420,8 @@ impl ReplayArgs {
             self.run.with_file_name(name)
         };
         let dir = self.dir.clone().unwrap_or_else(again);
-        let results = std::fs::read_to_string(self.run.join("results.json")).unwrap_or_default();
-        let results: serde_json::Value = serde_json::from_str(&results).unwrap_or_default();
-        let is_etcd = results["system"] == "etcd";
-        let mut claims = results["claims"].as_array().into_iter().flatten();
+        let results = Results::of_run(&self.run).unwrap_or_default();
+        let is_etcd = results.system == SystemKind::Etcd;
         let mut run = scenario::Run {
             scenario,
             seed,
@@ -430,7 +431,7 @@ impl ReplayArgs {
             tls: uses_tls(&self.run),
             bin: self.bin,
             env: Vec::new(),
-            against_calm: claims.any(|claim| claim["claim"] == CALM_CHECK),
+            against_calm: results.checks.iter().any(|check| check.id == CheckId::Calm),
             output: self.shown.format(),
             detail: self.shown.detail(),
             repro: String::new(),
@@ -443,7 +444,7 @@ impl ReplayArgs {
 
 /// Whether the cluster of an earlier run used TLS.
 fn uses_tls(run: &Path) -> bool {
-    let mode = ClusterConfig::load(&run.join("cluster.yaml")).and_then(|config| config.tls());
+    let mode = ClusterSpec::load(&run.join("cluster.yaml")).map(|config| config.tls);
     matches!(mode, Ok(TlsMode::On(_)))
 }
 

@@ -1,27 +1,27 @@
 //! `chaos-ctl status` asks the nodes for their status and shows it.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use clap::Args;
-use futures_util::future::join_all;
-use raft_api::cluster::ClusterConfig;
-use raft_api::pb::StatusResponse;
+use raft_api::cluster::ClusterSpec;
+use raft_api::pb::Role;
 use raft_api::status_warnings;
 use raft_console::command_line::JsonFlag;
 use raft_sdk::health::{self, Problem};
-use raft_sdk::{Client, Options};
+use raft_sdk::survey::{self, Leadership};
+use raft_sdk::{Client, FaultKind, NodeStatus, Options};
 use serde::Serialize;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
-use super::ClusterArgs;
 use super::active_faults::ActiveFaults;
+use super::cluster_args::ClusterArgs;
 use super::status_text;
 use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, Verdict};
-use crate::observe::status::{StatusPoller, View, role_name};
+use crate::observe::status::recorded_role;
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
 use crate::system::raft::channel;
@@ -63,6 +63,9 @@ pub(super) struct NodeRow {
     pub(super) configured: bool,
     pub(super) pid: Option<u64>,
     pub(super) role: String,
+    /// A node that does not answer counts as a voter.
+    #[serde(skip)]
+    pub(super) is_voter: bool,
     pub(super) term: Option<u64>,
     pub(super) commit: Option<u64>,
     pub(super) applied: Option<u64>,
@@ -102,27 +105,24 @@ impl StatusArgs {
 /// The interval between two reports of `--watch`.
 const BETWEEN_REPORTS: Duration = Duration::from_secs(1);
 
-/// Asks the nodes for their status.
-async fn poll(config: &ClusterConfig) -> Result<(StatusReport, Verdict), Failure> {
-    let mut watch = StatusPoller::new(config)?;
-    let joined = watch.follow(TIME_LIMIT).await;
-    let mut view = watch.poll(TIME_LIMIT).await;
-    let mut earlier = view.clone();
-    for _ in 1..LOOKS_MAX {
-        if !view.is_uneven() {
-            break;
-        }
-        sleep(BETWEEN_LOOKS).await;
-        let enough = view.has_begun();
-        earlier = std::mem::replace(&mut view, watch.poll(TIME_LIMIT).await);
-        if enough {
-            break;
+/// Surveys the nodes of the cluster file, and the other members.
+async fn poll(config: &ClusterSpec) -> Result<(StatusReport, Verdict), Failure> {
+    let mut addrs: Vec<_> = config.nodes.iter().map(|node| node.client.clone()).collect();
+    let mut ids: Vec<_> = config.nodes.iter().map(|node| node.id).collect();
+    let client = &Client::with_certificate(Options::new(&addrs), channel::certificate(config)?);
+    let deadline = Instant::now() + client.options().operation_timeout;
+    for member in survey::members(client).await.members {
+        if !member.client_addr.is_empty() && !ids.contains(&NodeId(member.id)) {
+            ids.push(NodeId(member.id));
+            addrs.push(member.client_addr);
         }
     }
+    let mut nodes = survey::poll(client, &addrs).await;
+    let earlier = survey::poll_again(client, &mut nodes, deadline).await;
+    let leaderless = survey::why_no_leader(&nodes, &survey::identities(client, &nodes).await);
     let known = ActiveFaults::of(&RunDir::of(config));
-    let leaderless = why_no_leader(config, &joined, &view).await;
-    let report = report(config, &joined, (&view, &earlier), (known, leaderless));
-    let code = match view.answers().count() {
+    let report = report(config, &ids, &nodes, &earlier, known, leaderless);
+    let code = match survey::reports(&nodes).len() {
         // The cluster has a runner, but its nodes are down, suspended or still starting.
         0 if report.runner.is_some() => Verdict::Degraded,
         0 => Verdict::NotReady,
@@ -132,84 +132,59 @@ async fn poll(config: &ClusterConfig) -> Result<(StatusReport, Verdict), Failure
     Ok((report, code))
 }
 
-/// Explains why there is no leader. To find out, it asks the nodes for their identities.
-async fn why_no_leader(
-    config: &ClusterConfig,
-    joined: &[(NodeId, String)],
-    view: &View,
-) -> Option<Problem> {
-    if view.leader().is_some() {
-        return None;
-    }
-    let configured = config.nodes.iter().map(|node| (node.id, &node.client));
-    let addrs: BTreeMap<NodeId, &String> =
-        configured.chain(joined.iter().map(|(id, addr)| (*id, addr))).collect();
-    let options = Options::new(addrs.values().copied());
-    let client = &Client::with_certificate(options, channel::certificate(config).ok()?);
-    let answers = view.answers().map(async |(id, status)| {
-        let identity = client.identity(addrs.get(&id)?).await.ok();
-        Some((status, identity))
-    });
-    let answers: Vec<_> = join_all(answers).await.into_iter().flatten().collect();
-    let answers: Vec<_> = answers.iter().map(|(status, it)| (*status, it.as_ref())).collect();
-    health::why_no_leader(&answers, answers.len() == view.nodes.len())
-}
-
 /// The problem if an active fault explains why there is no leader.
-const LEADERLESS_BY_ORDER: &str = "all nodes answer, but there is no leader";
+const LEADERLESS_BY_FAULT: &str = "all nodes answer, but there is no leader";
 
-/// How long a node may take to answer.
-const TIME_LIMIT: Duration = Duration::from_secs(1);
-
-/// The maximum number of views. Two are enough to distinguish a busy node from a node that makes no
-/// progress, once the leader has committed an entry.
-const LOOKS_MAX: usize = 5;
-
-/// The time between two views. A busy node makes progress in this time.
-const BETWEEN_LOOKS: Duration = Duration::from_millis(300);
-
-/// Creates the report. `joined` has the members that are not in the cluster file, and `leaderless`
-/// is the reason why there is no leader.
+/// Creates the report. `ids` has the id of each node, and `leaderless` is the reason why there is no
+/// leader.
 fn report(
-    config: &ClusterConfig,
-    joined: &[(NodeId, String)],
-    (view, earlier): (&View, &View),
-    (known, leaderless): (ActiveFaults, Option<Problem>),
+    config: &ClusterSpec,
+    ids: &[NodeId],
+    nodes: &[NodeStatus],
+    earlier: &[NodeStatus],
+    known: ActiveFaults,
+    leaderless: Option<Problem>,
 ) -> StatusReport {
-    let mut problems = view.cut_off(earlier);
-    problems.extend(leaderless.map(|problem| match problem {
-        Problem::NoLeader if !known.in_force.is_empty() => LEADERLESS_BY_ORDER.to_owned(),
+    let reports = survey::reports(nodes);
+    let problems = health::replication_problems(&reports, &survey::reports(earlier));
+    let problems = problems.into_iter().chain(leaderless).map(|problem| match problem {
+        Problem::NoLeader if !known.in_force.is_empty() => LEADERLESS_BY_FAULT.to_owned(),
         problem => problem.to_string(),
-    }));
-    problems.extend(view.answers().filter_map(|(_, status)| status_warnings::full_disk(status)));
-    let configured = config.nodes.iter().map(|node| (node.id, &node.client));
-    let nodes = configured.chain(joined.iter().map(|(id, client)| (*id, client)));
-    let rows = nodes.map(|(id, client)| {
-        let status = view.of(id);
-        let reason = view.nodes.get(&id).and_then(|answer| answer.as_ref().err());
-        let role = |status: &StatusResponse| {
-            if status.removed { "removed" } else { role_name(status.role()) }
+    });
+    let full_disks = reports.iter().filter_map(|status| status_warnings::full_disk(status));
+    let problems: Vec<String> = problems.chain(full_disks).collect();
+    let rows = ids.iter().zip(nodes).map(|(&id, node)| {
+        let status = node.status.as_ref().ok();
+        let role = match &node.status {
+            Ok(status) if status.removed => "removed".to_owned(),
+            Ok(status) => recorded_role(status.role()).to_string(),
+            Err(fault) => known.standing(id).unwrap_or_else(|| match fault.kind {
+                FaultKind::ConnectRefused | FaultKind::Unreachable => "not reachable".to_owned(),
+                _ => fault.to_string(),
+            }),
         };
-        let role = status.map(|status| role(status).to_owned());
         NodeRow {
             node: id.0,
             configured: config.node(id).is_some(),
             pid: status.map(|status| status.pid).or(known.pid(id)),
-            role: role.or(known.standing(id)).or(reason.cloned()).unwrap_or_default(),
+            role,
+            is_voter: status.is_none_or(|status| !status.removed && status.role() != Role::Learner),
             term: status.map(|status| status.term),
             commit: status.map(|status| status.commit_index),
             applied: status.map(|status| status.applied_index),
-            client: client.clone(),
+            client: node.addr.clone(),
         }
     });
-    let nodes = rows.collect();
+    let silent = nodes.len() - reports.len();
+    let leadership = Leadership::of(&reports, silent, &BTreeSet::new());
+    let is_agreed = matches!(leadership, Leadership::Leader { is_known_to_all: true, .. });
     StatusReport {
         cluster: config.name.clone(),
         runner: known.runner,
-        leader: view.leader().map(|(id, _)| id.0),
-        healthy: view.is_agreed() && problems.is_empty(),
+        leader: health::leader(&reports).map(|leader| leader.node_id),
+        healthy: is_agreed && silent == 0 && problems.is_empty(),
+        nodes: rows.collect(),
         problems,
-        nodes,
         in_force: known.in_force,
         leaderless_us: known.leader_lost_us.map(|lost| monotonic_us().saturating_sub(lost)),
     }
@@ -217,19 +192,17 @@ fn report(
 
 #[cfg(test)]
 mod tests {
-    use std::time::Instant;
-
-    use raft_api::pb::{DiskSpace, Role};
+    use raft_api::pb::{DiskSpace, StatusResponse};
 
     use super::*;
 
     /// All nodes agree on the leader, but no node accepts a write.
     #[test]
-    fn full_disks_are_told() {
+    fn status_lists_full_disks() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("cluster.yaml");
         std::fs::write(&file, "cluster: {name: full}\nnodes: [{id: 1}, {id: 2}]\n").unwrap();
-        let config = ClusterConfig::load(&file).unwrap();
+        let config = ClusterSpec::load(&file).unwrap();
         let judged = |disks: [DiskSpace; 2]| {
             let nodes = (1..).zip(disks).map(|(node_id, space)| {
                 let role = if node_id == 1 { Role::Leader } else { Role::Follower };
@@ -244,10 +217,10 @@ mod tests {
                     data_dir: format!("/data/n{node_id}"),
                     ..Default::default()
                 };
-                (NodeId(node_id), Ok(status))
+                NodeStatus { addr: String::new(), status: Ok(status), round_trip: Duration::ZERO }
             });
-            let view = View { at: Instant::now(), nodes: nodes.collect() };
-            let report = report(&config, &[], (&view, &view), (ActiveFaults::default(), None));
+            let (ids, nodes) = ([1, 2].map(NodeId), nodes.collect::<Vec<_>>());
+            let report = report(&config, &ids, &nodes, &nodes, ActiveFaults::default(), None);
             (report.healthy, report.problems)
         };
         assert_eq!(judged([DiskSpace::Enough; 2]), (true, Vec::new()));

@@ -1,14 +1,13 @@
 //! The text of `chaos-ctl status`. It begins with the leader, or with the reason why there is none.
 
 use raft_api::leaderless::VoterCount;
+use raft_console::table::table_within;
 
 use super::status::{NodeRow, StatusReport};
-use super::table::table;
 use crate::events::Shown;
 use crate::output::TextWidth;
 
-/// The columns that a narrow terminal does not show: the pid and the commit index.
-const OPTIONAL: [usize; 2] = [1, 4];
+const HEADER: [&str; 7] = ["node", "pid", "role", "term", "commit", "applied", "client"];
 
 /// The text for a terminal of this width.
 pub(super) fn of(report: &StatusReport, width: TextWidth) -> String {
@@ -17,7 +16,7 @@ pub(super) fn of(report: &StatusReport, width: TextWidth) -> String {
         None => "no runner".to_owned(),
     };
     let mut lines = vec![leader(report), format!("cluster {}, {runner}\n", report.cluster)];
-    lines.extend(table(&rows(&report.nodes), width, &OPTIONAL));
+    lines.extend(table_within(HEADER, report.nodes.iter().map(cells), width, &["pid", "commit"]));
     let joined = report.nodes.iter().filter(|row| !row.configured);
     let joined = joined.map(|row| format!("n{} is not in the cluster file", row.node));
     let faults = report.in_force.iter().map(|fault| format!("active fault: {fault}"));
@@ -36,7 +35,7 @@ fn leader(report: &StatusReport) -> String {
         return leads(leader, row.and_then(|row| row.term));
     }
     let lasts = report.leaderless_us.map(|time| Shown(time).rounded());
-    let voters = report.nodes.iter().filter(|row| !["removed", "learner"].contains(&&*row.role));
+    let voters = report.nodes.iter().filter(|row| row.is_voter);
     let up = voters.clone().filter(|row| row.term.is_some()).count();
     VoterCount { up, all: voters.count() }.why_leaderless(lasts.as_deref())
 }
@@ -47,15 +46,10 @@ pub(super) fn leads(leader: u64, term: Option<u64>) -> String {
     format!("n{leader} leads{}", term.unwrap_or_default())
 }
 
-fn rows(nodes: &[NodeRow]) -> Vec<[String; 7]> {
+fn cells(row: &NodeRow) -> [String; 7] {
     let shown = |number: Option<u64>| number.map_or_else(|| "-".to_owned(), |it| it.to_string());
-    let header = ["node", "pid", "role", "term", "commit", "applied", "client"].map(str::to_owned);
-    let rows = nodes.iter().map(|row| {
-        let numbers = [row.pid, row.term, row.commit, row.applied].map(shown);
-        let [pid, term, commit, applied] = numbers;
-        [format!("n{}", row.node), pid, row.role.clone(), term, commit, applied, row.client.clone()]
-    });
-    [header].into_iter().chain(rows).collect()
+    let [pid, term, commit, applied] = [row.pid, row.term, row.commit, row.applied].map(shown);
+    [format!("n{}", row.node), pid, row.role.clone(), term, commit, applied, row.client.clone()]
 }
 
 #[cfg(test)]
@@ -70,6 +64,7 @@ mod tests {
             configured: node < 4,
             pid: term.map(|_| 4218 + node),
             role: role.to_owned(),
+            is_voter: !["removed", "learner"].contains(&role),
             term,
             commit: index,
             applied: index,

@@ -1,20 +1,18 @@
 //! `chaos-ctl verify` repeats the checks of a finished run from its files.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use chaos_report::{CALM_CHECK, CALM_DIR, found, in_short, title};
+use chaos_report::{CALM_DIR, found, in_short};
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::results::{self, Results, SystemKind};
 use clap::Args;
-use serde::Deserialize;
 
 use super::report::refuse_bench;
 use crate::exit::{Failure, Verdict, headline};
 use crate::output::{Output, TextWidth};
 use crate::verdict::check_text::{NOT_EXERCISED, ResultDetail, ShownCheck, check_lines};
-use crate::verdict::checks::{Check, CheckResult};
 use crate::verdict::file_lengths::missing_lines;
-use crate::verdict::history::{RecheckedHistory, Recorded, recheck_history, recheck_run_history};
-use crate::verdict::logs::LogSummary;
+use crate::verdict::history::{RecheckedHistory, recheck_history, recheck_run_history};
 use crate::verdict::recheck::recheck;
 use crate::verdict::text::violation_lines;
 
@@ -35,37 +33,12 @@ pub(super) struct VerifyArgs {
     details: bool,
 }
 
-/// The fields of a run's results that this command uses.
-#[derive(Deserialize)]
-struct Then {
-    scenario: String,
-    #[serde(default)]
-    system: String,
-    seed: u64,
-    verdict: String,
-    why: String,
-    #[serde(default)]
-    code: u8,
-    claims: Vec<ClaimThen>,
-    judgement: Option<Recorded>,
-    logs: Option<LogSummary>,
-    #[serde(default)]
-    lines: BTreeMap<String, u64>,
-    /// The results of the calm run.
-    calm: Option<serde_json::Value>,
-}
-
-#[derive(Deserialize)]
-struct ClaimThen {
-    claim: String,
-    verdict: String,
-    evidence: String,
-}
-
 /// A line of the output.
 struct CheckedPart {
     mark: &'static str,
-    what: String,
+    /// `None` for a check of the files, which only this command makes.
+    id: Option<CheckId>,
+    title: &'static str,
     words: String,
     code: Verdict,
     /// Whether the result is that of the run, because the check was not repeated.
@@ -73,40 +46,38 @@ struct CheckedPart {
 }
 
 impl CheckedPart {
-    fn new(code: Verdict, what: &str, words: impl Into<String>) -> Self {
+    fn new(code: Verdict, title: &'static str, words: impl Into<String>) -> Self {
         let mark = match code {
             Verdict::Done => "ok",
             Verdict::Damaged => "damaged",
             Verdict::Inconclusive => "unknown",
             _ => "FAILED",
         };
-        Self { mark, what: what.to_owned(), words: words.into(), code, is_recorded: false }
+        Self { mark, id: None, title, words: words.into(), code, is_recorded: false }
     }
 
-    fn again(claim: &Check) -> Self {
-        let told = Self::new(claim.exit(), claim.claim, claim.evidence.clone());
+    fn of_check(code: Verdict, id: CheckId, words: impl Into<String>) -> Self {
+        Self { id: Some(id), ..Self::new(code, id.title(), words) }
+    }
+
+    fn repeated(check: &Check) -> Self {
+        let part = Self::of_check(check.exit(), check.id, &check.evidence);
         let mark =
-            if claim.verdict == CheckResult::NotExercised { NOT_EXERCISED } else { told.mark };
-        Self { mark, ..told }
+            if check.verdict == CheckResult::NotExercised { NOT_EXERCISED } else { part.mark };
+        Self { mark, ..part }
     }
 
     /// The result of a check that cannot be repeated, as the run recorded it.
-    fn then(claim: &ClaimThen, run: Verdict) -> Self {
-        let (mark, code) = match claim.verdict.as_str() {
-            "pass" => ("then ok", Verdict::Done),
+    fn recorded(check: &Check, run: Verdict) -> Self {
+        let (mark, code) = match check.verdict {
+            CheckResult::Pass => ("then ok", Verdict::Done),
             // The check failed, even if the verdict of the run says otherwise.
-            "fail" if run == Verdict::Done => ("FAILED", Verdict::Unsafe),
-            "fail" => ("FAILED", run),
-            "not_exercised" => (NOT_EXERCISED, Verdict::Done),
-            _ => ("unknown", Verdict::Inconclusive),
+            CheckResult::Fail if run == Verdict::Done => ("FAILED", Verdict::Unsafe),
+            CheckResult::Fail => ("FAILED", run),
+            CheckResult::NotExercised => (NOT_EXERCISED, Verdict::Done),
+            CheckResult::Unknown | CheckResult::Other(_) => ("unknown", Verdict::Inconclusive),
         };
-        Self {
-            mark,
-            what: claim.claim.clone(),
-            words: claim.evidence.clone(),
-            code,
-            is_recorded: true,
-        }
+        Self { mark, is_recorded: true, ..Self::of_check(code, check.id, &check.evidence) }
     }
 }
 
@@ -118,16 +89,18 @@ impl VerifyArgs {
             output.line(&shown(&history(&judged), &judged, ResultDetail::Full, width));
             return Ok(judged.history);
         }
-        let then = Then::read(&self.run)?;
-        output.line(&then.opening(width));
-        let (mut told, judged) = then.check(&self.run);
+        let results = read(&self.run)?;
+        output.line(&opening(&results, width));
+        let (mut parts, judged) = check(&results, &self.run);
         // If the calm run did not pass, its recorded result stays.
-        for part in told.iter_mut().filter(|it| it.what == CALM_CHECK && it.code == Verdict::Done) {
-            *part = check_calm(&self.run.join(CALM_DIR), then.calm.as_ref());
+        for part in
+            parts.iter_mut().filter(|it| it.id == Some(CheckId::Calm) && it.code == Verdict::Done)
+        {
+            *part = check_calm(&self.run.join(CALM_DIR), results.calm.as_deref());
         }
         let detail = if self.details { ResultDetail::Full } else { ResultDetail::Short };
-        output.line(&shown(&told, &judged, detail, width));
-        let (code, why) = then.gravest(&told).unwrap_or_default();
+        output.line(&shown(&parts, &judged, detail, width));
+        let (code, why) = gravest(&results, &parts).unwrap_or_default();
         let last = format!("{}  {}  {why}", headline(code), self.run.display());
         output.line(&format!("\n{}", width.fold(last.trim_end(), 2)));
         Ok(code)
@@ -136,152 +109,136 @@ impl VerifyArgs {
 
 /// Checks the files of the calm run that a run was compared with.
 /// `recorded` is the copy of its results in the results of that run.
-fn check_calm(dir: &Path, recorded: Option<&serde_json::Value>) -> CheckedPart {
-    let found = std::fs::read(dir.join("results.json")).unwrap_or_default();
-    let found: Option<serde_json::Value> = serde_json::from_slice(&found).ok();
-    let foreign = (found.as_ref() != recorded)
-        .then(|| (Verdict::Damaged, format!("{} belongs to another run", dir.display())));
-    let (code, words) = match Then::read(dir) {
-        Ok(then) => {
-            let findings = then.gravest(&then.check(dir).0).into_iter().chain(foreign);
-            Verdict::gravest(findings).unwrap_or((Verdict::Done, then.why))
+fn check_calm(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
+    let (code, words) = match read(dir) {
+        Ok(calm) => {
+            let foreign = (recorded.map(Results::json) != Some(calm.json()))
+                .then(|| (Verdict::Damaged, format!("{} belongs to another run", dir.display())));
+            let findings = gravest(&calm, &check(&calm, dir).0).into_iter().chain(foreign);
+            Verdict::gravest(findings).unwrap_or((Verdict::Done, calm.why))
         }
-        Err(failure) => (Verdict::Damaged, format!("{:#}", failure.error)),
+        Err(failure) => (Verdict::Damaged, failure.error),
     };
-    CheckedPart::new(code, CALM_CHECK, words)
+    CheckedPart::of_check(code, CheckId::Calm, words)
 }
 
-impl Then {
-    fn read(run: &Path) -> Result<Self, Failure> {
-        let path = run.join("results.json");
-        let text = std::fs::read_to_string(&path).map_err(|error| {
-            if let Some(failure) = refuse_bench(run) {
-                return failure;
-            }
-            if run.join("states.jsonl").exists() {
-                let why = format!(
-                    "{} has no results: the run is not over yet, or it ended before it wrote them",
-                    run.display()
-                );
-                return Failure::new(Verdict::Inconclusive, why);
-            }
-            Failure::usage(format!("could not read {}: {error}", path.display()))
-                .hint("RUN_DIR is a directory that `chaos-ctl run` created")
-        })?;
-        serde_json::from_str(&text).map_err(|error| {
-            tracing::debug!(%error, "could not parse the results");
-            Failure::new(Verdict::Damaged, format!("{} is damaged", path.display()))
-        })
-    }
-
-    /// Repeats the checks of the run in this directory.
-    fn check(&self, run: &Path) -> (Vec<CheckedPart>, RecheckedHistory) {
-        let mut told = Vec::new();
-        if let Some(missing) = missing_lines(run, &self.lines) {
-            told.push(CheckedPart::new(Verdict::Damaged, "the files are complete", missing));
+fn read(run: &Path) -> Result<Results, Failure> {
+    let path = run.join(results::FILE_NAME);
+    let text = std::fs::read(&path).map_err(|error| {
+        if let Some(failure) = refuse_bench(run) {
+            return failure;
         }
-        let judged = match &self.judgement {
-            Some(recorded) => recheck_run_history(run, recorded),
-            None => recheck_history(&run.join("history.jsonl")),
-        };
-        told.extend(history(&judged));
-        if self.judgement.is_none() {
-            let why = "the run did not check its history";
-            told.push(CheckedPart::new(Verdict::Inconclusive, "the history is intact", why));
+        if run.join("states.jsonl").exists() {
+            let why = format!(
+                "{} has no results: the run is not over yet, or it ended before it wrote them",
+                run.display()
+            );
+            return Failure::new(Verdict::Inconclusive, why);
         }
-        told.extend(self.claims(run));
-        (told, judged)
-    }
+        Failure::usage(format!("could not read {}: {error}", path.display()))
+            .hint("RUN_DIR is a directory that `chaos-ctl run` created")
+    })?;
+    let parsed = Results::parse(&text)
+        .inspect_err(|error| tracing::debug!(%error, "could not parse the results"));
+    // Results without checks must not pass.
+    let results = parsed.ok().filter(|results| !results.checks.is_empty());
+    results.ok_or_else(|| Failure::new(Verdict::Damaged, format!("{} is damaged", path.display())))
+}
 
-    /// The most serious finding. If the run found an error, it counts even if the remaining files do
-    /// not show it. `None` if there is no problem.
-    fn gravest(&self, told: &[CheckedPart]) -> Option<(Verdict, String)> {
-        let before = (self.exit(), in_short(&self.why).to_owned());
-        let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
-            told.iter().partition(|it| it.is_recorded);
-        let words = |it: &CheckedPart| {
-            let subject = if it.what == CALM_CHECK { "calm run" } else { title(&it.what) };
-            (it.code, format!("{subject}: {}", in_short(&it.words)))
-        };
-        // Among equal findings, a new one comes first. The run has summed up those that it recorded.
-        let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
-        Verdict::gravest(now.chain([before]).chain(then))
+/// Repeats the checks of the run in this directory.
+fn check(results: &Results, run: &Path) -> (Vec<CheckedPart>, RecheckedHistory) {
+    let mut parts = Vec::new();
+    if let Some(missing) = missing_lines(run, &results.lines) {
+        parts.push(CheckedPart::new(Verdict::Damaged, "the files are complete", missing));
     }
-
-    /// The scenario, and the verdict of the run.
-    fn opening(&self, width: TextWidth) -> String {
-        let verdict = match self.exit() {
-            Verdict::Inconclusive => self.verdict.clone(),
-            verdict => headline(verdict),
-        };
-        let (scenario, seed, why) = (&self.scenario, self.seed, in_short(&self.why));
-        let text = format!("{scenario}, seed {seed}; the run ended with {verdict}: {why}");
-        format!("{}\n", width.fold(&text, 2))
+    let judged = match &results.judgement {
+        Some(recorded) => recheck_run_history(run, recorded),
+        None => recheck_history(&run.join("history.jsonl")),
+    };
+    parts.extend(history(&judged));
+    if results.judgement.is_none() {
+        let why = "the run did not check its history";
+        parts.push(CheckedPart::new(Verdict::Inconclusive, "the history is intact", why));
     }
+    parts.extend(other_checks(results, run));
+    (parts, judged)
+}
 
-    /// The verdict of the run.
-    fn exit(&self) -> Verdict {
-        let recovered = |claim: &ClaimThen| {
-            ["recovered", CALM_CHECK].contains(&claim.claim.as_str()) && claim.verdict == "fail"
-        };
-        match (self.verdict.as_str(), self.code) {
-            ("PASS", _) => Verdict::Done,
-            // Two verdicts share this exit code.
-            ("FAIL", 6) if self.claims.iter().any(recovered) => Verdict::NotRecovered,
-            ("FAIL", 6) => Verdict::TooSlow,
-            ("FAIL", 9) => Verdict::Crashed,
-            ("FAIL", _) => Verdict::Unsafe,
-            _ => Verdict::Inconclusive,
+/// The most serious finding. If the run found an error, it counts even if the remaining files do
+/// not show it. `None` if there is no problem.
+fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(Verdict, String)> {
+    let before = (results.exit, in_short(&results.why).to_owned());
+    let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
+        parts.iter().partition(|it| it.is_recorded);
+    let words = |it: &CheckedPart| {
+        let subject = if it.id == Some(CheckId::Calm) { "calm run" } else { it.title };
+        (it.code, format!("{subject}: {}", in_short(&it.words)))
+    };
+    // Among equal findings, a new one comes first. The run has summed up those that it recorded.
+    let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
+    Verdict::gravest(now.chain([before]).chain(then))
+}
+
+/// The scenario, and the verdict of the run.
+fn opening(results: &Results, width: TextWidth) -> String {
+    let verdict = match results.exit {
+        Verdict::Inconclusive => results.verdict.to_string(),
+        verdict => headline(verdict),
+    };
+    let (scenario, seed, why) =
+        (&results.scenario, results.seed.unwrap_or_default(), in_short(&results.why));
+    let text = format!("{scenario}, seed {seed}; the run ended with {verdict}: {why}");
+    format!("{}\n", width.fold(&text, 2))
+}
+
+/// The results of all checks except linearizability. The checks are repeated where the files
+/// allow it.
+fn other_checks(results: &Results, run: &Path) -> Vec<CheckedPart> {
+    let again = if results.system == SystemKind::Etcd {
+        Vec::new()
+    } else {
+        recheck(run, results.logs.as_ref())
+    };
+    let others = results.checks.iter().filter(|check| check.id != CheckId::Linearizable);
+    let parts = others.map(|then| {
+        let now = again.iter().find(|now| now.id == then.id);
+        match now {
+            // If the run itself did not pass this check, the recorded result stays, even if the
+            // files show less now.
+            Some(now) if then.verdict == CheckResult::Pass => CheckedPart::repeated(now),
+            _ => CheckedPart::recorded(then, results.exit),
         }
-    }
-
-    /// The results of all checks except linearizability. The checks are repeated where the files
-    /// allow it.
-    fn claims(&self, run: &Path) -> Vec<CheckedPart> {
-        let again =
-            if self.system == "etcd" { Vec::new() } else { recheck(run, self.logs.as_ref()) };
-        let others = self.claims.iter().filter(|claim| claim.claim != "linearizable");
-        let told = others.map(|then| {
-            let now = again.iter().find(|now| now.claim == then.claim);
-            match now {
-                // If the run itself did not pass this check, the recorded result stays, even if the
-                // files show less now.
-                Some(now) if then.verdict == "pass" => CheckedPart::again(now),
-                _ => CheckedPart::then(then, self.exit()),
-            }
-        });
-        let missing =
-            again.iter().filter(|now| self.claims.iter().all(|then| then.claim != now.claim));
-        let missing = missing.map(|it| {
-            CheckedPart::new(Verdict::Inconclusive, it.claim, "the run did not check this")
-        });
-        told.chain(missing).collect()
-    }
+    });
+    let missing = again.iter().filter(|now| results.checks.iter().all(|then| then.id != now.id));
+    let missing = missing.map(|it| {
+        CheckedPart::of_check(Verdict::Inconclusive, it.id, "the run did not check this")
+    });
+    parts.chain(missing).collect()
 }
 
 /// The results of checking the history again.
 fn history(judged: &RecheckedHistory) -> Vec<CheckedPart> {
-    let words = found("linearizable", &judged.words);
-    let mut told = vec![CheckedPart::new(judged.history, "linearizable", words)];
+    let words = found(CheckId::Linearizable.name(), &judged.words);
+    let mut parts = vec![CheckedPart::of_check(judged.history, CheckId::Linearizable, words)];
     if let Some(damage) = &judged.damage {
-        told.push(CheckedPart::new(Verdict::Damaged, "the history is intact", damage.clone()));
+        parts.push(CheckedPart::new(Verdict::Damaged, "the history is intact", damage.clone()));
     }
     if let Some((verdict, words)) = &judged.proof {
-        told.push(CheckedPart::new(*verdict, "proof file", words.clone()));
+        parts.push(CheckedPart::new(*verdict, "proof file", words.clone()));
     }
-    told
+    parts
 }
 
 /// The failed checks, then the others. If there is a violation, its operations follow at the end.
 fn shown(
-    told: &[CheckedPart],
+    parts: &[CheckedPart],
     judged: &RecheckedHistory,
     detail: ResultDetail,
     width: TextWidth,
 ) -> String {
-    let checks = told.iter().map(|it| ShownCheck {
+    let checks = parts.iter().map(|it| ShownCheck {
         mark: it.mark,
-        claim: &it.what,
+        title: it.title,
         evidence: &it.words,
         is_problem: it.code != Verdict::Done,
     });
@@ -299,20 +256,14 @@ mod tests {
 
     #[test]
     fn the_checks_fit_the_terminal() {
-        let then = Then {
-            calm: None,
+        let results = Results {
             scenario: "kill-leader".to_owned(),
-            system: "raft".to_owned(),
-            seed: 7,
-            verdict: "FAIL".to_owned(),
+            seed: Some(7),
             why: "all other checks passed; time without writes as expected: the median is 246 ms \
                   instead of at most 100 ms"
                 .to_owned(),
-            code: 6,
-            claims: Vec::new(),
-            judgement: None,
-            logs: None,
-            lines: BTreeMap::new(),
+            exit: Verdict::TooSlow,
+            ..Results::default()
         };
         let judged = RecheckedHistory {
             history: Verdict::Done,
@@ -323,17 +274,17 @@ mod tests {
                 "certificate.json: unexpected end of the file".to_owned(),
             )),
         };
-        let mut told = history(&judged);
-        told.push(CheckedPart::new(
+        let mut parts = history(&judged);
+        parts.push(CheckedPart::of_check(
             Verdict::TooSlow,
-            "gaps as short as expected",
+            CheckId::ShortOutages,
             "the median is 246 ms instead of at most 100 ms (median 246 ms, longest 1.05 s)",
         ));
         expect_view("verify.txt", |width| {
             format!(
                 "{}\n{}",
-                then.opening(width),
-                shown(&told, &judged, ResultDetail::Short, width)
+                opening(&results, width),
+                shown(&parts, &judged, ResultDetail::Short, width)
             )
         });
     }

@@ -310,7 +310,7 @@ mod tests {
         in_runtime(async {
             let failure = ask(&run_dir, "test", &HEAL).await.unwrap_err();
             assert_eq!(failure.code, Verdict::NotReady);
-            assert_eq!(failure.error.to_string(), "chaos-ctl does not run cluster test");
+            assert_eq!(failure.error, "chaos-ctl does not run cluster test");
             drop(CommandSocket::listen(&run_dir).unwrap());
 
             let other = Blocking::bind(run_dir.socket()).unwrap();

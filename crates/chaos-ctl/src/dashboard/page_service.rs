@@ -1,24 +1,22 @@
 //! Serves one connection of a browser.
 
 use std::convert::Infallible;
-use std::future::poll_fn;
 use std::hint::black_box;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
-use futures_util::stream::{self, BoxStream, StreamExt as _};
-use hyper::body::{Body, Frame, Incoming};
+use axum::body::{Body, to_bytes};
+use axum::response::{Html, IntoResponse as _, Response};
+use futures_util::stream::{self, StreamExt as _};
+use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Method, Request, Response, StatusCode};
+use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpStream;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
 use super::feed::{Feed, FeedLine};
@@ -28,13 +26,13 @@ use crate::events::monotonic_us;
 use crate::exit::Failure;
 
 /// How long a browser may take to send a request.
-const SPEAK_MAX: Duration = Duration::from_secs(10);
+const REQUEST_MAX: Duration = Duration::from_secs(10);
 /// A page that reads no data for this long is disconnected.
 const STALL_MAX: Duration = Duration::from_secs(5);
 /// The time limit of every request except the event stream. Commands may take minutes.
 const ANSWER_MAX: Duration = Duration::from_mins(6);
 /// The maximum length of a command from the page.
-const WISH_BYTES_MAX: usize = 1024;
+const COMMAND_BYTES_MAX: usize = 1024;
 /// The maximum amount of data that is buffered for one page.
 const BUFFER_BYTES_MAX: usize = 64 << 10;
 
@@ -84,7 +82,7 @@ pub(super) async fn serve(stream: TcpStream, page: Arc<PageService>) {
         async move { Ok::<_, Infallible>(page.answer(request, stall).await) }
     });
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(SPEAK_MAX);
+    server.timer(TokioTimer::new()).header_read_timeout(REQUEST_MAX);
     server.keep_alive(false).max_buf_size(BUFFER_BYTES_MAX);
     tokio::select! {
         ended = server.serve_connection(TokioIo::new(stream), service) => {
@@ -103,16 +101,12 @@ impl PageService {
         &self,
         request: Request<Incoming>,
         stall: Arc<StallTimeout>,
-    ) -> Response<PageBody> {
+    ) -> Response {
         let answered = match self.admit(request.headers(), request.uri().query()) {
             Ok(()) => self.serve(request, stall).await,
             Err(why) => Err((StatusCode::FORBIDDEN, why.to_owned())),
         };
-        let mut response = answered.unwrap_or_else(|(status, why)| {
-            let mut response = text("text/plain; charset=utf-8", why);
-            *response.status_mut() = status;
-            response
-        });
+        let mut response = answered.into_response();
         let always: [(HeaderName, &str); 5] = [
             (header::CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
             (header::X_FRAME_OPTIONS, "DENY"),
@@ -140,7 +134,7 @@ impl PageService {
         }
         let mut tokens = query.unwrap_or_default().split('&');
         let token = tokens.find_map(|pair| pair.strip_prefix("token=")).unwrap_or_default();
-        if !same(token.as_bytes(), self.token.as_bytes()) {
+        if !is_same_token(token.as_bytes(), self.token.as_bytes()) {
             return Err("the token is missing or wrong: use the address that chaos-ctl printed");
         }
         Ok(())
@@ -150,17 +144,14 @@ impl PageService {
         &self,
         request: Request<Incoming>,
         stall: Arc<StallTimeout>,
-    ) -> Result<Response<PageBody>, Refusal> {
+    ) -> Result<Response, Refusal> {
         match (request.method(), request.uri().path()) {
-            (&Method::GET, "/") => {
-                let page = chaos_report::dashboard_page(&self.token);
-                Ok(text("text/html; charset=utf-8", page))
-            }
+            (&Method::GET, "/") => Ok(Html(chaos_report::dashboard_page(&self.token)).into_response()),
             (&Method::GET, "/events") => self.events(request.headers(), stall),
-            (&Method::POST, "/do") => self.obey(request).await,
+            (&Method::POST, "/do") => self.execute(request).await,
             (&Method::POST, path @ ("/load/start" | "/load/stop")) => {
                 let starts = path == "/load/start";
-                check_origin(request.headers())?;
+                require_json(request.headers())?;
                 self.switch_load(starts).await
             }
             (_, "/" | "/events" | "/do" | "/load/start" | "/load/stop") => Err((
@@ -175,9 +166,9 @@ impl PageService {
         &self,
         headers: &HeaderMap,
         stall: Arc<StallTimeout>,
-    ) -> Result<Response<PageBody>, Refusal> {
+    ) -> Result<Response, Refusal> {
         let many = |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many pages are open".to_owned());
-        let seat = Arc::clone(&self.readers).try_acquire_owned().map_err(many)?;
+        let permit = Arc::clone(&self.readers).try_acquire_owned().map_err(many)?;
         let after = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
         let (missed, reader) = self.feed.read(after.unwrap_or(0));
         let live = stream::unfold(reader, |reader| async {
@@ -187,26 +178,32 @@ impl PageService {
             let line = reader.recv().await.ok()?;
             Some((line, Some(reader)))
         });
-        let lines = stream::iter(missed).chain(live).map(|line| sent(&line)).boxed();
+        let text = |line: FeedLine| format!("id: {}\ndata: {}\n\n", line.number, line.text);
+        let mut lines = stream::iter(missed).chain(live).map(text).boxed();
         stall.reads_events.store(true, Ordering::Relaxed);
-        let mut response = Response::new(PageBody::Live { lines, stall, _seat: seat });
-        let kind = HeaderValue::from_static("text/event-stream");
-        response.headers_mut().insert(header::CONTENT_TYPE, kind);
-        Ok(response)
+        let body = stream::poll_fn(move |context| {
+            let _held_by_the_stream = &permit;
+            let next = lines.poll_next_unpin(context);
+            let handed = if next.is_pending() { 0 } else { monotonic_us() };
+            stall.handed_us.store(handed, Ordering::Relaxed);
+            next
+        });
+        let body = Body::from_stream(body.map(Ok::<_, Infallible>));
+        Ok(([(header::CONTENT_TYPE, "text/event-stream")], body).into_response())
     }
 
-    async fn obey(&self, request: Request<Incoming>) -> Result<Response<PageBody>, Refusal> {
+    async fn execute(&self, request: Request<Incoming>) -> Result<Response, Refusal> {
         let bad = |why: String| (StatusCode::BAD_REQUEST, why);
-        check_origin(request.headers())?;
-        let body = timeout(SPEAK_MAX, whole(request.into_body())).await;
-        let body = body.ok().flatten().ok_or_else(|| bad("the request is too long".to_owned()))?;
+        require_json(request.headers())?;
+        let body = timeout(REQUEST_MAX, to_bytes(Body::new(request.into_body()), COMMAND_BYTES_MAX)).await;
+        let body = body.ok().and_then(Result::ok).ok_or_else(|| bad("the request is too long".to_owned()))?;
         let request: FaultRequest =
             serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
-        let order = request.order(&self.feed.nodes()).map_err(bad)?;
-        answer(self.feed.ask(&order).await.map(|lines| lines.join("\n")))
+        let command = request.command(&self.feed.nodes()).map_err(bad)?;
+        answer(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
     }
 
-    async fn switch_load(&self, starts: bool) -> Result<Response<PageBody>, Refusal> {
+    async fn switch_load(&self, starts: bool) -> Result<Response, Refusal> {
         let none = || (StatusCode::CONFLICT, "a scenario has its own load".to_owned());
         let load = self.load.as_ref().ok_or_else(none)?;
         answer(if starts { load.start().await } else { load.stop().await })
@@ -215,7 +212,7 @@ impl PageService {
 
 /// Accepts only requests with the content type of JSON. A page of another server cannot send it
 /// without a CORS preflight request, which this server refuses.
-fn check_origin(headers: &HeaderMap) -> Result<(), Refusal> {
+fn require_json(headers: &HeaderMap) -> Result<(), Refusal> {
     let json = |kind: &HeaderValue| kind.as_bytes().starts_with(b"application/json");
     if headers.get(header::CONTENT_TYPE).is_some_and(json) {
         Ok(())
@@ -225,67 +222,17 @@ fn check_origin(headers: &HeaderMap) -> Result<(), Refusal> {
 }
 
 /// The response to a command.
-fn answer(outcome: Result<String, Failure>) -> Result<Response<PageBody>, Refusal> {
-    outcome.map(|done| text("text/plain; charset=utf-8", done)).map_err(|failure| {
+fn answer(outcome: Result<String, Failure>) -> Result<Response, Refusal> {
+    outcome.map(String::into_response).map_err(|failure| {
         let hint = failure.hint.map(|hint| format!(" ({hint})")).unwrap_or_default();
-        (StatusCode::CONFLICT, format!("{:#}{hint}", failure.error))
+        (StatusCode::CONFLICT, format!("{}{hint}", failure.error))
     })
 }
 
 /// Compares two secrets in constant time.
-fn same(one: &[u8], other: &[u8]) -> bool {
+fn is_same_token(one: &[u8], other: &[u8]) -> bool {
     let differ = one.iter().zip(other).fold(0, |differ, (a, b)| black_box(differ | (a ^ b)));
     one.len() == other.len() && differ == 0
-}
-
-fn sent(line: &FeedLine) -> Bytes {
-    format!("id: {}\ndata: {}\n\n", line.number, line.text).into()
-}
-
-fn text(kind: &'static str, text: String) -> Response<PageBody> {
-    let mut response = Response::new(PageBody::Whole(Some(text.into())));
-    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
-    response
-}
-
-/// Reads the body of a request. `None` if it is too long.
-async fn whole(mut body: Incoming) -> Option<Vec<u8>> {
-    let mut all = Vec::new();
-    while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
-        let data = frame.ok()?.into_data().unwrap_or_default();
-        if all.len() + data.len() > WISH_BYTES_MAX {
-            return None;
-        }
-        all.extend_from_slice(&data);
-    }
-    Some(all)
-}
-
-/// The body of a response.
-enum PageBody {
-    Whole(Option<Bytes>),
-    Live { lines: BoxStream<'static, Bytes>, stall: Arc<StallTimeout>, _seat: OwnedSemaphorePermit },
-}
-
-impl Body for PageBody {
-    type Data = Bytes;
-    type Error = Infallible;
-
-    fn poll_frame(
-        self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let data = match self.get_mut() {
-            Self::Whole(data) => Poll::Ready(data.take()),
-            Self::Live { lines, stall, .. } => {
-                let next = lines.poll_next_unpin(context);
-                let handed = if next.is_pending() { 0 } else { monotonic_us() };
-                stall.handed_us.store(handed, Ordering::Relaxed);
-                next
-            }
-        };
-        data.map(|data| data.map(|data| Ok(Frame::data(data))))
-    }
 }
 
 #[cfg(test)]
@@ -293,10 +240,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_are_the_same_or_not() {
-        assert!(same(b"abc", b"abc"));
+    fn token_comparison_sees_every_difference() {
+        assert!(is_same_token(b"abc", b"abc"));
         for other in [&b"abd"[..], b"ab", b"abcd", b""] {
-            assert!(!same(b"abc", other));
+            assert!(!is_same_token(b"abc", other));
         }
     }
 }

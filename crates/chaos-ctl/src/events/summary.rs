@@ -3,14 +3,16 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::event::Event;
-use super::words::{Shown, counted};
+use chaos_run::events::Event;
+use chaos_run::states::Role;
+
+use super::{Shown, counted};
 
 /// Counts and durations of a run, computed from its events.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Summary {
     /// The number of kills, by the role of the node at that moment.
-    pub(crate) kills: BTreeMap<&'static str, u64>,
+    pub(crate) kills: BTreeMap<Role, u64>,
     /// The number of pauses.
     pub(crate) pauses: u64,
     /// The times from the loss of a leader until the next leader was first seen, in microseconds.
@@ -29,7 +31,7 @@ impl Summary {
     /// Takes an event into account.
     pub(crate) fn note(&mut self, event: &Event) {
         match event {
-            Event::Kill { role, .. } => *self.kills.entry(role).or_default() += 1,
+            Event::Kill { role, .. } => *self.kills.entry(*role).or_default() += 1,
             Event::Pause { .. } => self.pauses += 1,
             Event::Leader { after_us: Some(after), .. } => self.elections_us.push(*after),
             Event::Crash { .. } => self.crashes += 1,
@@ -78,16 +80,18 @@ impl fmt::Display for Summary {
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::events::LeaderLoss;
+
     use super::*;
 
     #[test]
     fn a_quiet_run_and_a_busy_one() {
         let mut summary = Summary::default();
         assert_eq!(summary.to_string(), "0 kills\n0 unexpected exits");
-        for (role, after) in [("leader", 900_000), ("leader", 60_000), ("leader", 80_000)] {
-            let (pid, signal, running, nodes) = (1, "SIGKILL", 2, 3);
-            summary.note(&Event::Kill { node: 1, role, pid, signal, running, nodes });
-            let (after_us, cause) = (Some(after), Some("kill"));
+        for after in [900_000, 60_000, 80_000] {
+            let (pid, signal, running, nodes) = (1, "SIGKILL".to_owned(), 2, 3);
+            summary.note(&Event::Kill { node: 1, role: Role::Leader, pid, signal, running, nodes });
+            let (after_us, cause) = (Some(after), Some(LeaderLoss::Kill));
             summary.note(&Event::Leader { node: 2, term: 2, after_us, cause });
         }
         let text = "3 kills (3 leader), 3 failovers; new leader seen after 80 ms (median), 900 ms at \

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
+use chaos_run::events::Event;
+use chaos_run::fault::{FaultKind, FaultOutcome};
 
-use super::event::Event;
-use super::words::{Shown, counted};
+use super::{Shown, counted};
 use crate::output::TextWidth;
 
 /// The column of the remark.
@@ -42,7 +43,8 @@ pub(super) fn is_news(event: &Event) -> bool {
 /// Whether the event is the end of a fault that the events of its nodes describe completely.
 fn repeats_its_nodes(event: &Event) -> bool {
     let Event::Over { fault, outcome, .. } = event else { return false };
-    *outcome == "installed" && ["kill", "pause", "restart"].contains(fault)
+    *outcome == FaultOutcome::Installed
+        && matches!(fault, FaultKind::Kill | FaultKind::Pause | FaultKind::Restart)
 }
 
 fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
@@ -62,7 +64,7 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
         Event::Resume { node, paused_us } => {
             ("CONT", Cyan, format!("n{node} continues after {}", Shown(*paused_us)), none())
         }
-        Event::Ended { node, pid, cause } => {
+        Event::Ended { node, pid, cause, .. } => {
             ("ENDED", Magenta, format!("n{node}, pid {pid}, exited: {cause}"), none())
         }
         Event::Join { node, pid } => {
@@ -116,16 +118,16 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
 fn describe_order(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
         Event::Fault { number, fault, what } => {
-            let what = format!("{} {number}: {what}", fault_name(fault));
+            let what = format!("{} {number}: {what}", fault.title());
             Some(("FAULT", AnsiColor::Magenta, what, String::new()))
         }
         Event::Over { number, fault, outcome, evidence } => {
             let (color, outcome) = match *outcome {
-                "installed" => (AnsiColor::Cyan, "took effect"),
-                "skipped" => (AnsiColor::Red, "was skipped"),
+                FaultOutcome::Installed => (AnsiColor::Cyan, "took effect"),
+                FaultOutcome::Skipped => (AnsiColor::Red, "was skipped"),
                 _ => (AnsiColor::Red, "was not confirmed"),
             };
-            let what = format!("{} {number} {outcome}", fault_name(fault));
+            let what = format!("{} {number} {outcome}", fault.title());
             Some(("OVER", color, what, evidence.clone()))
         }
         Event::Order { what } => Some(("ORDER", AnsiColor::White, what.clone(), String::new())),
@@ -140,27 +142,25 @@ fn describe_order(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
     }
 }
 
-/// The name of a kind of fault in a sentence: `slow disk` for `slow_disk`.
-fn fault_name(kind: &str) -> String {
-    kind.replace('_', " ")
-}
-
 fn names(ids: &[u64]) -> String {
     ids.iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::events::LeaderLoss;
+    use chaos_run::states::Role;
+
     use super::*;
     use crate::output::expect_view;
 
-    fn over(fault: &'static str, outcome: &'static str, evidence: &str) -> Event {
+    fn over(fault: FaultKind, outcome: FaultOutcome, evidence: &str) -> Event {
         Event::Over { number: 4, fault, outcome, evidence: evidence.to_owned() }
     }
 
     /// Events of a run, in an order that no run has.
     fn events() -> Vec<Event> {
-        let (leader, pid, signal) = ("leader", 4219, "SIGKILL");
+        let (leader, pid, signal) = (Role::Leader, 4219, "SIGKILL".to_owned());
         let tail = vec![
             "thread 'main' panicked: the log and the snapshot differ at index 8 120, \
                          which both contain"
@@ -169,25 +169,30 @@ mod tests {
         vec![
             Event::Order { what: "kill n1 --restart-after 3s".to_owned() },
             Event::Kill { node: 1, role: leader, pid, signal, running: 2, nodes: 3 },
-            Event::Leader { node: 2, term: 7, after_us: Some(28_000), cause: Some("kill") },
+            Event::Leader {
+                node: 2,
+                term: 7,
+                after_us: Some(28_000),
+                cause: Some(LeaderLoss::Kill),
+            },
             Event::Start { node: 1, pid: 4352, down_us: 807_000 },
-            over("kill", "installed", "killed by SIGKILL 1"),
+            over(FaultKind::Kill, FaultOutcome::Installed, "killed by SIGKILL 1"),
             Event::Healthy { node: 1, entries: 1296, took_us: 104_000, next_us: Some(15_300_000) },
-            Event::Pause { node: 3, role: "follower", pid },
+            Event::Pause { node: 3, role: Role::Follower, pid },
             Event::Resume { node: 3, paused_us: 3_004_000 },
             Event::Fault {
                 number: 4,
-                fault: "slow_disk",
+                fault: FaultKind::SlowDisk,
                 what: "each sync on the disks of n1 leader and n2 follower takes 20-80ms longer"
                     .to_owned(),
             },
-            over("slow_disk", "installed", "syncs slowed: 1 204"),
+            over(FaultKind::SlowDisk, FaultOutcome::Installed, "syncs slowed: 1 204"),
             over(
-                "partition",
-                "installed",
+                FaultKind::Partition,
+                FaultOutcome::Installed,
                 "bytes held back: 120 334, connections not answered: 12",
             ),
-            over("clock", "skipped", "libfaketime is not installed"),
+            over(FaultKind::Clock, FaultOutcome::Skipped, "libfaketime is not installed"),
             Event::Crash {
                 node: 2,
                 pid,
@@ -215,7 +220,13 @@ mod tests {
     #[test]
     fn the_end_of_a_kill_is_shown_only_if_it_is_news() {
         let shown = |event: &Event| text_line(Duration::ZERO, event, TextWidth::default());
-        assert_eq!(shown(&over("kill", "installed", "killed by SIGKILL 1")), None);
-        assert!(shown(&over("kill", "skipped", "the guards did not allow it")).is_some());
+        assert_eq!(
+            shown(&over(FaultKind::Kill, FaultOutcome::Installed, "killed by SIGKILL 1")),
+            None
+        );
+        assert!(
+            shown(&over(FaultKind::Kill, FaultOutcome::Skipped, "the guards did not allow it"))
+                .is_some()
+        );
     }
 }

@@ -108,7 +108,7 @@ fn offset_after(jump_s: i64, rate_percent: u32, elapsed: Duration) -> String {
 
 /// Replaces the file atomically, because the node reads it whenever it asks for the time.
 fn write_offset(file: &Path, offset: &str) -> io::Result<()> {
-    raft_api::discovery::replace_file(file, &format!("{offset}\n"))
+    raft_console::files::write_whole(file, format!("{offset}\n").as_bytes())
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use chaos_net::{Cut, Link, Shape, partition};
+use chaos_run::fault::FaultKind;
 use raft_console::units::DurationRange;
 
 use super::FaultInjector;
@@ -110,8 +111,14 @@ impl FaultInjector {
         }
         let (shape, how) =
             if refuse { (Shape::refuse(), ", connections refused") } else { (Shape::hang(), "") };
-        self.shape_links_by_command(("partition", format!("{words}{how}")), links, shape, lasts)
-            .await
+        self.shape_links_by_command(
+            FaultKind::Partition,
+            format!("{words}{how}"),
+            links,
+            shape,
+            lasts,
+        )
+        .await
     }
 
     pub(super) async fn break_links(
@@ -133,12 +140,13 @@ impl FaultInjector {
         let names: Vec<String> =
             links.iter().map(|link| format!("{}>{}", link.from, link.to)).collect();
         let what = format!("{} {words}", names.join(" "));
-        self.shape_links_by_command(("link", what), links, shape, lasts).await
+        self.shape_links_by_command(FaultKind::Link, what, links, shape, lasts).await
     }
 
     async fn shape_links_by_command(
         &mut self,
-        (kind, what): (&'static str, String),
+        kind: FaultKind,
+        what: String,
         links: BTreeSet<Link>,
         shape: Shape,
         lasts: Option<Duration>,
@@ -155,7 +163,7 @@ impl FaultInjector {
     /// Begins the record of a manual fault.
     fn begin_record(
         &mut self,
-        kind: &'static str,
+        kind: FaultKind,
         nodes: BTreeSet<NodeId>,
         what: &str,
         lasts: Option<Duration>,
@@ -222,9 +230,9 @@ impl FaultInjector {
         // After a disk error, the node exits and is started again. Then no further sync fails.
         let downtime = lasts.unwrap_or(AFTER_ERROR);
         let (kind, lasts) = match effect {
-            DiskEffect::SlowFsync(_) => ("slow_disk", lasts),
-            DiskEffect::Full => ("disk_full", lasts),
-            DiskEffect::IoError => ("disk_error", Some(downtime.max(EVIDENCE_MAX))),
+            DiskEffect::SlowFsync(_) => (FaultKind::SlowDisk, lasts),
+            DiskEffect::Full => (FaultKind::DiskFull, lasts),
+            DiskEffect::IoError => (FaultKind::DiskError, Some(downtime.max(EVIDENCE_MAX))),
         };
         let what = describe(effect, &with_roles(&nodes, view));
         let all = nodes.clone();
@@ -353,8 +361,8 @@ mod tests {
                 .to_string()
                 .contains("--delay")
         );
-        assert!(shape_and_words(&effect).unwrap_err().error.to_string().contains("needs --delay"));
+        assert!(shape_and_words(&effect).unwrap_err().error.contains("needs --delay"));
         let narrow = LinkEffect { rate: Some("100B".parse().unwrap()), ..LinkEffect::default() };
-        assert!(shape_and_words(&narrow).unwrap_err().error.to_string().contains("below 1KiB"));
+        assert!(shape_and_words(&narrow).unwrap_err().error.contains("below 1KiB"));
     }
 }

@@ -116,7 +116,7 @@ impl SimulatedDisks {
         let text = serde_json::to_string(control).expect("plain data becomes JSON");
         // Replace the file atomically, so that the node never reads a part of it.
         let file = place.join("control.json");
-        raft_api::discovery::replace_file(&file, &text).map_err(|error| {
+        raft_console::files::write_whole(&file, text.as_bytes()).map_err(|error| {
             Failure::usage(format!("could not write {}: {error}", file.display()))
         })?;
         Ok(control.generation)

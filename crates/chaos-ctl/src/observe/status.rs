@@ -1,12 +1,13 @@
 //! Asks the nodes for their status, with the RPCs that every operator can use.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use chaos_run::states;
 use futures_util::future::join_all;
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_api::pb::{GetConfigurationRequest, Role, StatusRequest, StatusResponse};
+use raft_api::pb::{Role, StatusRequest, StatusResponse};
 use raft_api::status_warnings;
 use raft_sdk::{ClientCertificate, health};
 use tonic::transport::{Channel, Endpoint};
@@ -38,12 +39,12 @@ enum NodeClient {
 impl StatusPoller {
     /// Prepares to ask the nodes of a cluster. A connection is made when it is needed, and again
     /// after it was lost.
-    pub(crate) fn new(config: &ClusterConfig) -> Result<Self, Failure> {
+    pub(crate) fn new(config: &ClusterSpec) -> Result<Self, Failure> {
         Self::of(config, &System::Raft)
     }
 
     /// The same, for the nodes of any system under test.
-    pub(crate) fn of(config: &ClusterConfig, system: &System) -> Result<Self, Failure> {
+    pub(crate) fn of(config: &ClusterSpec, system: &System) -> Result<Self, Failure> {
         let certificate = match system {
             System::Raft => channel::certificate(config)?,
             System::Etcd(_) => None,
@@ -75,44 +76,9 @@ impl StatusPoller {
         Ok(())
     }
 
-    /// Asks the nodes for the members of the cluster, and adds the members that are not known yet.
-    /// Returns these with their addresses. A removed node reports the last members that it knew.
-    pub(crate) async fn follow(&mut self, time_limit: Duration) -> Vec<(NodeId, String)> {
-        let mut found = Vec::new();
-        let mut asked = BTreeSet::new();
-        loop {
-            let new: Vec<NodeId> =
-                self.clients.keys().copied().filter(|id| asked.insert(*id)).collect();
-            if new.is_empty() {
-                return found;
-            }
-            let answers = new.iter().filter_map(|id| self.clients.get(id));
-            let answers = answers.map(async |client| {
-                let NodeClient::Ours(client) = client else { return None };
-                let mut client = client.clone();
-                let asking = client.get_configuration(GetConfigurationRequest {});
-                tokio::time::timeout(time_limit, asking).await.ok()?.ok()
-            });
-            let answers = join_all(answers).await.into_iter().flatten();
-            for member in answers.flat_map(|answer| answer.into_inner().members) {
-                let (id, addr) = (NodeId(member.id), member.client_addr);
-                if addr.is_empty() || self.clients.contains_key(&id) {
-                    continue;
-                }
-                if let Ok(client) = self.client_at(id, &addr) {
-                    self.clients.insert(id, NodeClient::Ours(client));
-                    found.push((id, addr));
-                }
-            }
-        }
-    }
-
     /// Creates the management client of a node. The connection is made when it is needed.
     pub(crate) fn client(&self, node: &NodeConfig) -> Result<ManagementClient, Failure> {
-        self.client_at(node.id, &node.client)
-    }
-
-    fn client_at(&self, id: NodeId, addr: &str) -> Result<ManagementClient, Failure> {
+        let (id, addr) = (node.id, &node.client);
         let endpoint = Endpoint::from_shared(format!("http://{addr}"));
         let endpoint = endpoint
             .map_err(|error| Failure::usage(format!("{id} has an invalid address: {error}")))?;
@@ -152,7 +118,7 @@ impl StatusPoller {
     }
 
     /// Asks all nodes again and again for their commit index, until the future is dropped.
-    pub(crate) async fn follow_commits(&self, note: impl Fn(Instant, u64)) {
+    pub(crate) async fn follow_commits(&self, note: impl Fn(u64)) {
         const PAUSE: Duration = Duration::from_millis(2);
         const TIME_LIMIT: Duration = Duration::from_millis(100);
         join_all(self.clients.values().map(async |client| {
@@ -160,10 +126,9 @@ impl StatusPoller {
             loop {
                 let answer = ask(client.clone(), TIME_LIMIT).await;
                 let latest = answer.map_or(index, |status| status.commit_index);
-                let now = Instant::now();
-                note(now, latest);
+                note(latest);
                 if index < latest {
-                    (index, grew) = (latest, now);
+                    (index, grew) = (latest, Instant::now());
                 }
                 // A long outage is measured to a hundredth of its length.
                 tokio::time::sleep((grew.elapsed() / 100).clamp(PAUSE, TIME_LIMIT)).await;
@@ -222,13 +187,15 @@ impl View {
         self.nodes.get(&id)?.as_ref().ok()
     }
 
-    /// The role of a node, in words.
-    pub(crate) fn role_of(&self, id: NodeId) -> &'static str {
+    /// The role of a node, for events.
+    pub(crate) fn role_of(&self, id: NodeId) -> states::Role {
         match self.of(id).map(StatusResponse::role) {
-            Some(Role::Leader) if self.leader().is_some_and(|(leader, _)| leader == id) => "leader",
-            Some(Role::Leader) => "former leader",
-            Some(role) => role_name(role),
-            None => "silent node",
+            Some(Role::Leader) if self.leader().is_some_and(|(leader, _)| leader == id) => {
+                states::Role::Leader
+            }
+            Some(Role::Leader) => states::Role::FormerLeader,
+            Some(role) => recorded_role(role),
+            None => states::Role::Silent,
         }
     }
 
@@ -283,28 +250,6 @@ impl View {
         });
         short.collect()
     }
-
-    /// Describes the nodes that answer, but get no entries from the leader. The earlier view
-    /// distinguishes a busy node from a node that makes no progress.
-    pub(crate) fn cut_off(&self, earlier: &View) -> Vec<String> {
-        let problems = health::replication_problems(&self.reports(), &earlier.reports());
-        problems.iter().map(ToString::to_string).collect()
-    }
-
-    /// Whether another view could show more: some node is behind the leader, or the leader has not
-    /// applied anything yet.
-    pub(crate) fn is_uneven(&self) -> bool {
-        health::is_uneven(&self.reports())
-    }
-
-    fn reports(&self) -> Vec<&StatusResponse> {
-        self.answers().map(|(_, status)| status).collect()
-    }
-
-    /// Whether there is a leader that has committed an entry.
-    pub(crate) fn has_begun(&self) -> bool {
-        self.leader().is_some_and(|(_, claim)| 0 < claim.commit_index)
-    }
 }
 
 /// Determines which nodes keep up. A node keeps up if it has recently applied all entries that the
@@ -358,13 +303,13 @@ impl CatchUp {
 }
 
 /// The name of a role.
-pub(crate) fn role_name(role: Role) -> &'static str {
+pub(crate) fn recorded_role(role: Role) -> states::Role {
     match role {
-        Role::Follower => "follower",
-        Role::PreCandidate => "pre-candidate",
-        Role::Candidate => "candidate",
-        Role::Leader => "leader",
-        Role::Learner => "learner",
+        Role::Follower => states::Role::Follower,
+        Role::PreCandidate => states::Role::PreCandidate,
+        Role::Candidate => states::Role::Candidate,
+        Role::Leader => states::Role::Leader,
+        Role::Learner => states::Role::Learner,
     }
 }
 

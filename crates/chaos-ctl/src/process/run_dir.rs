@@ -6,7 +6,7 @@ use std::io::{self, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use serde::{Deserialize, Serialize};
 
 use super::procfs::ProcessIdentity;
@@ -21,7 +21,7 @@ pub(crate) struct RunDir {
 impl RunDir {
     /// The run directory of this cluster. The path follows from the directory of the logs:
     /// `.raft/demo` for `.raft/demo/logs`.
-    pub(crate) fn of(config: &ClusterConfig) -> Self {
+    pub(crate) fn of(config: &ClusterSpec) -> Self {
         let logs = &config.runner.logs_dir;
         let parent = logs.parent().filter(|_| logs.file_name().is_some_and(|name| name == "logs"));
         Self { dir: parent.unwrap_or(logs).to_owned() }
@@ -52,9 +52,9 @@ impl RunDir {
         self.dir.join("control.sock")
     }
 
-    /// The path of the socket on which the dashboard receives the progress of load generators.
+    /// The path of the socket on which the runner receives the progress of load generators.
     pub(crate) fn load_socket(&self) -> PathBuf {
-        self.dir.join("load.sock")
+        self.dir.join(chaos_run::progress::SOCKET)
     }
 
     /// Locks the cluster for this process, until the lock is dropped or the process ends.
@@ -86,9 +86,17 @@ impl RunDir {
         serde_json::from_str(&fs::read_to_string(self.state_path()).ok()?).ok()
     }
 
+    /// The supervisor of this cluster, if it is running.
+    pub(crate) fn supervisor(&self) -> Option<ProcessIdentity> {
+        self.state().map(|state| state.runner).filter(ProcessIdentity::is_alive)
+    }
+
     /// Writes the state file atomically: a reader sees either the old or the new content.
     pub(crate) fn write_state(&self, state: &RunState) -> io::Result<()> {
-        raft_api::discovery::replace_file(&self.state_path(), &serde_json::to_string_pretty(state)?)
+        raft_console::files::write_whole(
+            &self.state_path(),
+            serde_json::to_string_pretty(state)?.as_bytes(),
+        )
     }
 
     /// Removes the state file, because no process runs any more.

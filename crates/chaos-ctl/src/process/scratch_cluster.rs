@@ -4,10 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 pub(crate) use raft_api::discovery::ports::IDS_MAX;
 use raft_api::discovery::ports::{NONE_FREE, free_base};
-use raft_api::discovery::replace_file;
 
 use super::new_files::is_unused;
 use super::run_dir::RunDir;
@@ -35,7 +34,7 @@ pub(crate) struct ScratchCluster<'a> {
 
 impl ScratchCluster<'_> {
     /// Chooses free ports and writes the cluster file.
-    pub(crate) fn write(&self) -> Result<ClusterConfig, Failure> {
+    pub(crate) fn write(&self) -> Result<ClusterSpec, Failure> {
         let Self { dir, mark, hint, yaml, name, ids } = *self;
         fs::create_dir_all(dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
@@ -46,9 +45,12 @@ impl ScratchCluster<'_> {
         // Another runner may use this directory. Its lock protects its cluster file.
         drop(RunDir::at(dir).lock()?);
         let yaml = yaml.replace("BASE_PORT", &base.to_string()).replace("NAME", name);
-        replace_file(&path, &format!("{mark}, and overwritten by the next one.\n{yaml}"))
-            .with_context(|| format!("could not write {}", path.display()))?;
-        Ok(ClusterConfig::load(&path)?)
+        raft_console::files::write_whole(
+            &path,
+            format!("{mark}, and overwritten by the next one.\n{yaml}").as_bytes(),
+        )
+        .with_context(|| format!("could not write {}", path.display()))?;
+        Ok(ClusterSpec::load(&path)?)
     }
 }
 

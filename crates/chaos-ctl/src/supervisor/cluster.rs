@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures_util::future::select_all;
 use nix::sys::signal::Signal;
-use raft_api::cluster::{ClusterConfig, NodeConfig};
+use raft_api::cluster::{ClusterSpec, NodeConfig};
 use tokio::runtime::Handle;
 
 use crate::NodeId;
@@ -28,7 +28,7 @@ use crate::system::System;
 /// A cluster whose processes belong to this program.
 #[derive(Debug)]
 pub(crate) struct Cluster {
-    config: ClusterConfig,
+    config: ClusterSpec,
     run_dir: RunDir,
     program: PathBuf,
     system: System,
@@ -79,7 +79,7 @@ pub(crate) struct Extra {
 impl Cluster {
     /// Locks the cluster for this process, and checks that its nodes can start.
     pub(crate) async fn prepare(
-        config: ClusterConfig,
+        config: ClusterSpec,
         setup: &ClusterSetup,
     ) -> Result<Self, Failure> {
         let found = setup.system.program().filter(|_| setup.bin.is_none());
@@ -99,7 +99,7 @@ impl Cluster {
         })?;
         let processes = config.nodes.iter().map(|node| {
             let extra = setup.extra.get(&node.id);
-            let launch_spec = launch_spec((&setup.system, &program), &config, node, extra);
+            let launch_spec = launch_spec(&setup.system, &program, &config, node, extra);
             (node.id, Process::new(node.id, launch_spec))
         });
         let processes = processes.collect();
@@ -130,7 +130,7 @@ impl Cluster {
         wipe(&node.data_dir)?;
         node.args.push("--join".to_owned());
         let extra = self.extra.get(&id);
-        let launch_spec = launch_spec((&self.system, &self.program), &self.config, &node, extra);
+        let launch_spec = launch_spec(&self.system, &self.program, &self.config, &node, extra);
         let process = Process::new(id, launch_spec);
         let before = self.processes.insert(id, process);
         assert!(before.is_none_or(|before| !before.is_running()), "{id} is already running");
@@ -138,7 +138,7 @@ impl Cluster {
     }
 
     /// The configuration of the cluster.
-    pub(crate) fn config(&self) -> &ClusterConfig {
+    pub(crate) fn config(&self) -> &ClusterSpec {
         &self.config
     }
 
@@ -262,7 +262,7 @@ impl Cluster {
     fn renew_state(&self) -> Result<(), Failure> {
         match self.write_state() {
             Err(failure) if self.ready => {
-                tracing::warn!(error = %format!("{:#}", failure.error), "others may not see what runs");
+                tracing::warn!(error = %failure.error, "others may not see what runs");
                 Ok(())
             }
             written => written,
@@ -291,8 +291,9 @@ impl Cluster {
 }
 
 fn launch_spec(
-    (system, program): (&System, &Path),
-    config: &ClusterConfig,
+    system: &System,
+    program: &Path,
+    config: &ClusterSpec,
     node: &NodeConfig,
     extra: Option<&Extra>,
 ) -> LaunchSpec {
@@ -336,7 +337,7 @@ async fn end_previous(run_dir: &RunDir) -> Result<(), Failure> {
 /// The path of the server program: from the command line, from the cluster file, or from a search.
 pub(super) fn server_program(
     named: Option<&Path>,
-    config: &ClusterConfig,
+    config: &ClusterSpec,
 ) -> Result<PathBuf, Failure> {
     let configured = config.runner.bin.as_deref();
     let (path, origin) = match (named, configured) {
@@ -352,7 +353,7 @@ pub(super) fn server_program(
 
 /// Searches for a program of this project: beside the running program, in the build directories
 /// near the current directory and the cluster file, and in `PATH`.
-pub(crate) fn find_program(name: &Path, config: &ClusterConfig) -> Result<PathBuf, Failure> {
+pub(crate) fn find_program(name: &Path, config: &ClusterSpec) -> Result<PathBuf, Failure> {
     let here = std::env::current_dir().unwrap_or_default();
     let roots = here.ancestors().chain(config.path.ancestors().skip(1));
     let built =

@@ -1,40 +1,40 @@
 //! Combines the results of a run with faults and of its calm run into one verdict.
 
-use chaos_report::{CALM_CHECK, in_short};
+use chaos_report::in_short;
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::results::Results;
 
-use super::checks::{Check, CheckResult};
-use super::results::Results;
 use crate::exit::{Failure, Verdict};
 
-impl Results {
-    /// Adds the results of the calm run, or the reason why there are none. The more serious of both
-    /// verdicts counts.
-    pub(crate) fn add_calm(&mut self, calm: Result<Self, Failure>) {
-        let (code, evidence) = match &calm {
-            Ok(calm) => (calm.exit, in_short(&calm.why).to_owned()),
-            Err(failure) => (failure.code, format!("{:#}", failure.error)),
-        };
-        // Any other doubt says more than a doubt about the speed.
-        if self.exit < code || self.exit == code && self.is_speed_open {
-            self.set_verdict(code, format!("calm run: {evidence}"));
-            self.is_speed_open = false;
-        }
-        let verdict = match code {
-            Verdict::Done => CheckResult::Pass,
-            Verdict::Unsafe | Verdict::Crashed | Verdict::NotRecovered => CheckResult::Fail,
-            _ => CheckResult::Unknown,
-        };
-        let how = "runs the same load for the same time on a new cluster without faults, with the \
-                   same checks";
-        self.claims.push(Check { claim: CALM_CHECK, verdict, how, evidence, code });
-        self.calm = calm.ok().map(Box::new);
-        self.busy = self.busy.or(self.calm.as_ref().and_then(|calm| calm.busy));
+/// Adds the results of the calm run, or the reason why there are none. The more serious of both
+/// verdicts counts.
+pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
+    let (code, evidence) = match &calm {
+        Ok(calm) => (calm.exit, in_short(&calm.why).to_owned()),
+        Err(failure) => (failure.code, failure.error.clone()),
+    };
+    // Any other doubt says more than a doubt about the speed.
+    if results.exit < code || results.exit == code && results.is_speed_open {
+        results.set_verdict(code, format!("calm run: {evidence}"));
+        results.is_speed_open = false;
     }
+    let verdict = match code {
+        Verdict::Done => CheckResult::Pass,
+        Verdict::Unsafe | Verdict::Crashed | Verdict::NotRecovered => CheckResult::Fail,
+        _ => CheckResult::Unknown,
+    };
+    let how = "runs the same load for the same time on a new cluster without faults, with the \
+                   same checks";
+    results.checks.push(Check { code, ..Check::new(CheckId::Calm, verdict, how, evidence) });
+    results.calm = calm.ok().map(Box::new);
+    results.busy = results.busy.or(results.calm.as_ref().and_then(|calm| calm.busy));
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::findings::SPEED_OPEN;
+    use chaos_run::results::VerdictWord;
+
+    use super::super::conclude::SPEED_OPEN;
     use super::super::text::tests::results;
     use super::*;
 
@@ -61,18 +61,18 @@ mod tests {
         ];
         for ((chaos, said), calm, code, why) in table {
             let mut both = ended(chaos, said);
-            both.add_calm(Ok(ended(calm, "seen")));
-            assert_eq!((both.code, both.why.as_str()), (code, why), "{chaos:?} {calm:?}");
-            assert_eq!(both.verdict == "PASS", code == 0);
-            assert_eq!(both.claims.last().unwrap().verdict == CheckResult::Pass, calm == Done);
+            add_calm(&mut both, Ok(ended(calm, "seen")));
+            assert_eq!((both.code.unwrap(), both.why.as_str()), (code, why), "{chaos:?} {calm:?}");
+            assert_eq!(both.verdict == VerdictWord::Pass, code == 0);
+            assert_eq!(both.checks.last().unwrap().verdict == CheckResult::Pass, calm == Done);
         }
     }
 
     #[test]
     fn a_calm_run_that_cannot_begin_is_no_pass() {
         let mut both = ended(Verdict::Done, "fine");
-        both.add_calm(Err(Failure::usage("no free ports")));
-        assert_eq!((both.code, both.why.as_str()), (2, "calm run: no free ports"));
+        add_calm(&mut both, Err(Failure::usage("no free ports")));
+        assert_eq!((both.code.unwrap(), both.why.as_str()), (2, "calm run: no free ports"));
         assert!(both.calm.is_none());
     }
 }

@@ -1,6 +1,8 @@
 //! Draws the operations of the clients over time: answered operations, other outcomes, and
 //! latencies.
 
+use raft_console::numbers::rounded;
+
 use super::frame::{Frame, LEFT};
 use crate::run::history::{Bin, History};
 use crate::run::latency::Latencies;
@@ -27,7 +29,7 @@ impl Scales {
     /// Scales that fit all these histories. Their bins must have the same width.
     pub(crate) fn of(histories: &[&History]) -> Self {
         let bins = || histories.iter().flat_map(|history| &history.bins);
-        let least = bins().filter_map(|bin| bin.latencies.quantile(500)).min();
+        let least = bins().filter_map(|bin| bin.latencies.quantile(0.5)).min();
         let most = bins().map(|bin| bin.latencies.max_us).max();
         Self {
             ok_most: bins().map(|bin| bin.ended.ok).max().unwrap_or(0),
@@ -152,8 +154,8 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
     let value = |bin: &Bin, of: Percentile| of(&bin.latencies);
     let curves: [(&str, Percentile); 3] = [
         ("max", |it| (it.max_us > 0).then_some(it.max_us)),
-        ("p99", |it| it.quantile(990)),
-        ("p50", |it| it.quantile(500)),
+        ("p99", |it| it.quantile(0.99)),
+        ("p50", |it| it.quantile(0.5)),
     ];
     open(frame, HIGH);
     let mut ends: Vec<(f64, &str)> = Vec::new();
@@ -204,15 +206,6 @@ pub(super) fn scale(most: f64) -> (f64, Vec<f64>) {
     let count = (most / step).ceil().clamp(1.0, 10.0);
     let lines = (0..=10_u8).map(f64::from).take_while(|it| *it <= count).map(|it| it * step);
     (count * step, lines.collect())
-}
-
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "a rate from a count, for showing"
-)]
-fn rounded(value: f64) -> u64 {
-    value.round() as u64
 }
 
 #[cfg(test)]

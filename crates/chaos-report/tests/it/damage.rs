@@ -139,7 +139,7 @@ fn without_results_there_is_one_clear_error() {
 #[test]
 fn a_directory_that_cannot_be_written_is_an_error() {
     let dir = copy();
-    std::fs::create_dir_all(dir.path().join("report.html.unfinished")).unwrap();
+    std::fs::create_dir_all(dir.path().join("report.html")).unwrap();
     let error = chaos_report::write(dir.path()).unwrap_err();
     assert!(matches!(error, ReportError::NotWritten { .. }), "{error:?}");
 }

@@ -12,7 +12,7 @@
 //! cannot be averaged.
 
 use std::fmt::Write as _;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -23,8 +23,10 @@ use hdrhistogram::serialization::interval_log::IntervalLogWriterBuilder;
 use serde_json::json;
 
 use super::summary::Summary;
+use crate::check::lock;
 use crate::load::operation::Kind;
 use crate::measure::intervals::{Interval, histogram};
+use raft_console::files::write_whole;
 use raft_console::numbers::micros;
 
 impl Summary {
@@ -141,29 +143,6 @@ impl Summary {
 }
 
 const REPORT: &str = "bench.json";
-
-/// Locks a file or directory against other runs until `file` is closed.
-pub(crate) fn lock(file: &File) -> io::Result<()> {
-    match file.try_lock() {
-        Err(TryLockError::WouldBlock) => {
-            Err(io::Error::new(io::ErrorKind::ResourceBusy, "another run is writing there"))
-        }
-        // Some network file systems have no locks, or no locks for directories. The run then
-        // continues without the lock.
-        Ok(()) | Err(TryLockError::Error(_)) => Ok(()),
-    }
-}
-
-/// Writes a file completely or not at all, for example if the disk is full. If two programs write
-/// the same file at the same time, the last write wins.
-pub fn write_whole(path: &Path, content: &[u8]) -> io::Result<()> {
-    let part = path.with_file_name(format!(".raft-{}.part", std::process::id()));
-    let written = fs::write(&part, content).and_then(|()| fs::rename(&part, path));
-    if written.is_err() {
-        drop(fs::remove_file(&part)); // The file may not exist.
-    }
-    written
-}
 
 /// Whether the directory contains a run.
 fn is_run(dir: &Path) -> bool {

@@ -23,11 +23,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Code, Status};
 
-use crate::load::operation::{OpResult, Operation};
+use crate::load::operation::{OpError, OpResult, Operation};
 use crate::measure::outages::LeaderTerm;
-use crate::measure::recorder::OpError;
-use crate::report::summary::Cluster;
 use crate::target::{Answered, Reads};
+use chaos_run::load_report::Cluster;
 use raft_sdk::Counters;
 use raft_sdk::internal::ConnectionChoice;
 use raft_sdk::internal::Tally;
@@ -208,7 +207,8 @@ impl Etcd {
         answer.map(tonic::Response::into_inner).map_err(|status| {
             node.discard(slot);
             let fault = fault_of(&status);
-            let strangeness = node.greeting.fault().filter(|_| !fault.kind.is_answer());
+            let strangeness =
+                node.greeting.fault().map(Fault::from).filter(|_| !fault.kind.is_answer());
             strangeness.unwrap_or(fault)
         })
     }
@@ -486,7 +486,7 @@ impl Node {
         if let Some(connection) = &*self.lock(slot) {
             return Ok(connection.channel.clone());
         }
-        let channel = channel(&self.addr, within, (&self.greeting, None), NO_PINGS).await?;
+        let channel = channel(&self.addr, within, &self.greeting, None, NO_PINGS).await?;
         let made = EtcdConnection { channel, heard: Instant::now() };
         Ok(self.lock(slot).get_or_insert(made).channel.clone())
     }

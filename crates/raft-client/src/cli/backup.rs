@@ -8,13 +8,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use raft_console::exit::Verdict;
 use raft_sdk::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKind};
 use serde_json::json;
 use tokio::time::timeout;
 
 use self::pipe::BackupPipe;
 use self::unfinished::Unfinished;
-use super::failure::{DEADLINE, REFUSED};
 use super::format::{Format, line};
 use super::{Context, Done, Failure, complain};
 
@@ -93,7 +93,11 @@ impl Backup {
             None => working.await,
             Some(within) => timeout(within, working).await.unwrap_or_else(|_elapsed| {
                 let message = "the backup was not complete in time, so there is none".to_owned();
-                Err(Failure::new(DEADLINE, message, Some("use a longer --timeout, or none")))
+                Err(Failure::new(
+                    Verdict::TimedOut,
+                    message,
+                    Some("use a longer --timeout, or none"),
+                ))
             }),
         }?;
         let shown = report.shown(context.format);
@@ -187,7 +191,7 @@ impl TransferFault {
             Self::Node(fault) => {
                 let message = format!("n{node} did not send the whole backup: {fault}");
                 let hint = "`raft-client status` shows the nodes. Then repeat the command";
-                Failure::new(REFUSED, message, Some(hint))
+                Failure::new(Verdict::Refused, message, Some(hint))
             }
             Self::File(path, error) => unwritten(&path, &error),
         }
@@ -212,7 +216,7 @@ fn unserved(error: ClientError) -> Failure {
         {
             let message = "the nodes run an older program, which cannot make backups".to_owned();
             let hint = "restart every node with the new program first, one after the other";
-            Failure::new(REFUSED, message, Some(hint))
+            Failure::new(Verdict::Refused, message, Some(hint))
         }
         _ => error.into(),
     }

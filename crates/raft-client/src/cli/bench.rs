@@ -62,7 +62,7 @@ impl BenchArguments {
             bench = preparing => bench.map_err(|error| self.blame(error))?,
             () = signals.next() => {
                 let note = Some("interrupted before the measurement began".to_owned());
-                return Ok(Done { note, code: Verdict::Interrupted.exit_code(), ..Done::default() });
+                return Ok(Done { note, code: Verdict::Interrupted, ..Done::default() });
             }
         };
         bench.open_history().map_err(|error| {
@@ -105,7 +105,7 @@ impl BenchArguments {
             complain(&failure(verdict, &summary, &after).to_string());
         }
         let verdict = verdict.max(print(data, &mut signals).await?);
-        Ok(Done { note, code: verdict.exit_code(), ..Done::default() })
+        Ok(Done { note, code: verdict, ..Done::default() })
     }
 
     /// Opens the full screen of `--tui`, which also reads the keyboard.
@@ -198,7 +198,7 @@ fn run_command(
             };
             let data =
                 if format == Format::Json { as_json(&comparison)? } else { comparison.text() };
-            Ok(Done { code: verdict.exit_code(), ..Done::with(data) })
+            Ok(Done { code: verdict, ..Done::with(data) })
         }
         BenchCommand::Explain { topic } => Ok(Done::with(explain::text(*topic))),
     }

@@ -2,11 +2,12 @@
 
 use std::ffi::OsString;
 
+use raft_console::exit::Verdict;
 use raft_sdk::CasOutcome;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, written};
-use super::{Context, Done, Failure, NOT_FOUND, bytes_of, quoted, shortened, value_of};
+use super::{Context, Done, Failure, bytes_of, quoted, shortened, value_of};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Cas {
@@ -50,6 +51,11 @@ impl Cas {
             format => written(format, "cas", &outcome.receipt, String::new(), fields),
         };
         let note = note.filter(|_| context.format != Format::Json);
-        Ok(Done { data, note, code: if swapped { 0 } else { NOT_FOUND }, ..Done::default() })
+        Ok(Done {
+            data,
+            note,
+            code: if swapped { Verdict::Done } else { Verdict::NotFound },
+            ..Done::default()
+        })
     }
 }

@@ -6,18 +6,16 @@ use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
 use raft_api::ConfigError;
-use raft_api::status_warnings::{DENIED, OVER_QUOTA, PEER_PORT};
-use raft_sdk::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
+use raft_console::exit::{self, Verdict};
+use raft_sdk::{ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, Reasons, Unknown};
 use serde_json::{Value, json};
 
-/// The error of a command.
+/// The error of a command, with the further fields of its JSON.
 #[derive(Debug)]
 pub(crate) struct Failure {
-    pub(crate) code: u8,
+    pub(crate) base: exit::Failure,
     /// The kind of the error, for programs.
     kind: &'static str,
-    message: String,
-    hint: Option<String>,
     /// Whether a write may have been done nevertheless.
     is_unknown: bool,
     /// Whether to keep this hint if the user named no cluster. Otherwise [`assumed`] replaces it.
@@ -55,39 +53,17 @@ fn assumed_in(dir: &Path) -> String {
     }
 }
 
-const INTERNAL: u8 = 1;
-pub(crate) const USAGE: u8 = 2;
-pub(crate) const NO_CLUSTER: u8 = 3;
-pub(crate) const REFUSED: u8 = 4;
-pub(crate) const DEADLINE: u8 = 124;
-
 impl Failure {
     pub(crate) fn internal(message: String) -> Self {
-        Self::new(INTERNAL, message, None)
+        Self::new(Verdict::Internal, message, None)
     }
 
-    pub(crate) fn new(code: u8, message: String, hint: Option<&str>) -> Self {
-        let kind = match code {
-            USAGE => "usage",
-            NO_CLUSTER => "no_cluster",
-            REFUSED => "refused",
-            DEADLINE => "deadline",
-            _ => "internal",
-        };
-        let hint = hint.map(str::to_owned);
-        Self {
-            code,
-            kind,
-            message,
-            hint,
-            is_unknown: false,
-            keeps_hint: false,
-            reasons: Reasons::default(),
-        }
+    pub(crate) fn new(code: Verdict, message: String, hint: Option<&str>) -> Self {
+        exit::Failure::new(code, message).maybe_hint(hint).into()
     }
 
     pub(crate) fn usage(message: String, hint: Option<&str>) -> Self {
-        Self::new(USAGE, message, hint.or(Some(MORE)))
+        Self::new(Verdict::Usage, message, hint.or(Some(MORE)))
     }
 
     /// The parser's message for people. Its advice becomes the hint in the last line.
@@ -155,10 +131,10 @@ impl Failure {
         json!({
             "schema": "raft-error/1",
             "level": "error",
-            "exit": self.code,
+            "exit": self.base.code.exit_code(),
             "kind": self.kind,
-            "message": self.message,
-            "hint": self.hint,
+            "message": self.base.error,
+            "hint": self.base.hint,
             "may_be_done": self.is_unknown,
             "nodes": self.reasons.iter().map(node).collect::<Vec<_>>(),
         })
@@ -166,20 +142,20 @@ impl Failure {
 
     /// Replaces the hint, because the user named no cluster.
     pub(crate) fn without_a_target(self) -> Self {
-        if self.code != NO_CLUSTER || self.keeps_hint {
+        if self.base.code != Verdict::NotReady || self.keeps_hint {
             return self;
         }
-        Self { hint: Some(assumed()), ..self }
+        self.advising(assumed())
     }
 
     /// Replaces the hint.
     pub(crate) fn advising(self, hint: String) -> Self {
-        Self { hint: Some(hint), ..self }
+        Self { base: self.base.hint(hint), ..self }
     }
 
     /// Replaces the hint to `--help`, which is no command of the shell.
     pub(crate) fn in_shell(self, command: &str) -> Self {
-        if self.hint.as_deref() != Some(MORE) {
+        if self.base.hint.as_deref() != Some(MORE) {
             return self;
         }
         self.advising(format!("`help {command}` explains the command"))
@@ -191,8 +167,22 @@ impl Failure {
     }
 
     /// Adds what the command was doing.
-    pub(crate) fn during(self, what: &str) -> Self {
-        Self { message: format!("{what}: {}", self.message), ..self }
+    pub(crate) fn during(mut self, what: &str) -> Self {
+        self.base.error = format!("{what}: {}", self.base.error);
+        self
+    }
+}
+
+impl From<exit::Failure> for Failure {
+    fn from(base: exit::Failure) -> Self {
+        let kind = match base.code {
+            Verdict::Usage => "usage",
+            Verdict::NotReady => "no_cluster",
+            Verdict::Refused => "refused",
+            Verdict::TimedOut => "deadline",
+            _ => "internal",
+        };
+        Self { base, kind, is_unknown: false, keeps_hint: false, reasons: Reasons::default() }
     }
 }
 
@@ -200,52 +190,53 @@ impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         let (code, hint) = match &error {
             ClientError::Failed(Failed { reasons, .. }) if reasons.conflict().is_some() => {
-                (NO_CLUSTER, SEVERAL_CLUSTERS)
+                (Verdict::NotReady, SEVERAL_CLUSTERS)
             }
             ClientError::Failed(Failed { kind, after, reasons }) => match kind {
-                FailedKind::OutOfBounds => (USAGE, LIMITS),
-                FailedKind::TooLarge | FailedKind::Invalid => (REFUSED, LIMITS),
+                FailedKind::OutOfBounds => (Verdict::Usage, LIMITS),
+                FailedKind::TooLarge | FailedKind::Invalid => (Verdict::Refused, LIMITS),
                 _ if meets_other_services(reasons) => (
-                    NO_CLUSTER,
+                    Verdict::NotReady,
                     "use the client port of the node. In a local cluster, node 1 has the peer port \
                      7001 and the client port 7101",
                 ),
-                FailedKind::NoCluster | FailedKind::NoLeader if is_hasty(*after, reasons) => {
-                    (NO_CLUSTER, "the time was too short for an answer: use a longer --timeout")
-                }
+                FailedKind::NoCluster | FailedKind::NoLeader if is_hasty(*after, reasons) => (
+                    Verdict::NotReady,
+                    "the time was too short for an answer: use a longer --timeout",
+                ),
                 FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
-                    NO_CLUSTER,
+                    Verdict::NotReady,
                     "the nodes serve a cluster with another name. If it is the right cluster, use its cluster \
                      file, or correct `cluster.name` in your file. Otherwise correct the addresses",
                 ),
                 FailedKind::NoCluster => (
-                    NO_CLUSTER,
+                    Verdict::NotReady,
                     "check that the cluster runs, and that --endpoints or --config has its addresses. \
                      If all these nodes were replaced by others, name one of those with --endpoints",
                 ),
-                FailedKind::NoLeader if name_failed_leader(reasons) => (
-                    NO_CLUSTER,
+                FailedKind::NoLeader if have_cause(reasons, FaultCause::FailedLeader) => (
+                    Verdict::NotReady,
                     "the nodes name a leader that does not answer this client. Either it has just failed, or this \
                      machine cannot reach it: other nodes forward only reads and writes. `raft-client status` shows the nodes",
                 ),
                 FailedKind::NoLeader => (
-                    NO_CLUSTER,
+                    Verdict::NotReady,
                     "a majority of the nodes must run, have their data, and reach each other. `raft-client status` \
                      shows what is missing",
                 ),
                 FailedKind::Unserved => (
-                    DEADLINE,
+                    Verdict::TimedOut,
                     "nothing was done. `raft-client status` shows the nodes, and whether a disk or the quota is full",
                 ),
-                FailedKind::Rejected => (REFUSED, hint_for_refusal(reasons)),
+                FailedKind::Rejected => (Verdict::Refused, hint_for_refusal(reasons)),
             },
             ClientError::Unknown(Unknown { session_lost: true, .. }) => (
-                DEADLINE,
+                Verdict::TimedOut,
                 "read the current value before you repeat the write: a repetition is a second write. A session \
                  expires after an hour without a write. If this one was in use, a node's clock may be wrong",
             ),
             ClientError::Unknown(_) => (
-                DEADLINE,
+                Verdict::TimedOut,
                 "read the current value before you repeat the write: a repetition is a second write. \
                  `raft-client status` shows the nodes, and whether a disk or the quota is full",
             ),
@@ -286,15 +277,16 @@ fn of_a_variable(error: &clap::Error) -> Option<String> {
     (!is_typed).then(|| format!("the value comes from the environment variable {variable}"))
 }
 
-/// Whether a node named a leader that did not serve the client.
-fn name_failed_leader(reasons: &Reasons) -> bool {
-    reasons.iter().any(|(_, fault)| fault.names_failed_leader())
+/// Whether the fault of at least one node has this cause.
+fn have_cause(reasons: &Reasons, cause: FaultCause) -> bool {
+    reasons.iter().any(|(addr, _)| reasons.cause(addr) == Some(cause))
 }
 
 /// Whether all nodes that answered serve a cluster with another name than the user's cluster.
 fn have_other_name(reasons: &Reasons) -> bool {
     let mut answers = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
-    answers.peek().is_some() && answers.all(|(_, fault)| fault.is_of_other_name())
+    answers.peek().is_some()
+        && answers.all(|(addr, _)| reasons.cause(addr) == Some(FaultCause::OtherName))
 }
 
 /// The hint if the nodes belong to different clusters.
@@ -305,36 +297,23 @@ const SEVERAL_CLUSTERS: &str = "a node that is started without --join can form i
 /// A distant or busy cluster may need longer than this to answer.
 const HASTE: Duration = Duration::from_millis(100);
 
-fn is_over_quota(reasons: &Reasons) -> bool {
-    reasons.iter().any(|(_, fault)| fault.detail.contains(OVER_QUOTA))
-}
-
 /// The hint if the server refused the request.
 fn hint_for_refusal(reasons: &Reasons) -> &'static str {
-    if is_over_quota(reasons) {
+    if have_cause(reasons, FaultCause::OverQuota) {
         "delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
-    } else if lacks_right(reasons) {
+    } else if have_cause(reasons, FaultCause::Denied) {
         "the section `access` of the cluster file lists the rights of each client"
-    } else if reasons.iter().any(|(_, fault)| fault.detail.contains(PEER_PORT)) {
+    } else if have_cause(reasons, FaultCause::PeerPort) {
         "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
-    } else if reasons.iter().any(|(_, fault)| fault.is_of_untrusted_node()) {
+    } else if have_cause(reasons, FaultCause::UntrustedNode) {
         "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the file of this \
          client must contain the authority of that certificate"
-    } else if lacks_certificate(reasons) {
+    } else if have_cause(reasons, FaultCause::Certificate) {
         "`raft-server certs NAME` creates the certificate of a client. If the client has one, copy its \
          newest version. The log of the node has the exact reason"
     } else {
         "check that client and server have the same version"
     }
-}
-
-fn lacks_right(reasons: &Reasons) -> bool {
-    reasons.iter().any(|(_, fault)| fault.detail.contains(DENIED))
-}
-
-fn lacks_certificate(reasons: &Reasons) -> bool {
-    let concerns = |word| reasons.iter().any(|(_, fault)| fault.detail.contains(word));
-    concerns("certificate") || concerns("TLS")
 }
 
 fn meets_other_services(reasons: &Reasons) -> bool {
@@ -349,8 +328,8 @@ impl From<ConfigError> for Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "error: {}", self.message)?;
-        match &self.hint {
+        write!(f, "error: {}", self.base.error)?;
+        match &self.base.hint {
             Some(hint) => write!(f, "\nhint: {hint}"),
             None => Ok(()),
         }

@@ -251,7 +251,7 @@ pub(crate) fn written(
                 format!("n{}", receipt.leader),
                 receipt.attempts.to_string(),
             ];
-            super::table::lines(["INDEX", "TERM", "LEADER", "ATTEMPTS"], [row]).into()
+            raft_console::table::table(["INDEX", "TERM", "LEADER", "ATTEMPTS"], [row]).into()
         }
     }
 }

@@ -2,11 +2,13 @@
 
 use std::ffi::OsString;
 
+use raft_console::exit::Verdict;
+use raft_console::table::table;
 use raft_sdk::Consistency;
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, receipt_json};
-use super::{Context, Done, Failure, NOT_FOUND, bytes_of, quoted, table, value_alone};
+use super::{Context, Done, Failure, bytes_of, quoted, value_alone};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Get {
@@ -25,10 +27,11 @@ impl Get {
         let outcome = context.client.get(key.clone(), consistency).await;
         let found = outcome.map_err(|error| Failure::from(error).during(&what))?;
         let at = found.receipt;
-        let code = if found.value.is_some() { 0 } else { NOT_FOUND };
+        let code = if found.value.is_some() { Verdict::Done } else { Verdict::NotFound };
         if context.format == Format::Json {
             let value = found.value.as_deref().map_or(Value::Null, bytes_json);
-            let fields = json!({ "key": bytes_json(&key), "found": code == 0, "value": value });
+            let fields =
+                json!({ "key": bytes_json(&key), "found": found.value.is_some(), "value": value });
             let data = line(&object("raft-get/1", fields, receipt_json(&at)));
             return Ok(Done { code, ..Done::with(data) });
         }
@@ -40,7 +43,7 @@ impl Get {
             Format::Raw => value.to_vec(),
             Format::Table => {
                 let row = [cell(&key), cell(&value), at.index.to_string()];
-                table::lines(["KEY", "VALUE", "INDEX"], [row]).into_bytes()
+                table(["KEY", "VALUE", "INDEX"], [row]).into_bytes()
             }
             Format::Text | Format::Json => value_alone(&value, context),
         }))

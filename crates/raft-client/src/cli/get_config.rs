@@ -1,12 +1,13 @@
 //! The command `get-config`.
 
+use raft_console::exit::Verdict;
+use raft_console::table::table;
 use raft_sdk::{Configuration, Member, MemberRole};
 use serde_json::{Value, json};
 
 use super::format::{Format, line};
 use super::set_config::member_json;
-use super::survey::{DEGRADED, outdated_word};
-use super::table::table;
+use super::survey::outdated_word;
 use super::{Context, Done, Failure};
 
 #[derive(Debug, clap::Args)]
@@ -30,7 +31,7 @@ impl GetConfig {
             Format::Json => line(&json(&configuration, outdated_by)),
             Format::Table | Format::Raw => {
                 let members = &configuration.members;
-                format!("{}\n", member_table(members, configuration.leader)).into_bytes()
+                member_table(members, configuration.leader).into_bytes()
             }
         };
         if context.format == Format::Text {
@@ -43,7 +44,7 @@ impl GetConfig {
             };
             data.extend_from_slice(more.as_bytes());
         }
-        let code = if removed { DEGRADED } else { 0 };
+        let code = if removed { Verdict::Degraded } else { Verdict::Done };
         Ok(Done { code, ..Done::with(data) })
     }
 }
@@ -51,13 +52,13 @@ impl GetConfig {
 /// The voters as the nodes of a cluster file.
 fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done, Failure> {
     if let Some(by) = outdated_by {
-        return Err(Failure::new(DEGRADED, outdated_word(by).trim_end().to_owned(), None));
+        return Err(Failure::new(Verdict::Degraded, outdated_word(by).trim_end().to_owned(), None));
     }
     if configuration.is_joint {
         let message =
             "a change of the members is in progress, which a cluster file cannot describe";
         let hint = Some("repeat the command when the change is finished");
-        return Err(Failure::new(super::failure::REFUSED, message.to_owned(), hint));
+        return Err(Failure::new(Verdict::Refused, message.to_owned(), hint));
     }
     let (voters, others): (Vec<&Member>, Vec<&Member>) =
         configuration.members.iter().partition(|member| member.role == MemberRole::Voter);
@@ -80,7 +81,7 @@ fn text(configuration: &Configuration) -> String {
     let Configuration { cluster, members, is_joint, leader, term } = configuration;
     let joint = if *is_joint { "   joint configuration" } else { "" };
     let table = member_table(members, *leader);
-    format!("{table}\ncluster {cluster}   term {term}{joint}\n")
+    format!("{table}cluster {cluster}   term {term}{joint}\n")
 }
 
 /// `outdated_by` is the removed node that reported this configuration, if no member answered.

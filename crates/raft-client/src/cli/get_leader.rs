@@ -2,13 +2,14 @@
 
 use std::time::{Duration, SystemTime};
 
+use raft_console::table::table;
 use raft_console::units::HumanDuration;
 use raft_sdk::{Client, ClientError, LeaderInfo, Options};
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 
 use super::format::{Format, line};
-use super::{Context, Done, Failure, emit, table, time_to_wait};
+use super::{Context, Done, Failure, emit, time_to_wait};
 
 /// Interval at which `--watch` asks for the leader.
 const EVERY: Duration = Duration::from_millis(100);
@@ -49,7 +50,7 @@ fn shown(leader: &LeaderInfo, format: Format) -> Vec<u8> {
         Format::Raw => format!("{addr}\n").into_bytes(),
         Format::Table => {
             let row = [format!("n{node}"), addr.clone(), term.to_string()];
-            table::lines(["NODE", "ADDRESS", "TERM"], [row]).into_bytes()
+            table(["NODE", "ADDRESS", "TERM"], [row]).into_bytes()
         }
         Format::Json => line(&json!({
             "schema": "raft-get-leader/1", "node": node, "addr": addr, "term": term,

@@ -7,20 +7,17 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use raft_api::pb::StatusResponse;
+use raft_console::exit::Verdict;
+use raft_console::table::table;
 use raft_sdk::NodeStatus;
 use raft_sdk::health::StateHashes;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::failure::NO_CLUSTER;
 use super::format::{Format, line};
-use super::survey::{DEGRADED, Survey, UNSAFE, name, with_digests};
-use super::table::table;
+use super::survey::{Survey, name, with_digests};
 use super::{Context, Done, Failure};
-
-const INCONCLUSIVE: u8 = 10;
 
 const BETWEEN_LOOKS: Duration = Duration::from_millis(20);
 
@@ -90,11 +87,12 @@ impl HashCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let client = &context.client;
         let deadline = Instant::now() + client.options().operation_timeout;
-        let (mut survey, addrs) = Survey::prepare(context).await;
+        let mut survey = Survey::prepare(context).await;
+        let addrs = survey.addrs();
         let (mut plain, mut digests) = (SeenHashes::default(), SeenHashes::default());
         let strangers = survey.strangers();
         let (seen, has_digests) = loop {
-            survey.nodes = join_all(addrs.iter().map(|addr| client.status(addr))).await;
+            survey.nodes = raft_sdk::survey::poll(client, &addrs).await;
             plain.note(&survey.nodes, &strangers);
             digests.note(&with_digests(client, &survey.nodes).await, &strangers);
             let has_digests = digests.outranks(&plain);
@@ -122,35 +120,35 @@ impl HashCommand {
         let rows = rows(&survey, seen, finding);
         let data = match context.format {
             Format::Json => line(&json(&rows, finding, &words)),
-            Format::Table | Format::Raw => (shown(rows) + "\n").into_bytes(),
-            Format::Text => format!("{}\n{words}\n", shown(rows)).into_bytes(),
+            Format::Table | Format::Raw => shown(rows).into_bytes(),
+            Format::Text => format!("{}{words}\n", shown(rows)).into_bytes(),
         };
         Ok(Done { code, ..Done::with(data) })
     }
 }
 
-fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, u8) {
+fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Verdict) {
     let answered = seen.nodes.len();
-    let if_all = |code| if answered == all { code } else { DEGRADED };
+    let if_all = |code| if answered == all { code } else { Verdict::Degraded };
     match finding {
-        HashComparison::Nobody => (format!("0/{all} up"), NO_CLUSTER),
-        HashComparison::Alone if all == 1 => ("the cluster has only one node".to_owned(), 0),
-        HashComparison::Alone => (format!("not compared: only one of {all} nodes answers"), DEGRADED),
+        HashComparison::Nobody => (format!("0/{all} up"), Verdict::NotReady),
+        HashComparison::Alone if all == 1 => ("the cluster has only one node".to_owned(), Verdict::Done),
+        HashComparison::Alone => (format!("not compared: only one of {all} nodes answers"), Verdict::Degraded),
         HashComparison::Nothing => {
-            ("not compared: no node has applied an entry yet".to_owned(), if_all(INCONCLUSIVE))
+            ("not compared: no node has applied an entry yet".to_owned(), if_all(Verdict::Inconclusive))
         }
         HashComparison::Equal { index } if answered == all => {
-            (format!("all {all} nodes applied the same entries with the same results up to index {index}"), 0)
+            (format!("all {all} nodes applied the same entries with the same results up to index {index}"), Verdict::Done)
         }
         HashComparison::Equal { index } => {
-            (format!("the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"), DEGRADED)
+            (format!("the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"), Verdict::Degraded)
         }
-        HashComparison::Differ { index } => (format!("STATES DIFFER at index {index}"), UNSAFE),
+        HashComparison::Differ { index } => (format!("STATES DIFFER at index {index}"), Verdict::Unsafe),
         HashComparison::Apart => (
             "not compared: the nodes were never at the same index when they answered. Try again with less load, \
              or with a longer --timeout"
                 .to_owned(),
-            INCONCLUSIVE,
+            Verdict::Inconclusive,
         ),
     }
 }

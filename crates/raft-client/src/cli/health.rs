@@ -1,10 +1,10 @@
 //! The command `health`.
 
+use raft_console::table::table;
 use serde_json::{Value, json};
 
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Survey, name};
-use super::table::table;
 use super::terminal::Terminal;
 use super::{Context, Done, Failure};
 
@@ -18,7 +18,7 @@ impl HealthCommand {
         let data = match context.format {
             Format::Json => line(&json(&survey, &verdict)),
             Format::Raw => format!("{}\n", verdict.health.name()).into_bytes(),
-            Format::Table => (nodes(&survey, &verdict) + "\n").into_bytes(),
+            Format::Table => nodes(&survey, &verdict).into_bytes(),
             Format::Text => text(&survey, &verdict).into_bytes(),
         };
         Ok(Done { code: verdict.health.code(), ..Done::with(data) })

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use raft_console::numbers::binary_size;
+use raft_console::table::table;
 use raft_sdk::{Client, NodeMemory, NodeStatus};
 use serde_json::{Value, json};
 
 use super::format::{Format, line};
 use super::survey::{Survey, name};
-use super::table::table;
 use super::{Context, Done, Failure};
 
 /// The used part of the quota, in percent, from which on `status` mentions it.
@@ -107,7 +107,7 @@ fn percent(part: u64, whole: u64) -> u64 {
 
 /// Shows the parts of the memory of each node.
 pub(super) async fn run(context: &Context) -> Result<Done, Failure> {
-    let (mut survey, _) = Survey::prepare(context).await;
+    let mut survey = Survey::prepare(context).await;
     survey.sort();
     let data = match context.format {
         Format::Json => {
@@ -123,7 +123,7 @@ pub(super) async fn run(context: &Context) -> Result<Done, Failure> {
         }
         Format::Table | Format::Raw | Format::Text => {
             let rows = survey.nodes.iter().map(|node| survey.memory.row(&survey, node));
-            (table(COLUMNS, rows) + "\n").into_bytes()
+            table(COLUMNS, rows).into_bytes()
         }
     };
     Ok(Done { code: survey.verdict().health.code(), ..Done::with(data) })

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use raft_console::exit::Verdict;
 use raft_console::queued_writer::QueuedWriter;
 use serde_json::json;
 
@@ -18,7 +19,7 @@ pub(crate) struct Done {
     pub(crate) data: Vec<u8>,
     /// A message for standard error.
     pub(crate) note: Option<String>,
-    pub(crate) code: u8,
+    pub(crate) code: Verdict,
     /// Whether the command may have changed data, members or the leader.
     pub(crate) may_have_changed: bool,
 }
@@ -108,7 +109,7 @@ pub(crate) fn say(format: Format, level: &str, line: &str) {
 }
 
 /// Prints the result of a command, and waits briefly until it has been read. Returns the exit code.
-pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
+pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> Verdict {
     let written = outcome.and_then(|done| match emit(&done.data) {
         Err(failure) if done.may_have_changed => Err(failure.after_a_change()),
         written => written.map(|_is_open| done),
@@ -125,7 +126,7 @@ pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
                 Format::Json => complain(&failure.json().to_string()),
                 Format::Text | Format::Table | Format::Raw => complain(&failure.to_string()),
             }
-            failure.code
+            failure.base.code
         }
     };
     Stderr::finish();

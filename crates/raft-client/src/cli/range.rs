@@ -3,11 +3,12 @@
 use std::ffi::OsString;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
+use raft_console::table::table;
 use raft_sdk::Consistency;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, cell};
-use super::{Context, Done, Failure, bytes_of, emit, table};
+use super::{Context, Done, Failure, bytes_of, emit};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Range {
@@ -108,9 +109,7 @@ impl Printer {
 
     fn end(&mut self, complete: bool) -> Vec<u8> {
         match self.format {
-            Format::Table => {
-                table::lines(["KEY", "VALUE"], std::mem::take(&mut self.rows)).into_bytes()
-            }
+            Format::Table => table(["KEY", "VALUE"], std::mem::take(&mut self.rows)).into_bytes(),
             Format::Json => {
                 let head = if self.is_first { HEAD } else { "" };
                 format!("{head}],\"complete\":{complete}}}\n").into_bytes()

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use clap::ArgGroup;
 use raft_api::cluster::NodeConfig;
-use raft_api::{ClusterConfig, ConfigError, NodeId};
+use raft_api::{ClusterSpec, ConfigError, NodeId};
+use raft_console::exit::Verdict;
 use raft_sdk::{
     ChangeError, Client, ClientError, Configuration, Difference, Edit, Failed, FaultKind, Member,
     MemberRole, MembershipChange, Refused, Safeguards, edited,
@@ -17,7 +18,6 @@ use raft_sdk::{
 use tokio::time::Instant;
 
 use super::address::{Contact, Newcomer, node_id};
-use super::failure::DEADLINE;
 use super::format::Format;
 use super::target::ClusterTarget;
 use super::{Context, Done, Failure, emit, say};
@@ -32,7 +32,7 @@ pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
 /// If all nodes refuse the connection for this time, the command prints a warning.
 const REFUSED_MAX: Duration = Duration::from_secs(5);
 
-const REFUSED: &str =
+const WOULD_BE_REFUSED: &str =
     "warning: all nodes refuse the connection. The command waits for them, up to a minute";
 
 /// If the leader has removed itself, the other members get this much time to elect a new leader.
@@ -178,7 +178,7 @@ impl SetConfig {
         target: &ClusterTarget,
     ) -> Result<MembershipChange, Failure> {
         let members = match &self.file {
-            Some(file) => members_of(&ClusterConfig::load(file)?, &base)?,
+            Some(file) => members_of(&ClusterSpec::load(file)?, &base)?,
             None => {
                 edited(&base, &self.edits(&base, target)?).map_err(|error| senseless(&error))?
             }
@@ -222,7 +222,7 @@ async fn base(
     match client.settled_configuration(REFUSED_MAX).await {
         Err(error) => {
             if is_refused_by_all(&error) {
-                say(format, "warning", REFUSED);
+                say(format, "warning", WOULD_BE_REFUSED);
             }
             client.settled_configuration(TIMEOUT.saturating_sub(REFUSED_MAX)).await
         }
@@ -287,12 +287,12 @@ async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<
     client.wait_until_applied(members, left).await.map_err(|lagging| {
         let message = format!("the members are changed, but {lagging}");
         let hint = "`raft-client status` shows their progress";
-        Failure::new(DEADLINE, message, Some(hint)).because(lagging.reasons)
+        Failure::new(Verdict::TimedOut, message, Some(hint)).because(lagging.reasons)
     })
 }
 
 /// The nodes of a cluster file, as voters.
-fn members_of(file: &ClusterConfig, base: &Configuration) -> Result<Vec<Member>, Failure> {
+fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, Failure> {
     // If a file names no cluster, its name is `default`.
     if file.name != base.cluster && file.name != "default" {
         let path = file.path.display();
@@ -316,16 +316,15 @@ fn members_of(file: &ClusterConfig, base: &Configuration) -> Result<Vec<Member>,
 impl ClusterTarget {
     /// The addresses of a new node in the cluster file.
     fn contact(&self, id: u64) -> Result<Contact, Failure> {
-        let Some(path) = self.located()? else {
+        let Some(config) = self.located()? else {
             let message = format!("the address of n{id} is unknown: there is no cluster.yaml");
             let hint = format!("write --add {id}=HOST:PORT, with the peer port of n{id}");
             return Err(Failure::usage(message, Some(&hint)));
         };
-        let config = ClusterConfig::load(&path)?;
         let node = match config.node(NodeId(id)) {
             Some(node) => node.clone(),
             None => config.newcomer(NodeId(id), None).map_err(|error| {
-                let path = path.display();
+                let path = config.path.display();
                 let why = format!("--add {id}: n{id} is not in {path}, and {}", error.reason());
                 Failure::usage(
                     why,
@@ -339,17 +338,16 @@ impl ClusterTarget {
 
     /// The file that contains the nodes' addresses: the file by which the client found the cluster,
     /// or else the usual file.
-    fn located(&self) -> Result<Option<PathBuf>, ConfigError> {
-        match &self.source {
-            Some(source) => Ok(Some(source.clone())),
-            None => ClusterConfig::locate(self.file.as_deref()),
+    fn located(&self) -> Result<Option<ClusterSpec>, ConfigError> {
+        if self.spec.is_some() {
+            return Ok(self.spec.clone());
         }
+        ClusterSpec::locate(self.file.as_deref())?.map(|path| ClusterSpec::load(&path)).transpose()
     }
 
     /// Completes a peer address with the node's other addresses from the cluster file.
     fn completed(&self, id: u64, contact: &Contact) -> Contact {
-        let file = self.located().ok().flatten();
-        let config = file.and_then(|path| ClusterConfig::load(&path).ok());
+        let config = self.located().ok().flatten();
         let node = config.as_ref().and_then(|config| config.node(NodeId(id)));
         match node.filter(|node| contact.is_derived && node.peer == contact.peer) {
             Some(node) => {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser};
+use raft_console::exit::Verdict;
 use rustyline::completion::Completer;
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
@@ -20,8 +21,6 @@ use super::{Command, Context, Done, Failure, emit, finish};
 
 /// Number of lines that the history keeps.
 const HISTORY_MAX: usize = 1000;
-
-const INTERRUPTED: u8 = 130;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -57,7 +56,7 @@ impl ShellCommand {
         let is_interactive = io::stdin().is_terminal();
         let history = if is_interactive { self.history.or_else(usual_history) } else { None };
         let mut editor = editor(history.as_deref())?;
-        let mut code = 0;
+        let mut code = Verdict::Done;
         loop {
             let (back, line) = read(editor).await?;
             editor = back;
@@ -91,7 +90,7 @@ impl ShellCommand {
         if let Some(path) = history {
             keep(&mut editor, &path);
         }
-        Ok(Done { code: if is_interactive { 0 } else { code }, ..Done::default() })
+        Ok(Done { code: if is_interactive { Verdict::Done } else { code }, ..Done::default() })
     }
 }
 
@@ -133,7 +132,7 @@ async fn read(
 }
 
 /// Executes a line. Returns the exit code that the command would have.
-async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
+async fn execute(words: &[String], context: &Context) -> Result<Verdict, Failure> {
     let mut line = parser();
     let parsed = line.try_get_matches_from_mut(words).and_then(|matches| {
         let line = ShellLine::from_arg_matches(&matches)?;
@@ -151,7 +150,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         }
         Err(help) => {
             emit(help.to_string().as_bytes())?;
-            return Ok(0);
+            return Ok(Verdict::Done);
         }
     };
     let format = match chosen {
@@ -184,7 +183,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         _ = interrupts.recv() => {
             let doubt = if writes { ": the change may have been done" } else { "" };
             let note = Some(format!("interrupted{doubt}"));
-            Ok(finish(Ok(Done { note, code: INTERRUPTED, ..Done::default() }), format))
+            Ok(finish(Ok(Done { note, code: Verdict::Interrupted, ..Done::default() }), format))
         }
     }
 }

@@ -9,6 +9,7 @@ use hdrhistogram::Histogram;
 use hdrhistogram::serialization::Deserializer;
 use raft_api::pb::{Role, Stage, StatusResponse};
 use raft_console::numbers::tenths_of_micros;
+use raft_console::table::table;
 use raft_sdk::{Client, NodeStatus};
 use serde_json::{Value, json};
 use tokio::time::sleep;
@@ -16,7 +17,6 @@ use tokio::time::sleep;
 use super::format::{Format, line};
 use super::status::role;
 use super::survey::{Survey, name};
-use super::table::table;
 use super::{Context, Done, Failure};
 
 /// Number of empty requests. Their median is the round-trip time.
@@ -45,7 +45,8 @@ struct StageMedians {
 }
 
 pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Failure> {
-    let (mut survey, addrs) = Survey::prepare(context).await;
+    let mut survey = Survey::prepare(context).await;
+    let addrs = survey.addrs();
     let client = &context.client;
     let look = async || join_all(addrs.iter().map(|addr| client.status_with_stages(addr))).await;
     survey.earlier = look().await;
@@ -64,7 +65,7 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
     let way = way(client, &all).await;
     let data = match context.format {
         Format::Json => line(&json(&all, way.as_ref(), window)),
-        Format::Table | Format::Raw => (rows(&all) + "\n").into_bytes(),
+        Format::Table | Format::Raw => rows(&all).into_bytes(),
         Format::Text => text(&all, way.as_ref()).into_bytes(),
     };
     Ok(Done { code: survey.verdict().health.code(), ..Done::with(data) })
@@ -134,7 +135,7 @@ impl StageMedians {
 fn text(all: &[Measured], way: Option<&StageMedians>) -> String {
     let rows = rows(all);
     let Some(way) = way else {
-        return format!("{rows}\nno leader executed a write in this time\n");
+        return format!("{rows}no leader executed a write in this time\n");
     };
     let (leading, following): (Vec<&Measured>, Vec<&Measured>) =
         all.iter().partition(|it| it.id == Some(way.leader));
@@ -149,7 +150,7 @@ fn text(all: &[Measured], way: Option<&StageMedians>) -> String {
         .filter_map(|it| Some(format!("{} {}", name(it.id), tenths_of_micros(it.median(FOLLOW)?))))
         .collect();
     format!(
-        "{rows}\nmedians of a write at {} in \u{b5}s: network and client {}{} = {}\n\
+        "{rows}medians of a write at {} in \u{b5}s: network and client {}{} = {}\n\
          commit includes, at the same time: {} of the leader {}; {FOLLOW} {}, and the network time\n",
         name(Some(way.leader)),
         tenths_of_micros(way.wire),

@@ -104,7 +104,12 @@ fn shown(
     terminal: Option<Terminal>,
     leaderless: Option<Duration>,
 ) -> Vec<u8> {
-    let nodes: Vec<_> = survey.nodes.iter().map(|node| (survey.id(node), node)).collect();
+    let row = |node| nodes::NodeRow {
+        id: survey.id(node),
+        node,
+        is_untrusted: survey.is_untrusted(node),
+    };
+    let nodes: Vec<_> = survey.nodes.iter().map(row).collect();
     let remarks = remarks(survey, verdict);
     let text = match (format, terminal) {
         (Format::Json, _) => return line(&json(survey, verdict)),

@@ -11,32 +11,23 @@ mod rows;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use futures_util::future::join_all;
 use raft_api::pb::{self, StatusResponse};
-use raft_sdk::{NodeStatus, health};
-use tokio::time::{Instant, sleep, timeout};
+use raft_sdk::{Client, NodeStatus, survey};
+use tokio::time::{Instant, timeout};
 
 use super::memory::Memory;
 use super::{ClusterTarget, Context};
 
 pub(super) use digests::with_digests;
 use rows::Identities;
-pub(super) use verdict::{ClusterVerdict, DEGRADED, Health, UNSAFE};
-
-/// Time limit for reading the members' addresses from the cluster.
-const LEARNING: Duration = Duration::from_millis(500);
-
-/// The client asks for the status at most this many times. Two answers distinguish a busy node from
-/// a node that makes no progress, if the leader has committed an entry.
-const LOOKS_MAX: usize = 5;
-
-/// In this time, a busy node makes progress.
-const BETWEEN_LOOKS: Duration = Duration::from_millis(300);
+pub(super) use verdict::{ClusterVerdict, Health};
 
 /// The latest status of all nodes, and the status before.
 pub(super) struct Survey {
+    client: Client,
     /// Sorted by node id. Nodes without a known id come last.
     pub(super) nodes: Vec<NodeStatus>,
     pub(super) earlier: Vec<NodeStatus>,
@@ -64,24 +55,9 @@ pub(super) struct Survey {
 impl Survey {
     pub(super) async fn take(context: &Context) -> Self {
         let began = Instant::now();
-        let (mut survey, addrs) = Self::prepare(context).await;
-        let client = &context.client;
-        let look = async || join_all(addrs.iter().map(|addr| client.status(addr))).await;
-        survey.earlier = survey.nodes.clone();
+        let (mut survey, client) = (Self::prepare(context).await, &context.client);
         let deadline = began + client.options().operation_timeout;
-        for _ in 1..LOOKS_MAX {
-            let reports = answers(&survey.nodes);
-            let took = survey.nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
-            if !health::is_uneven(&reports) || deadline < Instant::now() + BETWEEN_LOOKS + took {
-                break;
-            }
-            let enough = health::leader(&reports).is_some_and(|leader| leader.commit_index > 0);
-            sleep(BETWEEN_LOOKS).await;
-            survey.earlier = std::mem::replace(&mut survey.nodes, look().await);
-            if enough {
-                break;
-            }
-        }
+        survey.earlier = survey::poll_again(client, &mut survey.nodes, deadline).await;
         survey.digests = with_digests(client, &survey.nodes).await;
         let upgrade = [levels::pending_upgrade(&survey), levels::shared_sessions(&survey)];
         survey.notes.extend(upgrade.into_iter().flatten());
@@ -95,14 +71,12 @@ impl Survey {
         self.nodes.sort_by_key(|node| id_of(node, ids).unwrap_or(u64::MAX));
     }
 
-    /// Asks all nodes for the first time. Returns the addresses at which the client should ask them
-    /// again.
-    pub(super) async fn prepare(context: &Context) -> (Self, Vec<String>) {
+    /// Asks all nodes for the first time.
+    pub(super) async fn prepare(context: &Context) -> Self {
         let Context { target, client, .. } = context;
         let mut ids: BTreeMap<String, u64> =
             target.nodes.iter().filter_map(|(id, addr)| Some((addr.clone(), (*id)?))).collect();
-        let learning = LEARNING.min(client.options().operation_timeout / 2);
-        let learnt = client.get_configuration_within(learning).await.unwrap_or_default();
+        let learnt = survey::members(client).await;
         // A removed node names former members. The client uses them only if no other node answers.
         let (members, outdated) = (learnt.members, learnt.removed);
         let is_stranger = |id: u64| {
@@ -131,13 +105,16 @@ impl Survey {
         let differences = if outdated { Vec::new() } else { target.differences(&member_ids) };
         let others = others.into_iter().map(|(_, addr)| addr).filter(|addr| !addrs.contains(addr));
         let (mut nodes, others) = tokio::join!(
-            join_all(addrs.iter().map(|addr| client.status(addr))),
-            join_all(others.map(|addr| timeout(learning, client.status(addr)))),
+            survey::poll(client, &addrs),
+            join_all(
+                others.map(|addr| timeout(survey::optional_timeout(client), client.status(addr)))
+            ),
         );
         let members_at = nodes.len();
         nodes.extend(others.into_iter().flatten().filter(follows_somebody));
         let (identities, memory) =
-            tokio::join!(Identities::of(client, &nodes), Memory::of(client, &nodes));
+            tokio::join!(survey::identities(client, &nodes), Memory::of(client, &nodes));
+        let identities = Identities(identities);
         let others = nodes.split_off(members_at);
         let is_split_off = |node: &NodeStatus| identities.is_of_namesake(node, &nodes);
         let others: Vec<NodeStatus> = others.into_iter().filter(is_split_off).collect();
@@ -150,8 +127,8 @@ impl Survey {
         remarks.extend(identities.expiring(&nodes, target.certificate.as_ref()));
         remarks.extend(memory.note());
         remarks.extend(clocks::note(identities.clocks(&nodes), SystemTime::now()));
-        let addrs = nodes.iter().map(|node| node.addr.clone()).collect();
-        let survey = Self {
+        Self {
+            client: client.clone(),
             nodes,
             earlier: Vec::new(),
             digests: Vec::new(),
@@ -163,8 +140,7 @@ impl Survey {
             memory,
             notes: remarks,
             outdated_by: outdated.then_some(learnt.node_id),
-        };
-        (survey, addrs)
+        }
     }
 
     /// The addresses of nodes outside the largest cluster. Their states cannot be compared.
@@ -180,6 +156,16 @@ impl Survey {
         Some(identity.cluster_id).filter(|&id| id != 0)
     }
 
+    /// The addresses of the nodes.
+    pub(super) fn addrs(&self) -> Vec<String> {
+        self.nodes.iter().map(|node| node.addr.clone()).collect()
+    }
+
+    /// Whether this client refuses the certificate of the node.
+    pub(super) fn is_untrusted(&self, node: &NodeStatus) -> bool {
+        self.client.distrusts(&node.addr)
+    }
+
     /// A node's id, if possible from its own report.
     pub(super) fn id(&self, node: &NodeStatus) -> Option<u64> {
         id_of(node, &self.ids)
@@ -192,7 +178,7 @@ impl Survey {
     }
 
     pub(super) fn reports(&self) -> Vec<&StatusResponse> {
-        answers(&self.nodes)
+        survey::reports(&self.nodes)
     }
 
     pub(super) fn verdict(&self) -> ClusterVerdict {
@@ -215,10 +201,6 @@ fn follows_somebody(node: &NodeStatus) -> bool {
 /// The name of a node in tables.
 pub(super) fn name(id: Option<u64>) -> String {
     id.map_or_else(|| "-".to_owned(), |id| format!("n{id}"))
-}
-
-fn answers(nodes: &[NodeStatus]) -> Vec<&StatusResponse> {
-    nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect()
 }
 
 /// The remark about members that only a removed node has named.

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_api::address;
-use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::discovery::{self, Found};
+use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_api::discovery::{self, Discovered};
 use raft_sdk::{CertificateError, Client, ClientCertificate, Options, Tracer};
 
 use super::failure::Failure;
@@ -27,6 +27,8 @@ pub(crate) struct ClusterTarget {
     pub(crate) file: Option<PathBuf>,
     /// The cluster file that contains the nodes, if they come from a file.
     pub(super) source: Option<PathBuf>,
+    /// The content of `source`, or else of `file` if it is readable. A pipe can be read only once.
+    pub(super) spec: Option<ClusterSpec>,
     /// The cluster's name, if the nodes come from a cluster file.
     pub(crate) cluster: Option<String>,
     /// The event log of this cluster's chaos run, if the nodes come from a cluster file.
@@ -60,36 +62,27 @@ impl ClusterTarget {
             let hint = "write client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
             return Err(Failure::usage(format!("{origin}: {why}"), Some(hint)));
         }
+        let unnamed = |addrs: Vec<String>, spec| Self {
+            nodes: addrs.into_iter().map(|addr| (None, addr)).collect(),
+            is_assumed: false,
+            spec,
+            file: file.clone(),
+            source: None,
+            cluster: None,
+            events: None,
+            tracer: None,
+            certificate: None,
+        };
         if !endpoints.is_empty() {
-            let nodes = endpoints.into_iter().map(|endpoint| (None, endpoint)).collect();
-            return Ok(Self {
-                nodes,
-                is_assumed: false,
-                file,
-                source: None,
-                cluster: None,
-                events: None,
-                tracer: None,
-                certificate: None,
-            });
+            return Ok(unnamed(endpoints, config.and_then(|file| ClusterSpec::load(file).ok())));
         }
         let config = match discovery::find(config)? {
-            Found::One(config) => *config,
-            Found::Nothing => {
-                let nodes =
-                    DEFAULT_ENDPOINTS.iter().map(|addr| (None, (*addr).to_owned())).collect();
-                return Ok(Self {
-                    nodes,
-                    is_assumed: true,
-                    file,
-                    source: None,
-                    cluster: None,
-                    events: None,
-                    tracer: None,
-                    certificate: None,
-                });
+            Discovered::One(config) => *config,
+            Discovered::Nothing => {
+                let addrs = DEFAULT_ENDPOINTS.map(str::to_owned).into();
+                return Ok(Self { is_assumed: true, ..unnamed(addrs, None) });
             }
-            Found::Several(configs) => {
+            Discovered::Several(configs) => {
                 let files: Vec<String> =
                     configs.iter().map(|config| config.path.display().to_string()).collect();
                 let what = format!("{} clusters run in this directory", files.len());
@@ -100,12 +93,13 @@ impl ClusterTarget {
         let nodes = config.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
         let nodes = nodes.collect();
         let events = Some(discovery::home(&config).join("events.jsonl"));
-        let cluster = Some(config.name);
+        let cluster = Some(config.name.clone());
         Ok(Self {
             nodes,
             is_assumed: false,
             file,
-            source: Some(config.path),
+            source: Some(config.path.clone()),
+            spec: Some(config),
             cluster,
             events,
             tracer: None,
@@ -160,14 +154,7 @@ impl ClusterTarget {
         &self,
         named: Option<&Path>,
     ) -> Result<Option<ClientCertificate>, Failure> {
-        let mode = match (&self.source, &self.file) {
-            (Some(source), _) => ClusterConfig::load(source)?.tls()?,
-            // The nodes come from elsewhere, so the file may be missing.
-            (None, Some(file)) => {
-                ClusterConfig::load(file).and_then(|config| config.tls()).unwrap_or_default()
-            }
-            (None, None) => TlsMode::Unset,
-        };
+        let mode = self.spec.as_ref().map(|spec| spec.tls.clone()).unwrap_or_default();
         let in_environment = std::env::var_os(CERTIFICATE).filter(|value| !value.is_empty());
         let (path, is_optional) = match (named, mode) {
             (Some(path), TlsMode::On(files)) => (path.to_owned(), files.optional),

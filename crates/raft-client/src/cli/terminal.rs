@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::os::fd::AsFd;
 
 use raft_console::fold::fold;
-use rustix::termios::tcgetwinsize;
+use raft_console::width::terminal_columns;
 
 /// Width of a terminal that does not report its size.
 const COLUMNS: usize = 80;
@@ -28,10 +28,10 @@ impl Terminal {
         if !stream.is_terminal() {
             return None;
         }
-        let columns = tcgetwinsize(stream).map_or(0, |size| usize::from(size.ws_col));
+        let columns = terminal_columns(stream).unwrap_or(COLUMNS);
         let is_plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
             || std::env::var_os("TERM").is_some_and(|name| name == "dumb");
-        Some(Self { columns: if columns == 0 { COLUMNS } else { columns }, has_colours: !is_plain })
+        Some(Self { columns, has_colours: !is_plain })
     }
 
     /// Colours a text that is at most one line long.

@@ -1,11 +1,11 @@
 //! The command `transfer-leader`.
 
+use raft_console::exit::Verdict;
 use raft_console::numbers::{micros, tenths_of_millis};
 use raft_sdk::{Client, LeaderInfo, TransferError};
 use serde_json::json;
 
 use super::address::node_id;
-use super::failure::REFUSED;
 use super::format::{Format, line};
 use super::{Context, Done, Failure};
 
@@ -70,7 +70,7 @@ impl TransferLeader {
             && configuration.member(to).is_none()
         {
             let hint = "`raft-client get-config` shows the members";
-            return Failure::new(REFUSED, format!("n{to} is not a member"), Some(hint));
+            return Failure::new(Verdict::Refused, format!("n{to} is not a member"), Some(hint));
         }
         failed(error)
     }
@@ -79,12 +79,12 @@ impl TransferLeader {
 fn failed(error: TransferError) -> Failure {
     match error {
         TransferError::Refused { by, message } => Failure::new(
-            REFUSED,
+            Verdict::Refused,
             format!("n{} is still the leader: {message}", by.node),
             Some("`raft-client status` shows the state of each node"),
         ),
         TransferError::Elsewhere { leader } => Failure::new(
-            REFUSED,
+            Verdict::Refused,
             format!("the leader transferred its leadership, but n{} was elected", leader.node),
             Some("try again"),
         ),

@@ -1,10 +1,10 @@
 //! `upgrade`
 
 use futures_util::future::join_all;
+use raft_console::exit::Verdict;
 use raft_sdk::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
 use serde_json::json;
 
-use super::failure::{DEADLINE, REFUSED};
 use super::format::{Format, line};
 use super::{Context, Done, Failure};
 
@@ -68,17 +68,17 @@ async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Resu
 fn failed(error: UpgradeError) -> Failure {
     match error {
         UpgradeError::Refused { message } => Failure::new(
-            REFUSED,
+            Verdict::Refused,
             format!("not all members run the new program: {message}"),
             Some("start these nodes with the new program, or remove them, and repeat the command"),
         ),
         UpgradeError::OldLeader { .. } => Failure::new(
-            REFUSED,
+            Verdict::Refused,
             error.to_string(),
             Some("restart every node with the new program first, one after the other"),
         ),
         UpgradeError::Client(ClientError::Unknown(unknown)) => Failure::new(
-            DEADLINE,
+            Verdict::TimedOut,
             "the leader did not answer in time, so it is unknown whether the cluster was upgraded"
                 .to_owned(),
             Some("repeat the command. If the cluster is upgraded already, it changes nothing"),

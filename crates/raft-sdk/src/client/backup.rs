@@ -6,11 +6,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_api::reason::Reason;
 use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::{Client, ReadFrom};
 use crate::attempt::{AttemptError, fault_at, judge};
+use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
@@ -108,7 +110,7 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     loop {
         let part = stream.part().await?;
         if let Some(header) = part.header {
-            let receipt = judge(header)?;
+            let receipt = judge(header, Reason::Other)?;
             (stream.node, stream.index, stream.bytes) = (receipt.node, receipt.index, part.size);
             return Ok(stream);
         }
@@ -162,12 +164,14 @@ impl BackupStream {
         Ok(None)
     }
 
-    async fn part(&mut self) -> Result<pb::BackupResponse, Fault> {
+    async fn part(&mut self) -> Result<pb::BackupResponse, NodeFault> {
         match timeout(PART_MAX, self.parts.message()).await {
             Ok(Ok(Some(part))) => Ok(part),
-            Ok(Ok(None)) => Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete")),
+            Ok(Ok(None)) => {
+                Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete").into())
+            }
             Ok(Err(status)) => Err(fault_at(&self.link, &status)),
-            Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "")),
+            Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "").into()),
         }
     }
 }

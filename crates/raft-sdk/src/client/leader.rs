@@ -147,7 +147,7 @@ impl Client {
             Ok(reply) => (None, reply.receipt.term, reply.receipt.leader),
             Err(error) => {
                 let leader = error.hint.as_ref().map_or(0, |(node, _)| *node);
-                (Some(&error.fault), error.term, leader)
+                (Some(&*error.fault), error.term, leader)
             }
         };
         observer.tell(&Attempt {

@@ -41,7 +41,9 @@ impl Client {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
             let answer = cluster.get_memory(pb::GetMemoryRequest {}).await;
-            answer.map(|it| it.into_inner().into()).map_err(|status| fault_at(&link, &status))
+            answer
+                .map(|it| it.into_inner().into())
+                .map_err(|status| fault_at(&link, &status).into())
         };
         let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
         timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)

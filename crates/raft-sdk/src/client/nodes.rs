@@ -1,5 +1,6 @@
 //! Asks nodes about themselves and about the cluster.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
@@ -72,6 +73,12 @@ impl Client {
         status_of(&self.0.directory.link(addr), within, request).await
     }
 
+    /// Whether the client refused the certificate of the last node at this address. Internal.
+    #[doc(hidden)]
+    pub fn distrusts(&self, addr: &str) -> bool {
+        self.0.directory.link(addr).is_untrusted.load(Ordering::Relaxed)
+    }
+
     /// The identity of the node at this address: its process and its cluster.
     pub async fn identity(&self, addr: &str) -> Result<NodeIdentity, Fault> {
         let link = self.0.directory.link(addr);
@@ -88,7 +95,7 @@ impl Client {
     /// Measures the round-trip time of a request to the node at this address. The request is an
     /// invalid write, which the node refuses immediately.
     pub async fn knock(&self, addr: &str) -> Result<Duration, Fault> {
-        knock(&self.0.directory.link(addr), self.0.options.attempt_timeout).await
+        Ok(knock(&self.0.directory.link(addr), self.0.options.attempt_timeout).await?)
     }
 
     /// Sends the cheapest request to the leader or its relay. `None` if the client knows neither. Internal.
@@ -96,7 +103,12 @@ impl Client {
     pub async fn ping_leader(&self) -> Option<Result<(), Fault>> {
         let leader = self.0.directory.route()?;
         let ask = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
-        Some(ask_node(&leader.link, self.0.options.attempt_timeout, ask).await.map(drop))
+        Some(
+            ask_node(&leader.link, self.0.options.attempt_timeout, ask)
+                .await
+                .map(drop)
+                .map_err(Fault::from),
+        )
     }
 
     /// The status of all known nodes, in the order in which the client found them. When the client
@@ -130,6 +142,6 @@ impl Client {
 async fn status_of(link: &Link, within: Duration, request: pb::StatusRequest) -> NodeStatus {
     let started = Instant::now();
     let call = async |mut api: Api| api.status(request).await;
-    let status = ask_node(link, within, call).await;
+    let status = ask_node(link, within, call).await.map_err(Fault::from);
     NodeStatus { addr: link.addr().to_string(), status, round_trip: started.elapsed() }
 }

@@ -15,6 +15,7 @@ use tonic::{Response, Status};
 
 use super::{Directory, Leader, STRAGGLERS};
 use crate::attempt::ask_whom;
+use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign};
 use crate::link::Link;
@@ -22,7 +23,7 @@ use crate::trace::Told;
 use crate::{Fault, FaultKind, Reasons};
 
 /// A node's answer and identity.
-type NodeAnswer<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), Fault>);
+type NodeAnswer<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), NodeFault>);
 
 /// A leader, and the identity of the node that named it.
 type LeaderCandidate = (Leader, Arc<NodeIdentity>);
@@ -219,7 +220,7 @@ impl Directory {
             let (answer, identity) = ask_whom(&link, within, call).await?;
             let found = cluster(&answer);
             if let Some(meant) = self.meant().filter(|meant| !found.is_empty() && meant != found) {
-                return Err(Fault::of_other_name(found, &meant));
+                return Err(NodeFault::of_other_name(found, &meant));
             }
             // The client may have chosen its cluster after it connected to this node.
             if self.binding.is_chosen() {
@@ -266,7 +267,7 @@ impl Search<'_> {
         let has_failed = suspect
             .is_some_and(|(addr, term)| **addr == *answer.leader_addr && answer.term <= *term);
         if !own_word && has_failed {
-            self.reasons.add(link.addr(), Fault::of_failed_leader(answer.leader_id));
+            self.reasons.add(link.addr(), NodeFault::of_failed_leader(answer.leader_id, ""));
             self.relays.push((Leader::behind(link, answer), identity));
             return;
         }
@@ -334,7 +335,7 @@ impl Search<'_> {
         }
         for link in self.directory.links() {
             let silent = Fault::new(FaultKind::TimedOut, "");
-            self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(silent);
+            self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(silent.into());
         }
         if choice == ClusterChoice::Open {
             return Err(self.reasons);

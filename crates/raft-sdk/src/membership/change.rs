@@ -16,9 +16,10 @@ use tokio::time::Instant;
 use super::plan::{self, PlanError};
 use super::{Configuration, Difference, Member, MemberRole, differences, member_to_wire};
 use crate::attempt::Ask;
+use crate::cause::NodeFault;
 use crate::link::Link;
 use crate::retry::RetryState;
-use crate::{Client, ClientError, FailedKind, Fault, Reasons};
+use crate::{Client, ClientError, FailedKind, Reasons};
 
 /// Time that remains after the last attempt, in which the client reads the configuration that was
 /// reached.
@@ -337,7 +338,7 @@ impl RunningChange<'_> {
         Ok(false)
     }
 
-    fn note(&mut self, link: &Link, fault: &Fault) {
+    fn note(&mut self, link: &Link, fault: &NodeFault) {
         self.client.tally().fault(fault.kind);
         self.tries.reasons.add(link.addr(), fault.clone());
     }

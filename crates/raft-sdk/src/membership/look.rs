@@ -62,7 +62,7 @@ impl Client {
                 Ok(answer) if answer.leader_id == answer.node_id => {
                     return Ok(answer.into());
                 }
-                Ok(_) => Fault::new(FaultKind::NotLeader, ""),
+                Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
                 Err(fault) => fault,
             };
             let kind = fault.kind;
@@ -117,7 +117,7 @@ impl Client {
             let call = async |mut api: Api| api.status(pb::StatusRequest::default()).await;
             let fault = match ask_node(&leader.link, within, call).await {
                 Ok(status) if status.role() == pb::Role::Leader => return Ok(status.commit_index),
-                Ok(_) => Fault::new(FaultKind::NotLeader, ""),
+                Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
                 Err(fault) => fault,
             };
             tries.blame(leader.link.addr(), fault);

@@ -13,7 +13,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig, TlsFiles, TlsMode};
 use raft_core::NodeId;
 
 use super::{Failure, emit};
-use crate::certificates::{Change, Done, Wanted, issue};
+use crate::security::certificates::{Change, Done, Wanted, issue};
 
 const AFTER_HELP: &str = "\
 Examples:

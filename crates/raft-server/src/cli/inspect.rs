@@ -16,7 +16,7 @@ use raft_replica::disk::DirUser;
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, StorageError, inspect};
 
 use super::Failure;
-use crate::rescue::BackupSource;
+use crate::admin::recover::BackupSource;
 use crate::service::Services;
 
 /// Check a data directory or a backup, and show its content

@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::{Failure, Verdict};
-use crate::probe::{self, Figures, MESSAGE_BYTES, Placement, ProbeError, Stop};
+use crate::admin::probe;
+use crate::admin::probe::{Figures, MESSAGE_BYTES, Placement, ProbeError, Stop};
 
 /// Measure the disk and the loopback network
 ///

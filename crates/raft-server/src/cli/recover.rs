@@ -11,7 +11,7 @@ use raft_core::{LogId, NodeId};
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
-use crate::rescue::{Recovered, recover};
+use crate::admin::recover::{Recovered, recover};
 
 const AFTER_HELP: &str = "\
 Without a majority of its nodes, a cluster cannot accept writes or elect a leader. This command \

@@ -9,7 +9,7 @@ use raft_replica::StateMachine;
 
 use super::Failure;
 use super::recover::{new_cluster_id, next_steps, say};
-use crate::rescue::{RestoreError, Restored, restore};
+use crate::admin::recover::{RestoreError, Restored, restore};
 
 const AFTER_HELP: &str = "\
 The new cluster has a new id, so its nodes and the nodes of the old cluster refuse each other, even if \

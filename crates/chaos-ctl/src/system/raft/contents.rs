@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::{Consistency, RangeRequest};
 use raft_sdk::ClientCertificate;
@@ -38,7 +38,7 @@ const LATER: Duration = Duration::from_millis(300);
 
 /// Reads the content of every member, until all are equal or all attempts are used. A member that
 /// could not be read counts as different.
-pub(crate) async fn read(config: &ClusterConfig, members: &[NodeId]) -> Contents {
+pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = read_once(config, members).await;
     for _ in 1..LOOKS {
         if are_equal(&contents) {
@@ -58,9 +58,9 @@ fn are_equal(contents: &Contents) -> bool {
 }
 
 /// Reads the content of every member from its own state.
-async fn read_once(config: &ClusterConfig, members: &[NodeId]) -> Contents {
+async fn read_once(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = Contents::new();
-    let certificate = channel::certificate(config).map_err(|failure| failure.error.to_string());
+    let certificate = channel::certificate(config).map_err(|failure| failure.error);
     for &id in members {
         let read = match (node_of(config, id), &certificate) {
             (Ok(node), Ok(certificate)) => read_one(&node.client, certificate.as_ref()).await,

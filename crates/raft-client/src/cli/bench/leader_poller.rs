@@ -6,9 +6,8 @@ use std::time::Duration;
 use raft_api::pb;
 use raft_bench::Progress;
 use raft_sdk::Client;
+use raft_sdk::survey::Leadership;
 use tokio::task::JoinSet;
-
-use super::super::leadership::Leadership;
 
 /// After this time without an acknowledged operation, the last leader counts as lost.
 const SILENCE: Duration = Duration::from_millis(100);

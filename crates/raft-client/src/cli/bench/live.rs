@@ -83,7 +83,7 @@ pub(super) async fn show(
 /// Writes the new gaps to standard error four times a second, if `chaos-ctl run` has asked for them
 /// with an internal variable. It then says during the run what each fault cost.
 pub(super) async fn tell_gaps(mut new_gaps: impl FnMut() -> String) -> Infallible {
-    if std::env::var_os("RAFT_BENCH_LIVE_GAPS").is_none() {
+    if std::env::var_os(chaos_run::progress::GAPS_VARIABLE).is_none() {
         return std::future::pending().await;
     }
     loop {
@@ -264,9 +264,9 @@ impl Drop for Region {
 #[cfg(test)]
 mod tests {
     use raft_api::leaderless::VoterCount;
+    use raft_sdk::survey::Leadership;
 
     use super::super::super::emulator::Emulator;
-    use super::super::super::leadership::Leadership;
     use super::*;
     use crate::cli::golden;
 

@@ -238,11 +238,11 @@ fn progress_bar(Moment { now, goal, .. }: &Moment<'_>) -> Gauge<'static> {
 #[cfg(test)]
 mod tests {
     use raft_api::leaderless::VoterCount;
+    use raft_sdk::survey::Leadership;
     use ratatui::backend::TestBackend;
     use ratatui::buffer::Cell;
 
     use super::super::super::golden;
-    use super::super::super::leadership::Leadership;
     use super::*;
 
     fn ms(ms: u64) -> Duration {

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use raft_console::exit::Verdict;
 use raft_sdk::{
     ChangeError, Client, Configuration, Difference, Member, MemberRole, PlanError, Reasons, Refused,
 };
 
 use super::super::Failure;
-use super::super::failure::{DEADLINE, REFUSED};
 
 pub(super) fn senseless(error: &PlanError) -> Failure {
     let hint = match error {
@@ -135,15 +135,15 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                     "check that the node runs with --join, and run the same command again to continue"
                 }
             };
-            (REFUSED, format!("the leader refused the change: {error}"), hint)
+            (Verdict::Refused, format!("the leader refused the change: {error}"), hint)
         }
         ChangeError::Interfered { found } => (
-            REFUSED,
+            Verdict::Refused,
             format!("{error}. The members are now: {}", summary(found)),
             "repeat the command if the members should still change",
         ),
         ChangeError::Unfinished { found, .. } => (
-            DEADLINE,
+            Verdict::TimedOut,
             format!("{error}. The members are now: {}", summary(found)),
             "the cluster may still finish the change: `raft-client get-config` shows the members",
         ),

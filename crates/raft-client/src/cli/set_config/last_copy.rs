@@ -8,10 +8,10 @@
 use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
+use raft_console::exit::Verdict;
 use raft_sdk::{Client, Difference, Member};
 use tokio::time::sleep;
 
-use super::super::failure::REFUSED;
 use super::super::format::Format;
 use super::super::{Failure, say};
 
@@ -46,7 +46,7 @@ pub(super) async fn check(
             let hint = format!(
                 "`raft-server recover` makes a new cluster from the data of n{id}. --force removes n{id} anyway"
             );
-            return Err(Failure::new(REFUSED, message, Some(&hint)));
+            return Err(Failure::new(Verdict::Refused, message, Some(&hint)));
         }
     }
     Ok(())

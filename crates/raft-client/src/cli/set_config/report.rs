@@ -94,7 +94,7 @@ impl Report<'_> {
                     ..0.1 => format!("{:.3}", took.max(0.001)),
                     _ => format!("{took:.2}"),
                 };
-                format!("\n{table}\nchanged in {took} s   term {term}{led}\n")
+                format!("\n{table}changed in {took} s   term {term}{led}\n")
             }
         };
         if let Some(index) = self.applied {

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
 use raft_console::numbers::tenths_of_millis;
-use raft_sdk::{FaultKind, NodeStatus};
+use raft_console::table::table_within;
+use raft_console::width::TextWidth;
+use raft_sdk::{Fault, FaultKind, NodeStatus};
 
 use super::super::survey::name;
 use super::super::terminal::{Colour, Terminal};
@@ -12,129 +14,71 @@ use super::super::terminal::{Colour, Terminal};
 const COLUMNS: [&str; 10] =
     ["NODE", "ADDRESS", "ROLE", "TERM", "COMMIT", "APPLIED", "LAG", "SNAPSHOT", "RTT", "UP"];
 
-/// The position of the role.
-const ROLE: usize = 2;
-
-/// The columns with numbers, which are aligned to the right.
-const NUMBERS: std::ops::RangeInclusive<usize> = 3..=8;
-
 /// The columns that a narrow terminal does not show, in the order in which they are left out.
 const LEFT_OUT: [&str; 4] = ["SNAPSHOT", "COMMIT", "RTT", "UP"];
 
-/// The spaces between two columns.
-const GAP: &str = "  ";
-
-/// A row of the table.
-enum Row {
-    Report([String; COLUMNS.len()]),
-    /// The node does not answer, or refuses this client. The reason takes the place of the other columns.
-    Down {
-        node: String,
-        addr: String,
-        /// Stands in the place of the role.
-        word: &'static str,
-        reason: String,
-    },
+/// A node in the table.
+pub(super) struct NodeRow<'a> {
+    pub(super) id: Option<u64>,
+    pub(super) node: &'a NodeStatus,
+    /// Whether this client refuses the certificate of the node.
+    pub(super) is_untrusted: bool,
 }
 
-/// The table of these nodes, each with its id if it is known. Every line has a line break.
-pub(super) fn table(nodes: &[(Option<u64>, &NodeStatus)], terminal: Option<Terminal>) -> String {
-    let commits =
-        nodes.iter().filter_map(|(_, node)| Some(node.status.as_ref().ok()?.commit_index));
+/// The table of these nodes. Every line has a line break.
+pub(super) fn table(nodes: &[NodeRow<'_>], terminal: Option<Terminal>) -> String {
+    let commits = nodes.iter().filter_map(|row| Some(row.node.status.as_ref().ok()?.commit_index));
     let commit = commits.max().unwrap_or(0);
-    let rows: Vec<Row> = nodes.iter().map(|(id, node)| Row::of(*id, node, commit)).collect();
-    let widths = COLUMNS.map(str::len);
-    let widths = rows.iter().fold(widths, |widths, row| row.widen(widths));
-    let mut shown: Vec<usize> = (0..COLUMNS.len()).collect();
-    let width = |shown: &[usize]| {
-        shown.iter().map(|at| widths[*at]).sum::<usize>() + GAP.len() * (shown.len() - 1)
+    let rows = nodes.iter().map(|row| cells(row, commit));
+    let width = terminal.map(|terminal| TextWidth::of(terminal.columns)).unwrap_or_default();
+    let mut lines = table_within(COLUMNS, rows, width, &LEFT_OUT);
+    let indent = lines[0].find("TERM").expect("this column is never left out");
+    let paint = |line: &str, colour, word| match terminal {
+        Some(terminal) => line.replacen(word, &terminal.paint(colour, word), 1),
+        None => line.to_owned(),
     };
-    for name in LEFT_OUT {
-        if terminal.is_some_and(|terminal| terminal.columns < width(&shown)) {
-            shown.retain(|at| COLUMNS[*at] != name);
-        }
-    }
-    let layout = Layout { widths, shown, terminal };
-    let header = layout.line(&COLUMNS.map(str::to_owned));
-    let rows = rows.iter().map(|row| match row {
-        Row::Report(cells) => layout.line(cells),
-        Row::Down { node, addr, word, reason } => layout.down([node, addr, word], reason),
-    });
-    std::iter::once(header).chain(rows).map(|line| line + "\n").collect()
-}
-
-impl Row {
-    fn of(id: Option<u64>, node: &NodeStatus, commit: u64) -> Self {
-        match &node.status {
-            Ok(report) => Self::Report([
-                format!("n{}", report.node_id),
-                node.addr.clone(),
-                role(report).to_owned(),
-                report.term.to_string(),
-                report.commit_index.to_string(),
-                report.applied_index.to_string(),
-                commit.saturating_sub(report.applied_index).to_string(),
-                report.snapshot_index.to_string(),
-                tenths_of_millis(node.round_trip),
-                uptime(report),
-            ]),
+    for (line, row) in lines[1..].iter_mut().zip(nodes) {
+        *line = match &row.node.status {
+            Ok(_) => paint(line, Colour::Green, LEADER),
+            // The reason takes the place of the other columns.
             Err(fault) => {
-                let word = match fault.kind {
-                    _ if fault.is_of_untrusted_node() => "UNTRUSTED",
-                    FaultKind::Rejected => "DENIED",
-                    _ => "DOWN",
-                };
-                let (addr, reason) = (node.addr.clone(), fault.to_string());
-                Self::Down { node: name(id), addr, word, reason }
+                let line = width.fold(&format!("{line:indent$}{fault}"), indent);
+                paint(&line, Colour::Red, fault_word(row, fault))
             }
-        }
-    }
-
-    /// The widths of the columns if the table contains this row, too.
-    fn widen(&self, mut widths: [usize; COLUMNS.len()]) -> [usize; COLUMNS.len()] {
-        let cells: &[&str] = match self {
-            Self::Report(cells) => &cells.each_ref().map(String::as_str),
-            Self::Down { node, addr, word, .. } => &[node, addr, word],
         };
-        for (width, cell) in widths.iter_mut().zip(cells) {
-            *width = (*width).max(cell.chars().count());
+    }
+    lines.join("\n") + "\n"
+}
+
+fn cells(row: &NodeRow<'_>, commit: u64) -> [String; COLUMNS.len()] {
+    let NodeRow { id, node, .. } = *row;
+    match &node.status {
+        Ok(report) => [
+            format!("n{}", report.node_id),
+            node.addr.clone(),
+            role(report).to_owned(),
+            report.term.to_string(),
+            report.commit_index.to_string(),
+            report.applied_index.to_string(),
+            commit.saturating_sub(report.applied_index).to_string(),
+            report.snapshot_index.to_string(),
+            tenths_of_millis(node.round_trip),
+            uptime(report),
+        ],
+        Err(fault) => {
+            let mut cells =
+                [name(id), node.addr.clone(), fault_word(row, fault).to_owned()].into_iter();
+            std::array::from_fn(|_| cells.next().unwrap_or_default())
         }
-        widths
     }
 }
 
-struct Layout {
-    widths: [usize; COLUMNS.len()],
-    /// The positions of the columns that the table shows.
-    shown: Vec<usize>,
-    terminal: Option<Terminal>,
-}
-
-impl Layout {
-    fn line(&self, cells: &[String; COLUMNS.len()]) -> String {
-        let cells: Vec<String> = self.shown.iter().map(|at| self.cell(*at, &cells[*at])).collect();
-        cells.join(GAP).trim_end().to_owned()
-    }
-
-    fn down(&self, [node, addr, word]: [&str; 3], reason: &str) -> String {
-        let cells = [self.cell(0, node), self.cell(1, addr), self.cell(ROLE, word)].join(GAP) + GAP;
-        let line = format!("{cells}{reason}");
-        let Some(terminal) = self.terminal else { return line };
-        let folded = terminal.fold(&line, cells.len());
-        folded.replacen(word, &terminal.paint(Colour::Red, word), 1)
-    }
-
-    fn cell(&self, at: usize, text: &str) -> String {
-        let width = self.widths[at];
-        let cell = if NUMBERS.contains(&at) {
-            format!("{text:>width$}")
-        } else {
-            format!("{text:<width$}")
-        };
-        match self.terminal.filter(|_| at == ROLE && text == LEADER) {
-            Some(terminal) => cell.replacen(LEADER, &terminal.paint(Colour::Green, LEADER), 1),
-            None => cell,
-        }
+/// Stands in the place of the role if a node does not answer, or refuses this client.
+fn fault_word(row: &NodeRow<'_>, fault: &Fault) -> &'static str {
+    match fault.kind {
+        _ if row.is_untrusted => "UNTRUSTED",
+        FaultKind::Rejected => "DENIED",
+        _ => "DOWN",
     }
 }
 
@@ -159,8 +103,6 @@ fn uptime(report: &StatusResponse) -> String {
 
 #[cfg(test)]
 mod tests {
-    use raft_sdk::{Fault, FaultKind};
-
     use super::*;
 
     fn node(node_id: u64, role: Role) -> NodeStatus {
@@ -184,7 +126,11 @@ mod tests {
     }
 
     fn table_of(nodes: &[NodeStatus], columns: usize, has_colours: bool) -> String {
-        let nodes: Vec<_> = (1..).map(Some).zip(nodes).collect();
+        let nodes: Vec<_> = nodes
+            .iter()
+            .zip(1..)
+            .map(|(node, id)| NodeRow { id: Some(id), node, is_untrusted: false })
+            .collect();
         table(&nodes, Some(Terminal { columns, has_colours }))
     }
 

@@ -1,12 +1,10 @@
 //! The report of `status` on a terminal.
 
+use raft_sdk::survey::Leadership;
 use std::time::Duration;
 
-use raft_sdk::NodeStatus;
-
-use super::super::leadership::Leadership;
 use super::super::terminal::{Colour, Terminal};
-use super::nodes::table;
+use super::nodes::{NodeRow, table};
 
 pub(super) struct StatusPage<'a> {
     pub(super) leadership: &'a Leadership,
@@ -16,8 +14,7 @@ pub(super) struct StatusPage<'a> {
     pub(super) cluster: Option<&'a str>,
     /// How many nodes answer, for example `3/3 up`.
     pub(super) nodes_up: &'a str,
-    /// The nodes, each with its id if it is known.
-    pub(super) nodes: Vec<(Option<u64>, &'a NodeStatus)>,
+    pub(super) nodes: Vec<NodeRow<'a>>,
     /// Which nodes have the same state.
     pub(super) states: &'a str,
     /// Problems and other remarks, each on a line.
@@ -50,7 +47,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use raft_api::pb::{Role, StatusResponse};
-    use raft_sdk::{Fault, FaultKind};
+    use raft_sdk::{Fault, FaultKind, NodeStatus};
 
     use super::super::super::golden;
     use super::*;
@@ -86,7 +83,11 @@ mod tests {
             leaderless: Some(Duration::from_millis(3_100)),
             cluster: Some("demo"),
             nodes_up: &format!("{}/3 up", reports.len()),
-            nodes: (1..).map(Some).zip(nodes).collect(),
+            nodes: nodes
+                .iter()
+                .zip(1..)
+                .map(|(node, id)| NodeRow { id: Some(id), node, is_untrusted: false })
+                .collect(),
             states,
             remarks: remarks.to_owned(),
         };

@@ -30,7 +30,7 @@ pub(super) fn explained(survey: &Survey) -> Option<String> {
     let mut refusals: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for node in &survey.nodes {
         let what = match &node.status {
-            Err(fault) if fault.is_of_untrusted_node() => "this client refuses its certificate",
+            Err(_) if survey.is_untrusted(node) => "this client refuses its certificate",
             Err(fault) if fault.kind == FaultKind::Rejected => "refuses this client",
             _ => continue,
         };

@@ -3,10 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures_util::future::join_all;
 use raft_api::pb::{self, StatusResponse};
 use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
-use raft_sdk::{Client, ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
+use raft_sdk::{ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
 
 /// Identifies a process by its node's id, its data directory's incarnation, and its own random
 /// number.
@@ -14,19 +13,9 @@ type ProcessKey = (u64, u64, u64);
 
 /// The identity of the node at each address.
 #[derive(Default)]
-pub(super) struct Identities(BTreeMap<String, NodeIdentity>);
+pub(super) struct Identities(pub(super) BTreeMap<String, NodeIdentity>);
 
 impl Identities {
-    /// Asks the nodes that have answered. Their connections already know the identity.
-    pub(super) async fn of(client: &Client, nodes: &[NodeStatus]) -> Self {
-        let answered = nodes.iter().filter(|node| node.status.is_ok());
-        let identities = answered.map(async |node| {
-            let identity = client.identity(&node.addr).await.ok()?;
-            Some((node.addr.clone(), identity))
-        });
-        Self(join_all(identities).await.into_iter().flatten().collect())
-    }
-
     pub(super) fn at(&self, addr: &str) -> Option<&NodeIdentity> {
         self.0.get(addr)
     }

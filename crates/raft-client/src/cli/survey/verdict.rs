@@ -4,17 +4,14 @@ use std::collections::BTreeSet;
 
 use raft_api::pb::StatusResponse;
 use raft_api::status_warnings;
+use raft_console::exit::Verdict;
 use raft_sdk::NodeStatus;
 use raft_sdk::health::{self, Cause, Problem, StateHashes};
+use raft_sdk::survey::Leadership;
 
-use super::super::failure::NO_CLUSTER;
-use super::super::leadership::Leadership;
 use super::Survey;
 use super::clusters::split;
 use super::{disks, leaderless, levels, replacement};
-
-pub(in super::super) const UNSAFE: u8 = 5;
-pub(in super::super) const DEGRADED: u8 = 8;
 
 /// The health of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,12 +36,12 @@ impl Health {
         }
     }
 
-    pub(in super::super) fn code(self) -> u8 {
+    pub(in super::super) fn code(self) -> Verdict {
         match self {
-            Self::Ready => 0,
-            Self::Degraded => DEGRADED,
-            Self::Unreachable => NO_CLUSTER,
-            Self::Unsafe => UNSAFE,
+            Self::Ready => Verdict::Done,
+            Self::Degraded => Verdict::Degraded,
+            Self::Unreachable => Verdict::NotReady,
+            Self::Unsafe => Verdict::Unsafe,
         }
     }
 }
@@ -115,12 +112,9 @@ impl ClusterVerdict {
         let missing =
             if is_leaderless && stopped.is_none() { leaderless::explained(survey) } else { None };
         let no_leader = if clusters.len() < 2 && missing.is_none() && stopped.is_none() {
-            let answer = |node: &'a NodeStatus| {
-                Some((node.status.as_ref().ok()?, survey.identities.at(&node.addr)))
-            };
-            let answers: Vec<_> = nodes.iter().filter_map(answer).collect();
-            let all_answer = foreign.is_empty() && answers.len() == nodes.len();
-            health::why_no_leader(&answers, all_answer)
+            let problem = raft_sdk::survey::why_no_leader(nodes, &survey.identities.0);
+            // A node of another cluster is no answer of a member.
+            problem.filter(|problem| foreign.is_empty() || *problem != Problem::NoLeader)
         } else {
             None
         };

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::text::Members;
 use super::{Failure, JsonFlag, json};
-use crate::rescue::{BackupSource, hint_for};
+use crate::admin::recover::{BackupSource, hint_for};
 
 pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<ExitCode, Failure> {
     let source = BackupSource::new(path, &std::env::temp_dir());

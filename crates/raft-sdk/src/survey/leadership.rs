@@ -8,7 +8,8 @@ use raft_api::pb::{Role, StatusResponse};
 
 /// Who leads a cluster, according to the nodes that answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Leadership {
+pub enum Leadership {
+    /// A leader answers.
     Leader {
         node: u64,
         term: u64,
@@ -29,7 +30,7 @@ pub(crate) enum Leadership {
 impl Leadership {
     /// Judges the reports of the nodes that answer. `silent` is the number of the other nodes.
     /// `voters` contains the nodes that can vote. If it is empty, all nodes count as voters.
-    pub(crate) fn of(reports: &[&StatusResponse], silent: usize, voters: &BTreeSet<u64>) -> Self {
+    pub fn of(reports: &[&StatusResponse], silent: usize, voters: &BTreeSet<u64>) -> Self {
         if reports.is_empty() && voters.is_empty() {
             return Self::Unreachable;
         }
@@ -58,7 +59,7 @@ impl Leadership {
 
     /// Describes the situation. If no leader answers, `lasts` is the time since one did, if it is
     /// known.
-    pub(crate) fn text(&self, lasts: Option<Duration>) -> String {
+    pub fn text(&self, lasts: Option<Duration>) -> String {
         let time = lasts.map(|lasts| format!("{:.1} s", lasts.as_secs_f64()));
         let lasts = time.as_ref().map(|time| format!(" for {time}")).unwrap_or_default();
         match self {
@@ -84,12 +85,12 @@ impl Leadership {
     }
 
     /// Whether the text says how many nodes answer.
-    pub(crate) fn counts_nodes(&self) -> bool {
+    pub fn counts_nodes(&self) -> bool {
         matches!(self, Self::Silent { .. } | Self::Nobody(_))
     }
 
     /// Whether a leader answers.
-    pub(crate) fn has_leader(&self) -> bool {
+    pub fn has_leader(&self) -> bool {
         matches!(self, Self::Leader { .. } | Self::Several(_))
     }
 }
@@ -103,9 +104,9 @@ mod tests {
     }
 
     #[test]
-    fn it_names_the_leader_or_says_why_there_is_none() {
+    fn leadership_names_the_leader_or_the_reason_for_none() {
         let (leader, follower, candidate) = (Role::Leader, Role::Follower, Role::Candidate);
-        let said = |reports: &[StatusResponse]| {
+        let text = |reports: &[StatusResponse]| {
             let reports: Vec<_> = reports.iter().collect();
             let voters = [1, 2, 3].into();
             let found = Leadership::of(&reports, 3 - reports.len(), &voters);
@@ -113,18 +114,21 @@ mod tests {
         };
         let n1 = report(1, leader, 1, 1);
         let all = [n1.clone(), report(2, follower, 1, 1), report(3, follower, 1, 1)];
-        assert_eq!(said(&all), "leader n1 term 1");
+        assert_eq!(text(&all), "leader n1 term 1");
         let late = [n1.clone(), report(2, follower, 1, 0)];
-        assert_eq!(said(&late), "leader n1 term 1, not known to all nodes");
+        assert_eq!(text(&late), "leader n1 term 1, not known to all nodes");
         let two = [report(2, leader, 4, 2), n1];
-        assert_eq!(said(&two), "2 leaders: n1 term 1, n2 term 4");
-        let bereft = [report(2, follower, 1, 1), report(3, follower, 1, 1)];
-        assert_eq!(said(&bereft), "no answer for 3.1 s from n1, leader of term 1: 2 of 3 nodes up");
+        assert_eq!(text(&two), "2 leaders: n1 term 1, n2 term 4");
+        let orphaned = [report(2, follower, 1, 1), report(3, follower, 1, 1)];
+        assert_eq!(
+            text(&orphaned),
+            "no answer for 3.1 s from n1, leader of term 1: 2 of 3 nodes up"
+        );
         let one = [report(2, candidate, 2, 0)];
-        assert_eq!(said(&one), "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
+        assert_eq!(text(&one), "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
         let voting = [report(2, candidate, 2, 0), report(3, follower, 2, 0)];
-        assert_eq!(said(&voting), "no leader for 3.1 s: 2 of 3 nodes up, none elected yet");
-        assert_eq!(said(&[]), "no leader for 3.1 s: 0 of 3 nodes up, 2 needed");
+        assert_eq!(text(&voting), "no leader for 3.1 s: 2 of 3 nodes up, none elected yet");
+        assert_eq!(text(&[]), "no leader for 3.1 s: 0 of 3 nodes up, 2 needed");
     }
 
     #[test]

@@ -3,12 +3,13 @@
 use std::io;
 use std::os::fd::AsFd;
 
-use raft_console::fold::fold;
 use textwrap::core::display_width;
+
+use crate::fold::fold;
 
 /// The width of text for people.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TextWidth {
+pub struct TextWidth {
     /// `None` for text that is not folded.
     columns: Option<usize>,
 }
@@ -16,37 +17,41 @@ pub(crate) struct TextWidth {
 /// If an indent leaves less space than this for the text, the text gets a smaller indent.
 const TEXT_MIN: usize = 24;
 
+/// The width of the terminal that shows this output, if it reports one.
+pub fn terminal_columns(output: impl AsFd) -> Option<usize> {
+    let size = rustix::termios::tcgetwinsize(output).ok()?;
+    Some(usize::from(size.ws_col)).filter(|columns| *columns > 0)
+}
+
 impl TextWidth {
     /// The width of the terminal. Text for a pipe or a file is folded only if the variable `COLUMNS`
     /// contains a width.
-    pub(crate) fn of_stdout() -> Self {
+    pub fn of_stdout() -> Self {
         Self::of_output(io::stdout())
     }
 
     /// The same for the terminal of the standard error.
-    pub(super) fn of_stderr() -> Self {
+    pub fn of_stderr() -> Self {
         Self::of_output(io::stderr())
     }
 
     fn of_output(output: impl AsFd) -> Self {
-        let terminal = rustix::termios::tcgetwinsize(output).ok();
-        let terminal = terminal.map(|size| usize::from(size.ws_col)).filter(|it| *it > 0);
         let variable = || std::env::var("COLUMNS").ok()?.parse().ok().filter(|it| *it > 0);
-        Self { columns: terminal.or_else(variable) }
+        Self { columns: terminal_columns(output).or_else(variable) }
     }
 
-    #[cfg(test)]
-    pub(crate) fn of(columns: usize) -> Self {
+    /// A fixed width.
+    pub fn of(columns: usize) -> Self {
         Self { columns: Some(columns) }
     }
 
     /// Whether a line fits.
-    pub(crate) fn fits(self, line: &str) -> bool {
+    pub fn fits(self, line: &str) -> bool {
         self.columns.is_none_or(|columns| display_width(line) <= columns)
     }
 
     /// Folds a line. The lines after the first are indented by this number of columns.
-    pub(crate) fn fold(self, line: &str, indent: usize) -> String {
+    pub fn fold(self, line: &str, indent: usize) -> String {
         let Some(columns) = self.columns.filter(|_| !self.fits(line)) else {
             return line.to_owned();
         };
@@ -56,7 +61,7 @@ impl TextWidth {
 
     /// A claim with its evidence. The evidence begins at this column if it fits there. Otherwise it
     /// stands below the claim, with an indent.
-    pub(crate) fn pair(self, claim: &str, evidence: &str, column: usize, indent: usize) -> String {
+    pub fn pair(self, claim: &str, evidence: &str, column: usize, indent: usize) -> String {
         if evidence.is_empty() {
             return self.fold(claim.trim_end(), indent);
         }

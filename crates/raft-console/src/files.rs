@@ -1,0 +1,38 @@
+//! Replaces files, so that no reader sees half of one.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::path::Path;
+
+/// Writes a file completely or not at all, also if the disk is full. If two programs write the same
+/// file at the same time, the last write wins. A symbolic link is replaced, and nothing is synced.
+pub fn write_whole(path: &Path, content: &[u8]) -> io::Result<()> {
+    let dir = path.parent().unwrap_or(Path::new("."));
+    // `tempfile_in` would create a file that only its owner can read.
+    let create = |path: &Path| File::create_new(path);
+    let mut file =
+        tempfile::Builder::new().prefix(".raft-").suffix(".part").make_in(dir, create)?;
+    file.as_file_mut().write_all(content)?;
+    file.persist(path).map(drop).map_err(|failed| failed.error)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn write_whole_has_the_usual_mode_and_leaves_no_temporary_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let [file, taken] = ["file", "taken"].map(|name| dir.path().join(name));
+        fs::write(&file, "old").unwrap();
+        let usual = file.metadata().unwrap().permissions();
+        write_whole(&file, b"new").unwrap();
+        assert_eq!(fs::read(&file).unwrap(), b"new");
+        assert_eq!(file.metadata().unwrap().permissions(), usual);
+        fs::create_dir(&taken).unwrap();
+        write_whole(&taken, b"new").unwrap_err();
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 2);
+    }
+}

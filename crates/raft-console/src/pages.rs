@@ -1,0 +1,50 @@
+//! The commands `completions` and `man` of every program. Both return the data for standard output.
+
+use std::path::PathBuf;
+
+use clap::Command;
+use clap_complete::Shell;
+
+use crate::exit::Failure;
+
+/// Print the completion script for a shell
+#[derive(Debug, clap::Args)]
+pub struct Completions {
+    /// The shell
+    #[arg(value_enum)]
+    shell: Shell,
+}
+
+impl Completions {
+    /// Returns the script for this program.
+    pub fn run(&self, mut program: Command) -> String {
+        let (name, mut script) = (program.get_name().to_owned(), Vec::new());
+        clap_complete::generate(self.shell, &mut program, name, &mut script);
+        String::from_utf8_lossy(&script).into_owned()
+    }
+}
+
+/// Print the manual page, or write the pages of all commands
+#[derive(Debug, clap::Args)]
+pub struct ManPages {
+    /// Write a page for each command into this directory, which is created if necessary [default:
+    /// print the main page]
+    dir: Option<PathBuf>,
+}
+
+impl ManPages {
+    /// Writes the pages of this program, or returns its main page.
+    pub fn run(&self, program: Command) -> Result<String, Failure> {
+        let Some(dir) = &self.dir else {
+            let mut page = Vec::new();
+            clap_mangen::Man::new(program).render(&mut page).expect("memory takes any text");
+            return Ok(String::from_utf8_lossy(&page).into_owned());
+        };
+        let written = std::fs::create_dir_all(dir);
+        written.and_then(|()| clap_mangen::generate_to(program, dir)).map_err(|error| {
+            Failure::usage(format!("could not write the pages to {}: {error}", dir.display()))
+                .hint("choose a directory in which you can write")
+        })?;
+        Ok(String::new())
+    }
+}

@@ -1,0 +1,103 @@
+//! The cause of a failed attempt, which a [`Fault`] has only in words.
+
+use std::ops::Deref;
+
+use raft_api::reason::Reason;
+use raft_rpc::tls::TlsError;
+
+use crate::{Fault, FaultKind};
+
+/// Why an attempt failed, where its [`FaultKind`] has several meanings. See
+/// [`Reasons::cause`](crate::Reasons::cause).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FaultCause {
+    /// The write would exceed `storage.quota`.
+    OverQuota,
+    /// The client lacks the right.
+    Denied,
+    /// The address is the node's port for peers.
+    PeerPort,
+    /// The client has no certificate that the node accepts, or only one end uses TLS.
+    Certificate,
+    /// The client refuses the certificate of the node.
+    UntrustedNode,
+    /// The node serves a cluster with another name than the user's cluster.
+    OtherName,
+    /// The node named a leader that did not serve the client.
+    FailedLeader,
+}
+
+/// A fault with its cause. Internal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeFault {
+    pub(crate) fault: Fault,
+    pub(crate) cause: Option<FaultCause>,
+}
+
+impl NodeFault {
+    pub(crate) fn new(kind: FaultKind, cause: FaultCause, detail: impl Into<String>) -> Self {
+        Self { fault: Fault::new(kind, detail), cause: Some(cause) }
+    }
+
+    /// The node has answered with this reason.
+    pub(crate) fn with_reason(fault: Fault, reason: Reason) -> Self {
+        let cause = match reason {
+            Reason::OverQuota => Some(FaultCause::OverQuota),
+            Reason::Denied => Some(FaultCause::Denied),
+            Reason::PeerPort => Some(FaultCause::PeerPort),
+            Reason::Certificate => Some(FaultCause::Certificate),
+            _ => None,
+        };
+        Self { fault, cause }
+    }
+
+    /// The node serves the cluster `found`, and the user named the cluster `meant`.
+    pub(crate) fn of_other_name(found: &str, meant: &str) -> Self {
+        let detail = format!("it serves '{found}', not '{meant}'");
+        Self::new(FaultKind::OtherCluster, FaultCause::OtherName, detail)
+    }
+
+    /// The node named a leader that had just failed to serve the client. `message` may be empty.
+    pub(crate) fn of_failed_leader(leader: u64, message: &str) -> Self {
+        let colon = if message.is_empty() { "" } else { ": " };
+        let detail = format!("it names n{leader}, which did not serve us{colon}{message}");
+        Self::new(FaultKind::NotLeader, FaultCause::FailedLeader, detail)
+    }
+
+    /// One end has refused the TLS handshake.
+    pub(crate) fn of_handshake(error: &TlsError) -> Self {
+        let (cause, detail) = match error {
+            TlsError::Untrusted(why) => (
+                FaultCause::UntrustedNode,
+                format!("this client refuses the certificate of the node: {why}"),
+            ),
+            TlsError::Refused(why) => (
+                FaultCause::Certificate,
+                format!("the node refuses the certificate of this client: {why}"),
+            ),
+            other => (FaultCause::Certificate, other.to_string()),
+        };
+        Self::new(FaultKind::Rejected, cause, detail)
+    }
+}
+
+impl Deref for NodeFault {
+    type Target = Fault;
+
+    fn deref(&self) -> &Fault {
+        &self.fault
+    }
+}
+
+impl From<Fault> for NodeFault {
+    fn from(fault: Fault) -> Self {
+        Self { fault, cause: None }
+    }
+}
+
+impl From<NodeFault> for Fault {
+    fn from(fault: NodeFault) -> Self {
+        fault.fault
+    }
+}

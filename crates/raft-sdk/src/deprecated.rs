@@ -1,0 +1,29 @@
+//! Adapters for older programs. A [`Fault`] has no field for its cause, so they read its wording.
+
+use crate::{Fault, FaultKind};
+
+impl Fault {
+    /// Whether the node serves a cluster with another name than the user's cluster.
+    #[deprecated = "use `Reasons::cause` and `FaultCause::OtherName`"]
+    pub fn is_of_other_name(&self) -> bool {
+        self.kind == FaultKind::OtherCluster && self.detail.starts_with("it serves")
+    }
+
+    /// Whether the node named a leader that did not serve the client.
+    #[deprecated = "use `Reasons::cause` and `FaultCause::FailedLeader`"]
+    pub fn names_failed_leader(&self) -> bool {
+        self.kind == FaultKind::NotLeader && self.detail.starts_with("it names")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::cause::NodeFault;
+
+    #[test]
+    #[expect(deprecated, reason = "the subject of the test")]
+    fn adapters_know_the_present_wording() {
+        assert!(NodeFault::of_other_name("a", "b").is_of_other_name());
+        assert!(NodeFault::of_failed_leader(1, "").names_failed_leader());
+    }
+}
