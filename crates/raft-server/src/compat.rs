@@ -12,12 +12,12 @@ use raft_core::NodeId;
 use raft_replica::{OpenError, StateMachine};
 use tokio_util::sync::CancellationToken;
 
+#[deprecated(note = "renamed to `Recovered`")]
+pub use crate::admin::recover::Recovered as Rescued;
+use crate::admin::recover::from_survivor;
 #[deprecated(note = "renamed to `RecoveryError`")]
 pub use crate::error::RecoveryError as RescueError;
 use crate::error::{ServerError, hint};
-#[deprecated(note = "renamed to `Recovered`")]
-pub use crate::rescue::Recovered as Rescued;
-use crate::rescue::from_survivor;
 use crate::start::ServerBuilder;
 
 #[deprecated(note = "use `ServerBuilder`")]

@@ -6,12 +6,12 @@
 //! disk, a peer or a client.
 
 mod admission;
-mod checkup;
 mod delayed;
-mod ending;
 mod events;
+mod health;
 mod held_appends;
 mod requests;
+mod shutdown;
 #[cfg(test)]
 mod tests;
 mod watchdog;
@@ -22,31 +22,34 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use raft_core::{Body, Event, Index, Instant, Message, NodeId, Persist};
-use raft_replica::{Owner, Replica, Request, SnapshotDone, SnapshotJob, StateMachine, Turn};
-use tokio::sync::{mpsc, oneshot};
+use raft_replica::{Owner, Replica, Request, SnapshotJob, StateMachine, Turn};
+use tokio::sync::mpsc;
 use tokio::time::Sleep;
 use tokio_util::sync::CancellationToken;
 
-use self::checkup::Hearsay;
 use self::delayed::DelayedWrites;
-use self::ending::Stopping;
 pub(crate) use self::events::Counters;
 use self::events::Reporter;
+use self::health::Hearsay;
+pub(crate) use self::health::{Checkup, Vitals};
 use self::held_appends::HeldAppends;
 use self::requests::{Requests, tell};
+use self::shutdown::Stopping;
 use self::watchdog::{STALL_MAX, Watchdog};
-use crate::address_book::SharedAddressBook;
-use crate::clock::{Clock, wall_ms};
-use crate::cluster_identity::{ClusterIdentity, used};
-use crate::fatal::{self, Cause};
 use crate::handle::{DriverChannels, NodeView, Rejection, StatusQuery};
-use crate::http::Checkup;
+use crate::identity::{ClusterIdentity, used};
 use crate::latency::{StdInstant, WriteLatency};
-use crate::memory_budget::MemoryBudget;
-use crate::queue::Queue;
-use crate::release::Release;
+use crate::memory::budget::MemoryBudget;
+use crate::memory::release::Release;
+use crate::process::clock::{Clock, wall_ms};
+use crate::process::fatal;
+use crate::process::fatal::Cause;
+use crate::storage::Completion;
+use crate::storage::queue::Queue;
+use crate::storage::writer;
+use crate::storage::writer::{Origin, Space};
 use crate::transport::Peers;
-use crate::writer::{self, Origin, Space};
+use crate::transport::address_book::SharedAddressBook;
 
 /// Owns the replica and processes all events of the node.
 pub(crate) struct Driver<S: StateMachine> {
@@ -120,18 +123,6 @@ pub(crate) struct Outlets<S: StateMachine> {
     pub(crate) address_books: Arc<SharedAddressBook>,
     pub(crate) identity: Arc<ClusterIdentity>,
     pub(crate) stages: Arc<WriteLatency>,
-}
-
-/// A result from one of the disk's threads.
-pub(crate) enum Completion<S: StateMachine> {
-    /// The log's writer has finished all jobs up to this number.
-    Persisted { seq: u64 },
-    /// The amount of free space for the log has changed.
-    Space(Space),
-    /// A snapshot job is finished.
-    Snapshot(Box<SnapshotDone<S>>),
-    /// The old state is freed. The thread loads the new state when this sender is dropped.
-    Freed(oneshot::Sender<()>),
 }
 
 /// The maximum number of events of one kind in a turn, so that many events of one kind do not delay

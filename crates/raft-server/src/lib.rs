@@ -28,49 +28,29 @@
 //! and the node passes their data unchanged to the state machine. `examples/counter.rs` is such a
 //! program. A program that already has a command line and a tokio runtime uses a [`ServerBuilder`] instead.
 
-mod address_book;
-mod available_memory;
-mod background;
-mod certificates;
+mod admin;
 mod cli;
-mod clock;
-mod cluster_identity;
 mod compat;
 mod driver;
 mod error;
-mod fatal;
 mod handle;
-mod http;
-#[cfg(feature = "fault-injection")]
-mod laboratory;
-#[cfg(not(feature = "fault-injection"))]
-#[path = "laboratory/absent.rs"]
-mod laboratory;
+mod identity;
 mod latency;
-mod limits;
-mod listeners;
-mod log_throttle;
 pub mod logging;
-mod memory_budget;
-mod metrics;
-mod ports;
-mod private_files;
-mod probe;
-mod queue;
-mod recording;
-mod release;
-mod rescue;
+mod memory;
+mod monitor;
+mod process;
+mod security;
 mod service;
-mod snapshots;
 mod start;
+mod storage;
 mod transport;
-mod writer;
 
+pub use admin::recover::{Recovered, recover};
 pub use cli::main;
 #[expect(deprecated, reason = "the former interface")]
 pub use compat::{Options, RescueError, Rescued, StartError, rescue, run};
 pub use error::{RecoveryError, ServerError};
-pub use fatal::abort_on_panic;
+pub use process::fatal::abort_on_panic;
 pub use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};
-pub use rescue::{Recovered, recover};
 pub use start::ServerBuilder;

@@ -1,12 +1,13 @@
 //! Logging: one line per event, on stderr.
 
-mod outlet;
+mod stderr;
+pub(crate) mod throttle;
 
 use std::io::{IsTerminal as _, stderr};
 
 use tracing_subscriber::EnvFilter;
 
-pub(crate) use self::outlet::{Lines, flush};
+pub(crate) use self::stderr::{Lines, flush};
 
 /// How a log line looks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -75,6 +76,6 @@ pub fn init(level: Option<LogLevel>, format: LogFormat) -> Result<(), String> {
         LogFormat::Json => builder.json().flatten_event(true).try_init(),
     };
     started.map_err(|error| format!("could not start logging: {error}"))?;
-    outlet::start();
+    stderr::start();
     Ok(())
 }

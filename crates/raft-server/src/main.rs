@@ -3,13 +3,13 @@
 use std::process::ExitCode;
 
 #[cfg(feature = "mimalloc")]
-mod memory;
+mod allocator;
 
 fn main() -> ExitCode {
     #[cfg(feature = "mimalloc")]
     {
-        memory::keep();
-        memory::begin_small();
+        allocator::keep();
+        allocator::begin_small();
     }
     raft_server::main::<raft_server::KvStore>()
 }

@@ -1,6 +1,5 @@
 //! The gRPC services. They convert requests for the driver and its answers, and make no decisions.
 
-pub(crate) mod access;
 pub(crate) mod backup;
 pub(crate) mod calls;
 pub(crate) mod cluster;
@@ -14,6 +13,7 @@ mod owners;
 pub(crate) mod peer;
 pub(crate) mod proposals;
 mod relay;
+pub(crate) mod routes;
 
 use std::any::TypeId;
 use std::path::PathBuf;
@@ -35,16 +35,17 @@ use raft_replica::{
 use tokio::time::Instant;
 use tonic::Status;
 
-use self::access::Access;
 use self::backup::BackupSender;
-use crate::address_book::SharedAddressBook;
-use crate::cluster_identity::ClusterIdentity;
 use crate::driver::Counters;
 use crate::handle::{Handle, Rejection, RequestResult};
+use crate::identity::ClusterIdentity;
 use crate::latency::WriteLatency;
-use crate::memory_budget::MemoryBudget;
+use crate::memory::budget::MemoryBudget;
+use crate::security::access::Access;
+use crate::storage::writer;
+use crate::storage::writer::Space;
+use crate::transport::address_book::SharedAddressBook;
 use crate::transport::security::{Remote, Security};
-use crate::writer::{self, Space};
 
 /// The data that all services share. It is cheap to clone.
 #[derive(Clone, Debug)]

@@ -2,9 +2,8 @@
 
 mod addresses;
 mod builder;
-mod disk;
 mod origin;
-mod surroundings;
+mod preflight;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -30,27 +29,31 @@ use tokio_util::sync::CancellationToken;
 
 use self::addresses::{ListenAddresses, describe};
 pub use self::builder::ServerBuilder;
-use self::disk::NodeDisk;
-use crate::address_book::SharedAddressBook;
-use crate::clock::Clock;
-use crate::cluster_identity::{ClusterIdentity, used};
-use crate::driver::{Completion, Counters, Driver, Inbox, Outlets};
+use crate::driver::{Checkup, Counters, Driver, Inbox, Outlets};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};
-use crate::http::Checkup;
+use crate::identity::{ClusterIdentity, used};
 use crate::latency::WriteLatency;
-use crate::limits::Limits;
-use crate::memory_budget::MemoryBudget;
-use crate::metrics::Instruments;
-use crate::ports::{Listeners, Port};
-use crate::queue::Queue;
-use crate::recording::Recording;
+use crate::memory::budget::MemoryBudget;
+use crate::monitor::http;
+use crate::monitor::metrics::Instruments;
+use crate::process::clock::Clock;
+use crate::process::limits::Limits;
+use crate::process::private_files;
+use crate::process::recording::Recording;
 use crate::service::backup::BackupSender;
+use crate::service::routes;
 use crate::service::{NodeFacts, ServiceContext, Services};
-use crate::transport::places::Places;
+use crate::storage::Completion;
+use crate::storage::disk::NodeDisk;
+use crate::storage::queue::Queue;
+use crate::storage::writer;
+use crate::storage::writer::Writer;
+use crate::storage::{fault_injection, snapshots};
+use crate::transport::address_book::SharedAddressBook;
+use crate::transport::connection_limit::Places;
+use crate::transport::ports::{Listeners, Port};
 use crate::transport::{Identity, Network, Peers, frame_bytes_max};
-use crate::writer::{self, Writer};
-use crate::{http, laboratory, listeners, private_files, snapshots};
 
 /// The size of the channel for batches of messages from peers. If it is full, the streams wait.
 const PEER_BATCHES_MAX: usize = 1024;
@@ -74,19 +77,19 @@ pub(crate) async fn run<S: StateMachine + Default>(
     stop: CancellationToken,
     serving: CancellationToken,
 ) -> Result<(), ServerError> {
-    surroundings::check_settings(&options.config)?;
+    preflight::check_settings(&options.config)?;
     let node = find_node(&options)?;
     let ServerBuilder { config, id, joins, join_address, record, distrust, dial, debug_faults } =
         options;
     let bootstrap = if joins { Membership::default() } else { config.membership() };
-    let security = surroundings::security(&config, id)?;
+    let security = preflight::security(&config, id)?;
     let clock = Clock::start();
     let budget = Arc::new(MemoryBudget::of(&config, &node));
     let limits = Limits::raise(budget.for_buffers());
     if joins && join_address.is_none() {
-        surroundings::check_address(&config, &node).await?;
+        preflight::check_address(&config, &node).await?;
     }
-    surroundings::wait_for_data_dir(&node).await?;
+    preflight::wait_for_data_dir(&node).await?;
     // The ports are bound now, so that a node without a port creates no data directory. They are
     // opened only after the log is read: a peer can handle a refused connection, but would treat a
     // silent connection as a fault.
@@ -98,23 +101,23 @@ pub(crate) async fn run<S: StateMachine + Default>(
         http::start(id, listen.http, Arc::clone(&instruments)).map_err(ServerError::Thread)?;
     let recording = record.map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
-    let disk = laboratory::disk(Arc::<NodeDisk>::default(), &node, debug_faults.as_deref())?;
+    let disk = fault_injection::disk(Arc::<NodeDisk>::default(), &node, debug_faults.as_deref())?;
     let opened = open::<S>(&config, &node, &disk, (bootstrap, sink, distrust), (clock, &budget))
         .map_err(|error| unopened(error, &config, &node))?;
     let numbers = Arc::new(identify(&opened.replica));
     let me = Identity::new(&config, id, opened.report.incarnation, (numbers, security));
-    surroundings::check_alone(&me, &node, opened.replica.node().membership()).await?;
+    preflight::check_alone(&me, &node, opened.replica.node().membership()).await?;
     // The disk of a laboratory has its own view of the directory.
     if debug_faults.is_none() {
         note_origin(&node, &me.numbers);
     }
     let bound = [peers.bound(), clients.bound()];
-    surroundings::warn_of_ports(&config, &node, &bound, &me.numbers).await;
+    preflight::warn_of_ports(&config, &node, &bound, &me.numbers).await;
     let doors = BoundPorts {
         peers: (peers.listen()?, Places::new(limits.peers)),
         clients: (clients.listen()?, Places::new(limits.clients)),
     };
-    surroundings::warn_of_settings(&config, id);
+    preflight::warn_of_settings(&config, id);
     report_cut(id, &opened.report);
     let (report, waits) = (opened.report.clone(), opened.replica.node().membership().is_empty());
     let leave = CancellationToken::new();
@@ -294,7 +297,7 @@ fn ready(
 
 /// Logs how a node becomes a member that has never been one.
 fn waiting(node: &NodeConfig) {
-    let (id, address) = (node.id, surroundings::address_to_add(node));
+    let (id, address) = (node.id, preflight::address_to_add(node));
     tracing::info!(
         node = %id,
         "waiting to join a cluster: add this node with `raft-client set-config --add {}={address}`",
@@ -457,11 +460,11 @@ impl<S: StateMachine> Running<S> {
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
         let security = self.front.node.security.clone();
-        clients.spawn(listeners::serve_clients(self.front, doors.clients, leave));
+        clients.spawn(routes::serve_clients(self.front, doors.clients, leave));
         let mut network = JoinSet::new();
         network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
-        network.spawn(listeners::serve_peers(inbound, doors.peers, frame_bytes_max));
+        network.spawn(routes::serve_peers(inbound, doors.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
         let mut driver = JoinSet::new();

@@ -10,17 +10,19 @@
 //! directory, or from a node of another cluster with the same name.
 
 pub(crate) mod accept;
+pub(crate) mod address_book;
+pub(crate) mod connection_limit;
 pub(crate) mod copies;
 mod exit_probe;
-mod floor;
+mod fence;
 mod greeting;
 pub(crate) mod inbound;
 mod outbound;
 mod outbox;
-pub(crate) mod places;
+pub(crate) mod ports;
 pub(crate) mod security;
-mod signed;
 pub(crate) mod socket;
+mod with_sender;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,14 +37,14 @@ use raft_rpc::KeepAlive;
 
 use tokio::sync::{mpsc, watch};
 
-use self::floor::Floor;
+use self::address_book::SharedAddressBook;
+use self::fence::Floor;
 use self::inbound::Inbound;
 use self::outbound::Dialing;
 use self::outbox::Outbox;
 use self::security::Security;
-use self::signed::Signed;
-use crate::address_book::SharedAddressBook;
-use crate::cluster_identity::{ClusterIdentity, Supported};
+use self::with_sender::Signed;
+use crate::identity::{ClusterIdentity, Supported};
 
 /// Sends messages to all peers. It is cheap to clone, and any thread can use it.
 #[derive(Clone, Debug, Default)]

@@ -5,8 +5,8 @@ use raft_core::{Index, MembershipChange};
 use raft_replica::{Consistency, Refused, Request, StateMachine};
 
 use super::{BACKLOG_MAX, Driver};
-use crate::cluster_identity::{LEVEL_MAX, used};
 use crate::handle::{ClientRequest, Operation, Rejection};
+use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {

@@ -10,7 +10,7 @@ use raft_core::Instant;
 use raft_replica::{Refused, RequestKind};
 
 use crate::handle::{ClientRequest, Operation, Rejection};
-use crate::memory_budget::MemoryBudget;
+use crate::memory::budget::MemoryBudget;
 
 /// A write of at most this many bytes is small.
 const SMALL_MAX: usize = 4 << 10;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use raft_core::{DropReason, ElectionCause, Event, Incarnation, LogId, NodeId, RoleName, Term};
 
 use crate::handle::NodeView;
-use crate::log_throttle::LogThrottle;
+use crate::logging::throttle::LogThrottle;
 
 /// Counts events since the start of the process.
 #[derive(Debug, Default)]

@@ -15,12 +15,12 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tonic::codegen::http::{Extensions, HeaderMap};
 
-use super::access::Access;
 use super::forwarding::Forwarder;
 use super::owners::{Forwarded, NODES};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
+use crate::security::access::Access;
 use crate::transport::security::Remote;
 
 /// Serves the calls that only involve the replica.

@@ -9,8 +9,8 @@ use tonic::{Request, Response, Status};
 
 use super::management::Management;
 use super::mismatch;
-use crate::available_memory;
-use crate::clock::wall_ms;
+use crate::memory::available;
+use crate::process::clock::wall_ms;
 
 impl Management {
     /// Returns the memory that this node uses, and its limits.
@@ -19,7 +19,7 @@ impl Management {
         let [state_bytes, log_bytes, snapshot_bytes] = budget.parts();
         let request_bytes = self.front.handle.bytes_in_progress();
         pb::GetMemoryResponse {
-            process_bytes: available_memory::resident(),
+            process_bytes: available::resident(),
             state_bytes,
             log_bytes,
             snapshot_bytes,

@@ -13,7 +13,7 @@ use super::{
     ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
 };
 use crate::handle::Rejection;
-use crate::writer::Space;
+use crate::storage::writer::Space;
 
 /// `raft.v1.ManagementRpc`.
 #[derive(Debug)]

@@ -8,7 +8,7 @@ use raft_api::certificate_names::{client_and_cluster, of_any_node};
 use raft_api::pb;
 use raft_replica::Owner;
 
-use super::access::Access;
+use crate::security::access::Access;
 
 /// The owner of the sessions that nodes open for themselves. The name of a client contains no dot.
 pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));

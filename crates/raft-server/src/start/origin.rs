@@ -13,7 +13,7 @@ use std::time::UNIX_EPOCH;
 
 use serde_json::{Value, json};
 
-use crate::private_files::FILE_MODE;
+use crate::process::private_files::FILE_MODE;
 
 const FILE: &str = "ORIGIN";
 

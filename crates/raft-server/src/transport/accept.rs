@@ -18,12 +18,12 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::places::{Place, Places};
+use super::connection_limit::{Place, Places};
+use super::ports::Listeners;
 use super::security::{NodeTls, Remote, Security};
 use super::socket::{MovableStream, Socket};
-use crate::fatal;
-use crate::log_throttle::LogThrottle;
-use crate::ports::Listeners;
+use crate::logging::throttle::LogThrottle;
+use crate::process::fatal;
 
 /// A port with its limits.
 struct Door {

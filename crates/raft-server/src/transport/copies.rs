@@ -19,9 +19,9 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::Identity;
+use super::address_book::SharedAddressBook;
 use super::greeting::ask;
-use crate::address_book::SharedAddressBook;
-use crate::fatal;
+use crate::process::fatal;
 
 /// The first and the longest interval between checks, as long as the log contains another address
 /// than this node's.

@@ -16,8 +16,8 @@ use tonic::Status;
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 
 use super::security::Security;
-use super::signed::Signed;
 use super::socket::Socket;
+use super::with_sender::Signed;
 use super::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);

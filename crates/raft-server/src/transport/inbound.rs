@@ -18,14 +18,14 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
-use super::floor::{Floor, Heard};
+use super::address_book::{SharedAddressBook, Sighting};
+use super::fence::{Floor, Heard};
 use super::greeting::{Answer, ask};
 use super::security::{Remote, Security};
-use super::signed::Signed;
+use super::with_sender::Signed;
 use super::{Identity, Peers};
-use crate::address_book::{SharedAddressBook, Sighting};
-use crate::cluster_identity::Supported;
-use crate::log_throttle::LogThrottle;
+use crate::identity::Supported;
+use crate::logging::throttle::LogThrottle;
 
 /// The time limit for a peer's first frame.
 const FIRST_WORD: Duration = Duration::from_secs(10);

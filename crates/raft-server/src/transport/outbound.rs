@@ -22,14 +22,14 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
+use super::address_book::{AddressBook, SharedAddressBook};
 use super::exit_probe::refusal;
-use super::floor::{Floor, Heard};
+use super::fence::{Floor, Heard};
 use super::greeting::{CONNECT_TIMEOUT, next_notice, open, poll_notice, speaker};
 use super::outbox::{Batches, Outbox};
-use super::signed::Signed;
+use super::with_sender::Signed;
 use super::{Identity, Peers};
-use crate::address_book::{AddressBook, SharedAddressBook};
-use crate::cluster_identity::Supported;
+use crate::identity::Supported;
 
 /// Keeps a stream open to every node in the address book.
 pub(crate) struct Dialing {

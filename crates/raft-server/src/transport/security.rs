@@ -22,8 +22,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::WatchStream;
 
 use super::socket::Socket;
-use crate::certificates::node::{CertificatesError, NodeCertificates, NodeFiles};
-use crate::service::access::{Access, checksum_of};
+use crate::security::access::{Access, checksum_of};
+use crate::security::certificates::node::{CertificatesError, NodeCertificates, NodeFiles};
 
 /// Opens connections, with TLS if the cluster uses it.
 #[derive(Clone, Debug, Default)]

@@ -12,7 +12,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Timeout, timeout};
 use tokio_util::sync::WaitForCancellationFutureOwned;
 
-use super::places::Place;
+use super::connection_limit::Place;
 use super::security::Remote;
 
 /// A connection without vectored writes. With vectored writes, h2 would use a system call of its

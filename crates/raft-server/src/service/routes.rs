@@ -16,7 +16,6 @@ use tonic_health::pb::health_server::{self, HealthServer};
 use tonic_reflection::pb::v1::server_reflection_server::SERVICE_NAME as REFLECTION;
 use tonic_reflection::pb::v1alpha::server_reflection_server::SERVICE_NAME as REFLECTION_ALPHA;
 
-use crate::ports::Listeners;
 use crate::service::calls::Calls;
 use crate::service::forwarding::Forwarder;
 use crate::service::health::HealthService;
@@ -25,8 +24,9 @@ use crate::service::management::Management;
 use crate::service::peer::PeerDesk;
 use crate::service::{ServiceContext, Services};
 use crate::transport::accept::accepted;
+use crate::transport::connection_limit::Places;
 use crate::transport::inbound::Inbound;
-use crate::transport::places::Places;
+use crate::transport::ports::Listeners;
 use crate::transport::security::Security;
 use crate::transport::socket::Socket;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};

@@ -1,6 +1,6 @@
 //! The metrics of a node, for Prometheus.
 //!
-//! They come from counters that the node keeps anyway. Only the thread of [`crate::http`] runs this
+//! They come from counters that the node keeps anyway. Only the thread of [`super::http`] runs this
 //! code, and it takes no lock that a write could need. What only the driver knows arrives in
 //! [`Vitals`].
 //!
@@ -18,12 +18,13 @@ use raft_replica::PeerStatus;
 
 pub(crate) use self::file_system::{DiskSize, FileSystem};
 use self::text::{Labels, MetricsText};
-use crate::http::Vitals;
+use crate::driver::Vitals;
 use crate::latency::{BucketCounts, LIMITS};
-use crate::service::{ServiceContext, access};
+use crate::security::access;
+use crate::service::ServiceContext;
 use crate::transport::PeerLink;
+use crate::transport::connection_limit::Places;
 use crate::transport::inbound::InboundCounters;
-use crate::transport::places::Places;
 
 /// The parts of a running node that monitoring reads.
 #[derive(Debug)]

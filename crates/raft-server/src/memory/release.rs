@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use raft_core::Instant;
 
-use crate::available_memory::resident;
+use super::available::resident;
 
 /// The interval at which the driver looks at the size of the process.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use nix::sys::resource::{UsageWho, getrusage};
 
 use super::text::MetricsText;
-use crate::available_memory;
+use crate::memory::available;
 
 /// Returns the time at which this process started, in seconds since 1970. The result of a second call
 /// can differ, because the clock may have been set meanwhile.
@@ -54,7 +54,7 @@ pub(super) fn write(text: &mut MetricsText, start_time: f64) {
     text.gauge(
         "process_resident_memory_bytes",
         "The memory that the process occupies.",
-        available_memory::resident(),
+        available::resident(),
     );
     let files = read_dir("/proc/self/fd").map_or(0, Iterator::count);
     text.gauge(

@@ -9,11 +9,11 @@ use raft_core::{Entry, Persist};
 use raft_replica::{Durable, PrepareJob, Prepared, StateMachine, Wal};
 use tokio::sync::mpsc;
 
-use crate::driver::Completion;
+use super::queue::Queue;
 use crate::latency::{StdInstant, WriteLatency};
-use crate::queue::Queue;
+use crate::process::{background, fatal};
+use crate::storage::Completion;
 use crate::transport::Peers;
-use crate::{background, fatal};
 
 /// A job for the log's writer.
 pub(crate) enum Job {

@@ -18,7 +18,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
 use raft_replica::{MemoryUse, Replica, StateMachine};
 
-use crate::available_memory;
+use super::available;
 
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
@@ -84,7 +84,7 @@ impl MemoryBudget {
         let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
         let neighbours = config.nodes.iter().filter(|other| host(other) == host(node)).count();
         let sharers = u64::try_from(neighbours).unwrap_or(u64::MAX);
-        let bytes = limits.memory.unwrap_or_else(|| available_memory::available(sharers) / 2);
+        let bytes = limits.memory.unwrap_or_else(|| available::available(sharers) / 2);
         // Messages show a whole number of MiB in a short form.
         let quota = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
         if bytes / 4 * 3 < quota {

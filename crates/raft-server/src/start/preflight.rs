@@ -14,8 +14,8 @@ use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::addresses;
-use crate::cluster_identity::ClusterIdentity;
 use crate::error::ServerError;
+use crate::identity::ClusterIdentity;
 use crate::transport::security::Security;
 use crate::transport::{Identity, copies};
 

@@ -10,8 +10,9 @@ use std::time::Duration;
 use nix::errno::Errno;
 use raft_replica::{DiskError, LockError, OpenError, StorageError};
 
+use super::recording;
 use crate::error::{PANIC_IN_APPLY, ServerError};
-use crate::{logging, recording};
+use crate::logging;
 
 /// The file for the cause of an exit, until a cause is written. It is open from the start, because
 /// the process may have no free descriptor at its end.

@@ -20,43 +20,17 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use raft_core::{Index, NodeId};
-use raft_replica::Status;
+use raft_core::NodeId;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
-use crate::metrics::{Instruments, Surroundings};
-use crate::ports::Listeners;
-use crate::transport::PeerLink;
-use crate::transport::places::{Place, Places};
-
-/// A request to the driver for the state of the node.
-pub(crate) type Checkup = oneshot::Sender<Vitals>;
-
-/// The state of the node, as reported by the driver.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a reason not to be ready")]
-pub(crate) struct Vitals {
-    /// Whether the node is stopping.
-    pub(crate) stopping: bool,
-    /// Whether the node belongs to the cluster.
-    pub(crate) is_member: bool,
-    /// Whether the node counts for no majority, because its data directory is not that of the member.
-    pub(crate) is_ignored: bool,
-    /// Whether the node is connected to a leader, and has followed it long enough to know the end of
-    /// the log.
-    pub(crate) has_leader: bool,
-    /// The highest index that is known to be committed, on this node or on the leader.
-    pub(crate) committed: Index,
-    /// The number of clients' requests that wait for their answer.
-    pub(crate) requests_waiting: usize,
-    /// The connections to other nodes.
-    pub(crate) links: Vec<PeerLink>,
-    pub(crate) status: Status,
-}
+use super::metrics::{Instruments, Surroundings};
+use crate::driver::{Checkup, Vitals};
+use crate::transport::connection_limit::{Place, Places};
+use crate::transport::ports::Listeners;
 
 /// The maximum number of open connections. Further connections wait for a place.
 const CONNECTIONS_MAX: usize = 32;

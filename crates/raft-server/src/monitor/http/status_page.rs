@@ -3,8 +3,8 @@
 use raft_api::pb::{Role, StatusResponse};
 use serde_json::{Value, json};
 
-use super::Vitals;
-use crate::metrics::Instruments;
+use crate::driver::Vitals;
+use crate::monitor::metrics::Instruments;
 use crate::service::management::Management;
 
 /// Returns the fields that `raft-client status -o json` shows for a node, except those that only the

@@ -18,8 +18,8 @@ use raft_core::NodeId;
 use raft_core::record::Sink;
 use raft_replica::RecordSink;
 
-use crate::clock::wall_ms;
-use crate::private_files::FILE_MODE;
+use super::clock::wall_ms;
+use super::private_files::FILE_MODE;
 
 /// The buffer is written to the file at this interval,
 const FLUSH_EVERY: Duration = Duration::from_millis(250);

@@ -16,7 +16,7 @@ use std::time::Duration;
 use raft_replica::disk::DirLock;
 use raft_replica::{Disk, DiskFile, LockError, RealDisk};
 
-use crate::fatal::lacks_descriptors;
+use crate::process::fatal::lacks_descriptors;
 
 /// A call that finds no descriptor tries again at this interval, for 10 s in all.
 const TRY_EVERY: Duration = Duration::from_millis(20);
@@ -24,7 +24,7 @@ const TRIES_MAX: u32 = 500;
 
 /// The file system of this machine, with open directories.
 #[derive(Debug, Default)]
-pub(super) struct NodeDisk {
+pub(crate) struct NodeDisk {
     /// The directories that were synced: those of the node, and their parents.
     dirs: Mutex<BTreeMap<PathBuf, Arc<File>>>,
 }

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine, StorageError};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::driver::Completion;
-use crate::memory_budget::MemoryBudget;
-use crate::queue::Queue;
-use crate::{background, fatal};
+use super::queue::Queue;
+use crate::memory::budget::MemoryBudget;
+use crate::process::{background, fatal};
+use crate::storage::Completion;
 
 /// The maximum number of queued snapshot jobs: one snapshot that is built, and one chunk per peer.
 pub(crate) const JOBS_MAX: usize = 1024;

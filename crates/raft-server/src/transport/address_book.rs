@@ -24,7 +24,7 @@ use tokio::task::spawn_blocking;
 
 pub(crate) use self::sightings::Sighting;
 use self::sightings::{Sightings, name_and_port};
-use crate::clock::wall_ms;
+use crate::process::clock::wall_ms;
 
 /// The addresses of all nodes that this node knows. No node is ever removed, because a removed
 /// member may have to be informed of its removal.

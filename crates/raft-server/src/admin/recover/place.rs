@@ -14,7 +14,7 @@ use raft_replica::disk::{LOCK_FILE, UNFINISHED_RECOVERY, create_dir_all};
 use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError};
 
 use super::{RecoveryError, during};
-use crate::private_files;
+use crate::process::private_files;
 
 /// The file that makes a directory the data directory of a node.
 const IDENTITY: &str = "IDENTITY";

@@ -1,12 +1,38 @@
 //! Answers health checks and monitoring with the state of this node.
 
 use raft_core::{Body, DropReason, Event, Index, Message, NodeId};
-use raft_replica::{Reachability, StateMachine};
+use raft_replica::{Reachability, StateMachine, Status};
+use tokio::sync::oneshot;
 
 use super::Driver;
 use super::requests::tell;
 use crate::handle::NodeView;
-use crate::http::{Checkup, Vitals};
+use crate::transport::PeerLink;
+
+/// A request to the driver for the state of the node.
+pub(crate) type Checkup = oneshot::Sender<Vitals>;
+
+/// The state of the node, as reported by the driver.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a reason not to be ready")]
+pub(crate) struct Vitals {
+    /// Whether the node is stopping.
+    pub(crate) stopping: bool,
+    /// Whether the node belongs to the cluster.
+    pub(crate) is_member: bool,
+    /// Whether the node counts for no majority, because its data directory is not that of the member.
+    pub(crate) is_ignored: bool,
+    /// Whether the node is connected to a leader, and has followed it long enough to know the end of
+    /// the log.
+    pub(crate) has_leader: bool,
+    /// The highest index that is known to be committed, on this node or on the leader.
+    pub(crate) committed: Index,
+    /// The number of clients' requests that wait for their answer.
+    pub(crate) requests_waiting: usize,
+    /// The connections to other nodes.
+    pub(crate) links: Vec<PeerLink>,
+    pub(crate) status: Status,
+}
 
 /// The information from leaders about the end of the log.
 #[derive(Debug, Default)]

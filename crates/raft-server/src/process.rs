@@ -1,0 +1,8 @@
+//! The process as the system sees it: its clocks, limits, priorities and file modes, its recording and its end.
+
+pub(crate) mod background;
+pub(crate) mod clock;
+pub(crate) mod fatal;
+pub(crate) mod limits;
+pub(crate) mod private_files;
+pub(crate) mod recording;

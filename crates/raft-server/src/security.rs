@@ -1,0 +1,4 @@
+//! The certificates of a cluster, and the rights of its clients.
+
+pub(crate) mod access;
+pub(crate) mod certificates;

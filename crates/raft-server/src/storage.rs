@@ -1,0 +1,25 @@
+//! The disk of a node, and the threads that use it.
+
+pub(crate) mod disk;
+#[cfg_attr(not(feature = "fault-injection"), path = "storage/fault_injection/absent.rs")]
+pub(crate) mod fault_injection;
+pub(crate) mod queue;
+pub(crate) mod snapshots;
+pub(crate) mod writer;
+
+use raft_replica::{SnapshotDone, StateMachine};
+use tokio::sync::oneshot;
+
+use self::writer::Space;
+
+/// A result from one of the disk's threads.
+pub(crate) enum Completion<S: StateMachine> {
+    /// The log's writer has finished all jobs up to this number.
+    Persisted { seq: u64 },
+    /// The amount of free space for the log has changed.
+    Space(Space),
+    /// A snapshot job is finished.
+    Snapshot(Box<SnapshotDone<S>>),
+    /// The old state is freed. The thread loads the new state when this sender is dropped.
+    Freed(oneshot::Sender<()>),
+}
