@@ -11,7 +11,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
-use raft_api::cluster::ClusterConfig;
+use chaos_run::results::Results;
+use raft_api::cluster::ClusterSpec;
 
 use self::clients::ClientSetup;
 use self::engine::Engine;
@@ -37,9 +38,11 @@ use crate::system::raft::contents;
 use crate::system::raft::contents::Contents;
 use crate::system::{System, node_of};
 use crate::verdict::check_text::ResultDetail;
+use crate::verdict::fault_text;
 use crate::verdict::findings::{ClientResults, Findings, Identity};
 use crate::verdict::logs;
-use crate::verdict::results::{self, write};
+use crate::verdict::results::{write, write_results};
+use crate::verdict::text::results_text;
 
 /// The options of a run.
 #[derive(Clone, Debug)]
@@ -49,7 +52,7 @@ pub(crate) struct Run {
     /// The directory of the run.
     pub(crate) dir: PathBuf,
     /// An existing cluster, and whether its data is removed first. `None` for a temporary cluster.
-    pub(crate) config: Option<(ClusterConfig, bool)>,
+    pub(crate) config: Option<(ClusterSpec, bool)>,
     /// The system under test.
     pub(crate) system: system::SystemName,
     /// Whether all connections use TLS.
@@ -70,7 +73,7 @@ pub(crate) struct Run {
 
 /// A run whose processes have ended, and whose results are not written yet.
 struct EndedRun {
-    results: results::Results,
+    results: Results,
     /// The absolute path of its directory.
     dir: PathBuf,
     /// Has the output and the lock of the cluster.
@@ -104,7 +107,7 @@ impl Run {
         if let Some(signals) = signals {
             Box::pin(self.compare_with_calm(&mut ended, signals)).await;
         }
-        self.tell(ended)
+        Ok(self.publish(ended))
     }
 
     /// Runs the cluster, the load and the faults. The cluster gets the proxies, disks and clocks that
@@ -126,7 +129,7 @@ impl Run {
         let system = System::of(self.system, &config);
         let etcd = system.as_etcd().map(|_| Etcd::endpoints(&config));
         let mut capabilities =
-            Capabilities::prepare(prepared_for, &config, ids, (self.seed, &dir, system)).await?;
+            Capabilities::prepare(prepared_for, &config, ids, self.seed, &dir, system).await?;
         for id in 1..=u64::from(ids) {
             let extra = capabilities.extra.entry(crate::NodeId(id)).or_default();
             extra.env.extend(self.env.iter().cloned());
@@ -169,13 +172,11 @@ impl Run {
                 return Err(failure);
             }
         };
-        if let Some(feed) = &self.feed {
-            feed.load_begins(clients.logs());
-        }
+        faults.supervisor.journal().costs.prefer_bench(clients.list_pid());
         faults.supervisor.journal().restart_clock();
         let mut engine = Engine::new(faults, clients, self.scenario.clone(), self.seed);
         let acted = engine.act().await;
-        let ended = self.end(engine, acted, cpu, &dir).await?;
+        let ended = Box::pin(self.end(engine, acted, cpu, &dir)).await?;
         Ok(EndedRun { _lock: lock.flatten(), ..ended })
     }
 
@@ -288,28 +289,28 @@ impl Run {
     }
 
     /// Writes and prints the results. If they cannot be written, they are still printed.
-    fn tell(&self, mut ended: EndedRun) -> Result<Verdict, Failure> {
+    fn publish(&self, mut ended: EndedRun) -> Verdict {
         let EndedRun { results, dir, supervisor, .. } = &mut ended;
-        if let Err(failure) = results.write(&dir.join("results.json")) {
-            results.not_written(&failure);
+        if let Err(failure) = write_results(results, dir) {
+            results.not_written(&failure.error);
         } else if let Err(error) = chaos_report::write(dir) {
             // The verdict stands even without the HTML report.
             tracing::warn!(%error, "could not write the report");
         }
         if let Some(feed) = &self.feed {
-            feed.verdict(results.verdict, &results.why);
+            feed.verdict(results.verdict.name(), &results.why);
             feed.report(&dir.join(chaos_report::FILE_NAME));
         }
         let text = if self.output.is_text() {
-            results.text(dir, self.detail, TextWidth::of_stdout())
+            results_text(results, dir, self.detail, TextWidth::of_stdout())
         } else {
-            results.json()?
+            results.json()
         };
         supervisor.journal().tell(&text);
-        Ok(results.code())
+        results.exit
     }
 
-    fn write_cluster_file(&self, ids: u16) -> Result<ClusterConfig, Failure> {
+    fn write_cluster_file(&self, ids: u16) -> Result<ClusterSpec, Failure> {
         let nodes = (1..=self.scenario.nodes).map(|id| format!("{{id: {id}}}"));
         let nodes = nodes.collect::<Vec<_>>().join(", ");
         let (entries, trailing) = (self.scenario.snapshot.0, self.scenario.snapshot.0 / 10);
@@ -386,7 +387,7 @@ fn conclude(findings: Findings, engine: Engine, dir: &Path) -> EndedRun {
     let lasted = findings.halts.is_empty().then_some(engine.lasted);
     let (results, mut supervisor) = (findings.conclude(dir), engine.faults.supervisor);
     for fault in results.faults.iter().filter(|fault| !engine.narrator.has_told(fault)) {
-        supervisor.journal().say(&fault.line(engine.begun_us, TextWidth::of_stdout()));
+        supervisor.journal().say(&fault_text::line(fault, engine.begun_us, TextWidth::of_stdout()));
     }
     EndedRun { results, dir: dir.to_owned(), supervisor, lasted, _lock: None }
 }
@@ -473,7 +474,7 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
 
 /// Locks the directory for a run on an existing cluster, so that no other run uses it at the same
 /// time.
-fn lock_run_dir(dir: &Path, config: &ClusterConfig) -> Result<Option<Lock>, Failure> {
+fn lock_run_dir(dir: &Path, config: &ClusterSpec) -> Result<Option<Lock>, Failure> {
     check_run_dir(dir)?;
     let run_dir = RunDir::at(dir);
     // The run directory of the cluster is locked together with the cluster.

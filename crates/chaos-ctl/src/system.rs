@@ -6,8 +6,9 @@ pub(crate) mod raft;
 
 use std::path::{Path, PathBuf};
 
+use chaos_run::results::SystemKind;
 use clap::ValueEnum;
-use raft_api::cluster::{ClusterConfig, ConfigError, NodeConfig};
+use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 
 use self::etcd::Etcd;
 use crate::NodeId;
@@ -37,18 +38,18 @@ pub(crate) enum System {
 
 impl System {
     /// The system with this name, for a cluster with these nodes.
-    pub(crate) fn of(name: SystemName, config: &ClusterConfig) -> Self {
+    pub(crate) fn of(name: SystemName, config: &ClusterSpec) -> Self {
         match name {
             SystemName::Raft => Self::Raft,
             SystemName::Etcd => Self::Etcd(Etcd::new(config)),
         }
     }
 
-    /// The name of the system.
-    pub(crate) fn name(&self) -> &'static str {
+    /// The system as the results record it.
+    pub(crate) fn kind(&self) -> SystemKind {
         match self {
-            Self::Raft => "raft",
-            Self::Etcd(_) => "etcd",
+            Self::Raft => SystemKind::Raft,
+            Self::Etcd(_) => SystemKind::Etcd,
         }
     }
 
@@ -121,17 +122,17 @@ impl System {
 
 /// The configuration of a node. A node that is not in the cluster file has the addresses and the
 /// data directory that the file would give it.
-pub(crate) fn node_of(config: &ClusterConfig, id: NodeId) -> Result<NodeConfig, ConfigError> {
+pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, ConfigError> {
     config.node(id).cloned().map_or_else(|| config.newcomer(id, None), Ok)
 }
 
 /// The path of a node's log file.
-pub(crate) fn log_of(config: &ClusterConfig, id: NodeId) -> PathBuf {
+pub(crate) fn log_of(config: &ClusterSpec, id: NodeId) -> PathBuf {
     config.runner.logs_dir.join(format!("{id}.log"))
 }
 
 /// Removes the log files of an earlier run, because the run reads these files at the end.
-pub(crate) fn clear_logs(config: &ClusterConfig) -> Result<(), Failure> {
+pub(crate) fn clear_logs(config: &ClusterSpec) -> Result<(), Failure> {
     for node in &config.nodes {
         let log = log_of(config, node.id);
         remove(&log)?;

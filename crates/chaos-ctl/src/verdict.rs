@@ -1,12 +1,13 @@
 //! Judges a run from its evidence and its files: checks, their results, and the verdict.
 
-mod calm;
+pub(crate) mod calm;
 pub(crate) mod check_text;
-pub(crate) mod checks;
+mod checks;
+mod conclude;
 mod coverage;
 mod etcd;
 mod fault_results;
-mod fault_text;
+pub(crate) mod fault_text;
 pub(crate) mod figure_table;
 pub(crate) mod file_lengths;
 pub(crate) mod findings;
@@ -14,7 +15,6 @@ pub(crate) mod history;
 mod load;
 pub(crate) mod logs;
 pub(crate) mod narrator;
-mod outages;
 mod partial_history;
 pub(crate) mod recheck;
 pub(crate) mod results;

@@ -4,26 +4,23 @@ pub(crate) mod events;
 pub(crate) mod files;
 pub(crate) mod history;
 pub(crate) mod latency;
-pub(crate) mod lines;
 pub(crate) mod percentiles;
-pub(crate) mod results;
 pub(crate) mod span;
 pub(crate) mod states;
 
 use std::path::Path;
 
+use chaos_run::fault::FaultResult;
+use chaos_run::lines::LineCounts;
+use chaos_run::results::{self, Results};
 use events::Events;
 use files::RawFile;
 use history::{History, Window};
-use lines::LineCounts;
 use percentiles::Percentiles;
-use results::{Fault, Results};
 use span::Span;
 use states::States;
 
-use crate::ReportError;
-
-pub(crate) use results::SCHEMA;
+use crate::{ReportError, text};
 
 /// Maximum number of close-ups. The page shows the faults with the longest outages.
 const CLOSE_UPS_MAX: usize = 24;
@@ -51,13 +48,14 @@ impl Run {
 
     /// The same with a longer time axis, if the run is shorter than this.
     pub(crate) fn read_at_least(dir: &Path, length_us: u64) -> Result<Self, ReportError> {
-        let results = Results::read(&dir.join("results.json"))?;
+        let results = read_results(dir)?;
         let span = Span::of(&results);
         let span = Span::new(span.from_us, span.length_us.max(length_us));
         let close = worst(&results.faults);
         let windows = close.iter().map(|place| Window::around(&results.faults[*place], span));
         let windows: Vec<Window> = windows.collect();
-        let zero_us = results.registers.as_ref().and_then(|clients| clients.started_mono_us);
+        let zero_us =
+            results.registers.as_ref().map(|clients| clients.started_mono_us).filter(|us| *us > 0);
         let mut history = match zero_us {
             Some(zero_us) => History::read(&dir.join("history.jsonl"), zero_us, span, windows),
             None => Err("results.json does not contain the start time of the clients".to_owned()),
@@ -77,7 +75,7 @@ impl Run {
 
     /// Notes on the files of the charts that are missing or damaged.
     pub(crate) fn damage(&self) -> Vec<String> {
-        let note = |name: &str, tally: LineCounts| Some(format!("{name}: {}", tally.note()?));
+        let note = |name: &str, tally: LineCounts| Some(format!("{name}: {}", damage_note(tally)?));
         let history = self.history.as_ref().map(|it| note("history.jsonl", it.tally));
         let states = self.states.as_ref().map(|it| note("states.jsonl", it.tally));
         let notes = [history, states].into_iter();
@@ -93,10 +91,33 @@ impl Run {
     }
 }
 
+/// Reads the results in the directory of a run, if they have the known schema.
+pub(crate) fn read_results(dir: &Path) -> Result<Results, ReportError> {
+    let path = dir.join(results::FILE_NAME);
+    let damaged = |source| ReportError::Damaged { path: path.clone(), source };
+    let json = std::fs::read(&path)
+        .map_err(|source| ReportError::NoResults { path: path.clone(), source })?;
+    let value: serde_json::Value = serde_json::from_slice(&json).map_err(damaged)?;
+    match value["schema"].as_str().unwrap_or_default() {
+        results::SCHEMA => Results::parse(&json).map_err(damaged),
+        found => Err(ReportError::Schema { path, found: found.to_owned() }),
+    }
+}
+
+/// A note for readers about damaged and missing lines, if there are any.
+fn damage_note(lines: LineCounts) -> Option<String> {
+    let damaged = text::counted(lines.damaged, "damaged line");
+    let damaged = format!("{damaged} left out, of {}", text::count(lines.read));
+    let missing = text::counted(lines.missing, "missing line");
+    let notes = [(lines.damaged, damaged), (lines.missing, missing)];
+    let notes = notes.into_iter().filter(|(count, _)| *count > 0).map(|(_, note)| note);
+    notes.reduce(|damaged, missing| format!("{damaged}; {missing}"))
+}
+
 /// The faults that took effect and caused the longest outages, in the order of time.
-fn worst(faults: &[Fault]) -> Vec<usize> {
+fn worst(faults: &[FaultResult]) -> Vec<usize> {
     let mut places: Vec<usize> =
-        (0..faults.len()).filter(|place| faults[*place].is_confirmed()).collect();
+        (0..faults.len()).filter(|place| faults[*place].took_effect()).collect();
     places.sort_by_key(|place| std::cmp::Reverse(faults[*place].outage_us()));
     places.truncate(CLOSE_UPS_MAX);
     places.sort_unstable();

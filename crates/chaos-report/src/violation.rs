@@ -1,5 +1,7 @@
 //! Shortens and formats the description of a violation, with one line for each operation.
 
+use chaos_run::check::CheckId;
+
 /// Descriptions of more operations are shortened to the first `FIRST` operations and the last ones.
 const SHOWN_MAX: usize = 12;
 const FIRST: usize = 3;
@@ -50,13 +52,8 @@ pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
 /// The name of a check for readers. In the files of a run, a check keeps the name of earlier
 /// versions.
 pub fn title(claim: &str) -> &str {
-    match claim {
-        "the faults bit" => "the faults took effect",
-        "there was load before the faults" => "enough load before the faults",
-        "gaps as short as expected" => "time without writes as expected",
-        "no node ended by itself" => "no node exited by itself",
-        other => other,
-    }
+    let known = CheckId::ALL.iter().find(|id| id.name() == claim);
+    known.map_or(claim, |id| id.title())
 }
 
 #[cfg(test)]

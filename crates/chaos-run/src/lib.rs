@@ -2,3 +2,14 @@
 //!
 //! The load generator, the laboratory and the report share these definitions. This crate is internal to
 //! the project.
+
+pub mod check;
+pub mod events;
+pub mod fault;
+pub mod lines;
+pub mod load_report;
+mod named;
+pub mod outage;
+pub mod progress;
+pub mod results;
+pub mod states;

@@ -2,13 +2,11 @@
 //! faults.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-use serde::Deserialize;
+use chaos_run::events::{Event, EventLine};
+use chaos_run::lines;
 
-use super::up::runner_of;
 use crate::NodeId;
 use crate::process::procfs::Stat;
 use crate::process::run_dir::RunDir;
@@ -28,7 +26,7 @@ pub(super) struct ActiveFaults {
 
 impl ActiveFaults {
     pub(super) fn of(run_dir: &RunDir) -> Self {
-        let Some(runner) = runner_of(run_dir) else { return Self::default() };
+        let Some(runner) = run_dir.supervisor() else { return Self::default() };
         let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
         let alive = nodes.into_iter().filter(|node| node.process.is_alive());
         let processes = alive.map(|node| {
@@ -58,63 +56,37 @@ impl ActiveFaults {
     }
 }
 
-/// The fields of a line in `events.jsonl` that this module uses.
-#[derive(Deserialize)]
-#[serde(tag = "kind", rename_all = "snake_case")]
-enum EventLine {
-    Begin,
-    Fault {
-        number: u32,
-        fault: String,
-        what: String,
-    },
-    Over {
-        number: u32,
-    },
-    #[serde(alias = "ready")]
-    Leader {
-        node: u64,
-    },
-    #[serde(alias = "terminate", alias = "pause", alias = "crash", alias = "ended")]
-    Kill {
-        node: u64,
-        mono_ns: u64,
-    },
-    Resume {
-        node: u64,
-    },
-    #[serde(other)]
-    Other,
-}
-
 /// The faults of the last run that have begun and not ended, and when its last leader was lost. Lines
 /// that cannot be read are ignored.
 fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
-    let Ok(file) = File::open(events) else { return (Vec::new(), None) };
     let mut faults: BTreeMap<u32, String> = BTreeMap::new();
     let (mut leader, mut lost_us) = (None, None);
-    for line in BufReader::new(file).lines().map_while(Result::ok) {
-        match serde_json::from_str(&line) {
-            Ok(EventLine::Begin) => {
-                faults.clear();
-                (leader, lost_us) = (None, None);
-            }
-            Ok(EventLine::Leader { node }) => (leader, lost_us) = (Some(node), None),
-            Ok(EventLine::Kill { node, mono_ns }) if leader == Some(node) => {
-                lost_us = lost_us.or(Some(mono_ns / 1000));
-            }
-            // A leader that was paused briefly still leads.
-            Ok(EventLine::Resume { node }) if leader == Some(node) => lost_us = None,
-            Ok(EventLine::Fault { number, fault, what }) => {
-                faults.insert(number, format!("{fault} {number}: {what}"));
-            }
-            Ok(EventLine::Over { number }) => {
-                faults.remove(&number);
-            }
-            Ok(EventLine::Kill { .. } | EventLine::Resume { .. } | EventLine::Other) | Err(_) => (),
+    let read = lines::each(events, |line: EventLine| match line.event {
+        Event::Begin { .. } => {
+            faults.clear();
+            (leader, lost_us) = (None, None);
         }
-    }
-    (faults.into_values().collect(), lost_us)
+        Event::Ready { node, .. } | Event::Leader { node, .. } => {
+            (leader, lost_us) = (Some(node), None);
+        }
+        Event::Kill { node, .. }
+        | Event::Terminate { node, .. }
+        | Event::Pause { node, .. }
+        | Event::Crash { node, .. }
+        | Event::Ended { node, .. }
+            if leader == Some(node) =>
+        {
+            lost_us = lost_us.or(Some(line.mono_ns / 1000));
+        }
+        // A leader that was paused briefly still leads.
+        Event::Resume { node, .. } if leader == Some(node) => lost_us = None,
+        Event::Fault { number, fault, what } => {
+            faults.insert(number, format!("{fault} {number}: {what}"));
+        }
+        Event::Over { number, .. } => drop(faults.remove(&number)),
+        _ => (),
+    });
+    read.map(|_| (faults.into_values().collect(), lost_us)).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -5,25 +5,18 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use serde::Deserialize;
+use chaos_run::results::{Results, VerdictWord};
 
 use crate::exit::Failure;
 use crate::process::run_dir::RunDir;
 
-#[derive(Deserialize)]
-struct Earlier {
-    verdict: String,
-    ended: String,
-}
-
 /// Renames this directory if it belongs to a failed run, and returns the new path.
 pub(super) fn archive(dir: &Path) -> Result<Option<PathBuf>, Failure> {
-    let results = fs::read_to_string(dir.join("results.json")).unwrap_or_default();
-    let Ok(earlier) = serde_json::from_str::<Earlier>(&results) else { return Ok(None) };
+    let Some(earlier) = Results::of_run(dir) else { return Ok(None) };
     // If another process uses the directory, it stays where it is. The new run will then be
     // refused.
     let Ok(lock) = RunDir::at(dir).lock() else { return Ok(None) };
-    if earlier.verdict != "FAIL" {
+    if earlier.verdict != VerdictWord::Fail {
         return Ok(None);
     }
     let ended: String = earlier.ended.chars().filter(char::is_ascii_digit).collect();

@@ -4,7 +4,7 @@
 use clap::Args;
 use raft_console::units::{ByteSize, DurationRange, HumanDuration};
 
-use super::ClusterArgs;
+use super::cluster_args::ClusterArgs;
 use crate::control::{ControlCommand, Direction, DiskEffect, KillSignal, LinkEffect, Scope, ask};
 use crate::exit::{Failure, Verdict};
 use crate::output::{Output, TextWidth, with_own_name};

@@ -5,10 +5,9 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 
-use super::ClusterArgs;
-use super::up::runner_of;
+use super::cluster_args::ClusterArgs;
 use crate::events::{Shown, micros};
 use crate::exit::{Failure, Verdict};
 use crate::observe::status::StatusPoller;
@@ -42,7 +41,7 @@ impl DownArgs {
         let begun = Instant::now();
         // The runner ends its nodes itself, and does it cleanly.
         let mut last = state.clone();
-        if let Some(runner) = runner_of(&run_dir) {
+        if let Some(runner) = run_dir.supervisor() {
             send(runner.pid, Signal::SIGTERM)?;
             let deadline = begun + config.runner.stop_grace + Duration::from_secs(15);
             while runner.is_alive() && Instant::now() < deadline {
@@ -74,7 +73,7 @@ impl DownArgs {
 
 /// Describes running nodes of this cluster that chaos-ctl did not start. The command reports them,
 /// but does not end them.
-async fn strangers(config: &ClusterConfig) -> Result<Option<String>, Failure> {
+async fn strangers(config: &ClusterSpec) -> Result<Option<String>, Failure> {
     let view = StatusPoller::new(config)?.poll(Duration::from_secs(1)).await;
     let of_this = view.answers().filter(|(id, status)| {
         status.node_id == id.0 && (status.cluster.is_empty() || status.cluster == config.name)

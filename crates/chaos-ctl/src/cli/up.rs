@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 use raft_console::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, cluster_name, create_cluster};
@@ -23,7 +23,6 @@ use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{Fault, Kill, Pause, RandomFaults, Target, down_max};
-use crate::process::procfs::ProcessIdentity;
 use crate::process::programs::own_dir;
 use crate::process::run_dir::RunDir;
 use crate::process::spawner::leave_session;
@@ -92,7 +91,7 @@ pub(super) struct UpArgs {
     /// The kinds of faults, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', requires = "kill_interval",
           default_value = "kill", hide_short_help = true, help_heading = RANDOM)]
-    faults: Vec<FaultKind>,
+    faults: Vec<RandomFault>,
     /// The maximum number of faults
     #[arg(long, value_name = "N", requires = "kill_interval",
           value_parser = clap::value_parser!(u64).range(1..), hide_short_help = true,
@@ -139,7 +138,7 @@ enum Role {
 
 /// The kind of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum FaultKind {
+enum RandomFault {
     /// SIGKILL; the node is started again after the downtime.
     Kill,
     /// SIGSTOP; the node is resumed after the downtime.
@@ -189,7 +188,7 @@ impl UpArgs {
             // cluster are replaced.
             drop(run_dir.lock()?);
             let seed = rand::random();
-            capabilities = Capabilities::for_commands(&config, (seed, run_dir.dir())).await?;
+            capabilities = Capabilities::for_commands(&config, seed, run_dir.dir()).await?;
         }
         let extra = capabilities.extra.clone();
         let other_ports = if self.creates_cluster()? {
@@ -230,7 +229,7 @@ impl UpArgs {
             (true, true) => ReadyNodes::Majority,
         };
         let took = supervisor.start(seed, enough).await?;
-        let banner = self.banner(supervisor, random.as_ref(), (data, took), TextWidth::of_stdout());
+        let banner = self.banner(supervisor, random.as_ref(), data, took, TextWidth::of_stdout());
         supervisor.journal().say(&banner);
         let lasts = self.duration.map(|duration| duration.0);
         if let Some(random) = random {
@@ -245,7 +244,7 @@ impl UpArgs {
     }
 
     /// The random faults. Chooses a seed if the user gave none.
-    fn random_faults(&self, config: &ClusterConfig) -> Result<Option<RandomFaults>, Failure> {
+    fn random_faults(&self, config: &ClusterSpec) -> Result<Option<RandomFaults>, Failure> {
         let Some(interval) = self.kill_interval else {
             return Ok(None);
         };
@@ -260,11 +259,11 @@ impl UpArgs {
             Role::Leader => Target::Leader,
             Role::Follower => Target::Follower,
         };
-        let fault = |kind: &FaultKind| {
+        let fault = |kind: &RandomFault| {
             let (target, lasts) = (target.clone().into(), self.downtime);
             match kind {
-                FaultKind::Kill => Fault::Kill(Kill { target, downtime: lasts }),
-                FaultKind::Pause => Fault::Pause(Pause { target, lasts }),
+                RandomFault::Kill => Fault::Kill(Kill { target, downtime: lasts }),
+                RandomFault::Pause => Fault::Pause(Pause { target, lasts }),
             }
         };
         let faults = self.faults.iter().map(fault).collect();
@@ -275,7 +274,7 @@ impl UpArgs {
     }
 
     /// Describes the existing data of the nodes. It must be called before the nodes start.
-    fn data(&self, config: &ClusterConfig) -> &'static str {
+    fn data(&self, config: &ClusterSpec) -> &'static str {
         let has_some = |dir: &Path| dir.read_dir().is_ok_and(|mut files| files.next().is_some());
         match config.nodes.iter().any(|node| has_some(&node.data_dir)) {
             _ if self.fresh => "empty data directories",
@@ -290,7 +289,8 @@ impl UpArgs {
         &self,
         supervisor: &Supervisor,
         random: Option<&RandomFaults>,
-        (data, took): (&str, Duration),
+        data: &str,
+        took: Duration,
         width: TextWidth,
     ) -> String {
         let (cluster, config) = (supervisor.cluster(), supervisor.cluster().config());
@@ -326,7 +326,7 @@ impl UpArgs {
             format!("First in {}", Shown(micros(first)))
         };
         let has = |kind| self.faults.contains(&kind);
-        let signal = match (has(FaultKind::Kill), has(FaultKind::Pause)) {
+        let signal = match (has(RandomFault::Kill), has(RandomFault::Pause)) {
             (true, true) => "SIGKILL or SIGSTOP",
             (false, true) => "SIGSTOP",
             _ => "SIGKILL",
@@ -342,7 +342,7 @@ impl UpArgs {
 
     /// Runs the same command line in its own session. With `--wait`, it returns when the cluster is
     /// ready.
-    async fn detach(&self, config: &ClusterConfig) -> Result<Verdict, Failure> {
+    async fn detach(&self, config: &ClusterSpec) -> Result<Verdict, Failure> {
         let run_dir = RunDir::of(config);
         // If another process runs this cluster, the error appears here and not only in a log file.
         drop(run_dir.lock()?);
@@ -487,11 +487,6 @@ fn last_error(log: &str) -> &str {
     // for the beginning of an error.
     let begin = if text.starts_with(MARK) { Some(0) } else { later.last() };
     begin.map_or(text, |begin| &text[begin + MARK.len()..])
-}
-
-/// The runner of this cluster, if it is running.
-pub(super) fn runner_of(run_dir: &RunDir) -> Option<ProcessIdentity> {
-    run_dir.state().map(|state| state.runner).filter(ProcessIdentity::is_alive)
 }
 
 #[cfg(test)]

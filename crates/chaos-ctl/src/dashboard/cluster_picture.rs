@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use chaos_run::fault::FaultKind;
+use chaos_run::states::{NodeState, Role, StateLine};
 use raft_api::leaderless::VoterCount;
 use serde::Serialize;
 
-use super::words;
-use crate::events::{Event, StateLine};
+use super::request::Action;
+use crate::events::{Event, Shown};
 
 /// A node that does not answer a single request may only be slow. It counts as up, and a leader as
 /// the leader, for this time in microseconds.
@@ -39,7 +41,7 @@ pub(super) struct NodeControls {
     pub(super) node: u64,
     pub(super) text: String,
     /// The actions that have an effect on the node now.
-    pub(super) acts: Vec<&'static str>,
+    pub(super) acts: Vec<Action>,
 }
 
 /// What is known of the cluster.
@@ -61,8 +63,8 @@ pub(super) struct ClusterPicture {
 /// The last report of a node.
 #[derive(Clone, Copy, Debug)]
 struct NodeReport {
-    state: &'static str,
-    role: &'static str,
+    state: NodeState,
+    role: Role,
     term: u64,
     /// Learners do not vote.
     votes: bool,
@@ -75,7 +77,8 @@ impl ClusterPicture {
     pub(super) fn note(&mut self, event: &Event) {
         match event {
             Event::Fault { number, fault, .. } => {
-                self.faults.insert(*number, matches!(*fault, "partition" | "link" | "links"));
+                self.faults
+                    .insert(*number, matches!(*fault, FaultKind::Partition | FaultKind::Link));
             }
             Event::Over { number, .. } => {
                 self.faults.remove(number);
@@ -90,10 +93,10 @@ impl ClusterPicture {
         let report = |it: &StateLine| {
             let before = self.nodes.get(&it.node);
             let was_voter = before.is_none_or(|before| before.votes);
-            let votes = if it.role.is_empty() { was_voter } else { it.role != "learner" };
+            let votes = if it.role == Role::Unknown { was_voter } else { it.role != Role::Learner };
             let answered_us = match it.state {
-                "up" => Some(now_us),
-                "silent" => before.and_then(|before| before.answered_us),
+                NodeState::Up => Some(now_us),
+                NodeState::Silent => before.and_then(|before| before.answered_us),
                 _ => None,
             };
             (
@@ -103,13 +106,13 @@ impl ClusterPicture {
         };
         self.nodes = states.iter().map(report).collect();
         self.now_us = now_us;
-        let claims = self.nodes.iter().filter(|(_, it)| it.role == "leader");
+        let claims = self.nodes.iter().filter(|(_, it)| it.role == Role::Leader);
         let claim = claims.map(|(id, it)| (*id, it.term)).max_by_key(|(_, term)| *term);
         let voters = self.voters();
         let (up, needed) = (voters.up, voters.needed());
         let silence_us = now_us.saturating_sub(self.led_us);
         let is_silent = |(id, _): &(u64, u64)| {
-            self.nodes.get(id).is_some_and(|it| it.state == "silent")
+            self.nodes.get(id).is_some_and(|it| it.state == NodeState::Silent)
                 && needed <= up + 1
                 && silence_us < SILENCE_MAX_US
         };
@@ -123,7 +126,7 @@ impl ClusterPicture {
 
     fn voters(&self) -> VoterCount {
         let voters = self.nodes.values().filter(|it| it.votes);
-        let up = voters.clone().filter(|it| it.state == "up").count();
+        let up = voters.clone().filter(|it| it.state == NodeState::Up).count();
         VoterCount { up, all: voters.count() }
     }
 
@@ -155,7 +158,7 @@ impl ClusterPicture {
         if self.nodes.is_empty() {
             return Headline { tone: Tone::Neutral, text: "The cluster is starting".to_owned() };
         }
-        let lasts = words::growing(self.now_us.saturating_sub(self.led_us));
+        let lasts = Shown(self.now_us.saturating_sub(self.led_us)).rounded();
         Headline { tone: Tone::Bad, text: self.voters().why_leaderless(Some(&lasts)) }
     }
 
@@ -164,27 +167,27 @@ impl ClusterPicture {
         let links_are_broken = self.faults.values().any(|is_of_links| *is_of_links);
         let row = |(node, report): (&u64, &NodeReport)| {
             let is_leader = self.leader() == Some(*node);
-            let is_lost =
-                report.role.ends_with("candidate") || report.role == "leader" && !is_leader;
+            let is_lost = matches!(report.role, Role::Candidate | Role::PreCandidate)
+                || report.role == Role::Leader && !is_leader;
             // Without any leader, every node is a candidate.
             let is_cut_off = links_are_broken && is_lost && self.leader.is_some();
             let role = match report.role {
-                "leader" if !is_leader => "old leader",
-                "pre-candidate" => "candidate",
-                other => other,
+                Role::Leader if !is_leader => "old leader",
+                Role::PreCandidate => "candidate",
+                other => other.name(),
             };
             let text = match report.state {
-                "up" if is_cut_off => format!("cut off ({role})"),
-                "up" => role.to_owned(),
-                "silent" => "no answer".to_owned(),
-                other => other.to_owned(),
+                NodeState::Up if is_cut_off => format!("cut off ({role})"),
+                NodeState::Up => role.to_owned(),
+                NodeState::Silent => "no answer".to_owned(),
+                other => other.to_string(),
             };
-            let link = if is_cut_off { "heal" } else { "partition" };
+            let link = if is_cut_off { Action::Heal } else { Action::Partition };
             let acts = match report.state {
-                "down" => vec!["start"],
-                "paused" => vec!["resume", "kill"],
-                _ if self.has_proxies => vec!["kill", "pause", link],
-                _ => vec!["kill", "pause"],
+                NodeState::Down => vec![Action::Start],
+                NodeState::Paused => vec![Action::Resume, Action::Kill],
+                _ if self.has_proxies => vec![Action::Kill, Action::Pause, link],
+                _ => vec![Action::Kill, Action::Pause],
             };
             NodeControls { node: *node, text, acts }
         };
@@ -202,7 +205,8 @@ impl ClusterPicture {
             acts.extend(self.has_proxies.then_some("partition leader"));
         }
         acts.extend((self.has_proxies && self.nodes.len() > 2).then_some("partition minority"));
-        let is_broken = self.nodes.values().any(|it| matches!(it.state, "down" | "paused"));
+        let is_broken =
+            self.nodes.values().any(|it| matches!(it.state, NodeState::Down | NodeState::Paused));
         acts.extend((is_broken || !self.faults.is_empty()).then_some("heal all"));
         acts
     }
@@ -216,10 +220,10 @@ mod tests {
     fn states(nodes: &[(&'static str, &'static str, u64)]) -> Vec<StateLine> {
         let line = |(node, &(state, role, term)): (u64, &_)| StateLine {
             node,
-            state,
-            role,
+            state: NodeState::named(state),
+            role: Role::named(role),
             term,
-            line: String::new(),
+            ..StateLine::default()
         };
         (1..).zip(nodes).map(line).collect()
     }
@@ -290,20 +294,20 @@ mod tests {
         let nodes = [("up", "leader", 5), ("down", "", 0), ("paused", "", 0), THIRD, THIRD];
         picture.see(1, &states(&nodes));
         let acts = |picture: &ClusterPicture, place: usize| picture.rows()[place].acts.clone();
-        assert_eq!(acts(&picture, 0), ["kill", "pause"]);
-        assert_eq!(acts(&picture, 1), ["start"]);
-        assert_eq!(acts(&picture, 2), ["resume", "kill"]);
+        assert_eq!(acts(&picture, 0), [Action::Kill, Action::Pause]);
+        assert_eq!(acts(&picture, 1), [Action::Start]);
+        assert_eq!(acts(&picture, 2), [Action::Resume, Action::Kill]);
         assert_eq!(picture.acts(), ["heal all", "kill leader", "pause leader"].into());
 
         picture.has_proxies = true;
         let what = "n2 cut off from all others".to_owned();
-        picture.note(&Event::Fault { number: 1, fault: "partition", what });
+        picture.note(&Event::Fault { number: 1, fault: FaultKind::Partition, what });
         let nodes = [("up", "leader", 5), ("up", "pre-candidate", 4), ("up", "leader", 4)];
         picture.see(2, &states(&nodes));
         let texts: Vec<String> = picture.rows().into_iter().map(|row| row.text).collect();
         assert_eq!(texts, ["leader", "cut off (candidate)", "cut off (old leader)"]);
-        assert_eq!(acts(&picture, 0), ["kill", "pause", "partition"]);
-        assert_eq!(acts(&picture, 1), ["kill", "pause", "heal"]);
+        assert_eq!(acts(&picture, 0), [Action::Kill, Action::Pause, Action::Partition]);
+        assert_eq!(acts(&picture, 1), [Action::Kill, Action::Pause, Action::Heal]);
         assert_eq!(picture.acts().len(), 5);
     }
 }

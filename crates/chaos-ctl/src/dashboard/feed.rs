@@ -2,18 +2,19 @@
 //! too slow, it misses events.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use raft_api::cluster::ClusterConfig;
+use chaos_run::progress::BenchProgress;
+use chaos_run::states::{NodeState, StateLine};
+use raft_api::cluster::ClusterSpec;
 use serde::Serialize;
 use tokio::sync::{SetOnce, broadcast};
 
-use super::bench_listener::BenchProgress;
 use super::load_total::{LoadSample, LoadTotal};
 use super::status_board::StatusBoard;
 use crate::control::{Answer, ControlCommand, ask};
-use crate::events::{Event, EventSink, StateLine, monotonic_us};
+use crate::events::{Event, EventSink, monotonic_us};
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::process::run_dir::RunDir;
@@ -49,7 +50,7 @@ pub(super) struct FeedLine {
 pub(super) struct AttachedRun {
     /// The run directory, where the runner accepts commands.
     pub(super) run_dir: RunDir,
-    pub(super) config: ClusterConfig,
+    pub(super) config: ClusterSpec,
 }
 
 /// Connects a run with its dashboard pages: events go to the pages, and commands go to the run.
@@ -74,9 +75,7 @@ struct FeedState {
     status: Option<(String, FeedLine)>,
     /// When states were last kept for new pages.
     kept_us: u64,
-    nodes: BTreeMap<u64, &'static str>,
-    /// The log files of the clients, if there are any.
-    load: Option<[PathBuf; 2]>,
+    nodes: BTreeMap<u64, NodeState>,
 }
 
 impl FeedState {
@@ -145,7 +144,6 @@ impl Feed {
             status: None,
             kept_us: 0,
             nodes: BTreeMap::new(),
-            load: None,
         };
         Self { kind, runner: Arc::default(), told: Arc::new(Mutex::new(told)) }
     }
@@ -158,6 +156,7 @@ impl Feed {
         let first = self.runner.set(run).is_ok();
         debug_assert!(first, "one run tells one feed");
         self.told().board.cluster.has_proxies = faults.capabilities.net.is_some();
+        self.told().board.fault.costs = faults.supervisor.journal().costs.clone();
         faults.supervisor.send_to(Arc::new(self.clone()));
     }
 
@@ -168,45 +167,6 @@ impl Feed {
 
     fn told(&self) -> MutexGuard<'_, FeedState> {
         self.told.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Records the log files to which the clients write their progress.
-    pub(crate) fn load_begins(&self, logs: [PathBuf; 2]) {
-        let mut told = self.told();
-        told.load = Some(logs);
-        told.board.has_unseen_load = true;
-    }
-
-    pub(super) fn load(&self) -> Option<[PathBuf; 2]> {
-        self.told().load.clone()
-    }
-
-    /// Sends a sample of the load.
-    pub(super) fn load_sample(&self, sample: &LoadSample) {
-        self.told().tell_sample(sample);
-    }
-
-    /// Whether any load generator has reported to the dashboard.
-    pub(super) fn has_benches(&self) -> bool {
-        self.told().total.has_benches()
-    }
-
-    /// Takes the progress of a load generator into account.
-    pub(super) fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
-        let mut told = self.told();
-        if let Some(sample) = told.total.add(bench, progress) {
-            told.tell_sample(&sample);
-        }
-        told.board.progress(bench, progress);
-        told.tell_status();
-    }
-
-    /// Forgets a load generator that has ended.
-    pub(super) fn bench_ended(&self, bench: u64) {
-        let mut told = self.told();
-        told.total.remove(bench);
-        told.board.bench_ended(bench);
-        told.tell_status();
     }
 
     /// Records whether the load of the page runs.
@@ -254,7 +214,7 @@ impl Feed {
     }
 
     /// The last known state of each node.
-    pub(super) fn nodes(&self) -> BTreeMap<u64, &'static str> {
+    pub(super) fn nodes(&self) -> BTreeMap<u64, NodeState> {
         self.told().nodes.clone()
     }
 
@@ -288,8 +248,8 @@ impl EventSink for Feed {
             told.kept_us = now_us;
         }
         told.nodes = nodes;
-        for StateLine { line, .. } in states {
-            let line = told.tell(line.as_str().into());
+        for state in states {
+            let line = told.tell(state.json().into());
             if keeps {
                 keep(&mut told.picture, line, PICTURE_MAX);
             }
@@ -298,8 +258,18 @@ impl EventSink for Feed {
         told.tell_status();
     }
 
-    fn cost(&self) -> Option<String> {
-        self.told().board.cost()
+    fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
+        let mut told = self.told();
+        if let Some(sample) = told.total.add(bench, progress) {
+            told.tell_sample(&sample);
+        }
+        told.tell_status();
+    }
+
+    fn bench_ended(&self, bench: u64) {
+        let mut told = self.told();
+        told.total.remove(bench);
+        told.tell_status();
     }
 }
 
@@ -350,24 +320,22 @@ mod tests {
     #[test]
     fn who_comes_later_sees_the_picture_so_far() {
         let feed = Feed::new(RunKind::Scenario);
-        let states = |state| {
-            let line = format!("{{\"state\":\"{state}\"}}");
-            feed.states(&[StateLine { node: 1, state, role: "", term: 0, line }]);
-        };
-        states("up");
+        let line = |state| StateLine { node: 1, state, ..StateLine::default() };
+        let states = |state| feed.states(&[line(state)]);
+        states(NodeState::Up);
         for _ in 0..10 {
-            states("up");
+            states(NodeState::Up);
         }
-        states("down");
-        feed.load_sample(&LoadSample { ok: 5, ..LoadSample::default() });
+        states(NodeState::Down);
+        feed.told().tell_sample(&LoadSample { ok: 5, ..LoadSample::default() });
         let (missed, _reader) = feed.read(0);
         let texts: Vec<&str> = missed.iter().map(|line| &*line.text).collect();
-        assert_eq!(texts[..2], ["{\"state\":\"up\"}", "{\"state\":\"down\"}"]);
+        assert_eq!(texts[..2], [line(NodeState::Up).json(), line(NodeState::Down).json()]);
         assert!(texts[2].contains("\"status\"") && texts[3].contains("\"ok\":5"), "{texts:?}");
         assert_eq!(texts.len(), 4, "only the latest status is kept");
-        assert_eq!(feed.nodes(), BTreeMap::from([(1, "down")]));
+        assert_eq!(feed.nodes(), BTreeMap::from([(1, NodeState::Down)]));
         for _ in 0..2 * PICTURE_MAX {
-            feed.load_sample(&LoadSample::default());
+            feed.told().tell_sample(&LoadSample::default());
         }
         assert_eq!(feed.read(0).0.len(), 3 + PICTURE_MAX);
     }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
+use chaos_run::states::NodeState;
+use serde::{Deserialize, Serialize};
 
 use crate::control::{ControlCommand, KillSignal, Scope};
 use crate::plan::Target;
@@ -16,9 +17,10 @@ pub(super) struct FaultRequest {
     target: String,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize)]
+/// What a button does to its target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Action {
+pub(super) enum Action {
     Kill,
     Pause,
     Resume,
@@ -29,9 +31,9 @@ enum Action {
 
 impl FaultRequest {
     /// The command for this request. `nodes` has the last known state of each node.
-    pub(super) fn order(
+    pub(super) fn command(
         &self,
-        nodes: &BTreeMap<u64, &'static str>,
+        nodes: &BTreeMap<u64, NodeState>,
     ) -> Result<ControlCommand, String> {
         let target = || self.target.parse::<Target>();
         Ok(match self.act {
@@ -57,22 +59,22 @@ impl FaultRequest {
 
 /// The command that heals a target. For a single node it depends on the state: a node that runs can
 /// only have faults of its links.
-fn heal(target: Target, nodes: &BTreeMap<u64, &'static str>) -> Result<ControlCommand, String> {
+fn heal(target: Target, nodes: &BTreeMap<u64, NodeState>) -> Result<ControlCommand, String> {
     let named = match &target {
         Target::All => return Ok(ControlCommand::Heal { what: Scope::All }),
         Target::Nodes(named) if named.len() == 1 => named.first().and_then(|id| nodes.get(&id.0)),
         _ => return Err("heal needs `all` or one node".to_owned()),
     };
     match named {
-        Some(&"down") => Ok(ControlCommand::Start { target }),
-        Some(&"paused") => Ok(ControlCommand::Resume { target }),
+        Some(NodeState::Down) => Ok(ControlCommand::Start { target }),
+        Some(NodeState::Paused) => Ok(ControlCommand::Resume { target }),
         Some(_) => Ok(ControlCommand::Heal { what: Scope::Links }),
         None => Err(format!("{target} has not answered yet")),
     }
 }
 
 /// A partition that cuts off the largest possible minority. Its nodes are random.
-fn cut_off_a_minority(nodes: &BTreeMap<u64, &'static str>) -> Result<String, String> {
+fn cut_off_a_minority(nodes: &BTreeMap<u64, NodeState>) -> Result<String, String> {
     let mut ids: Vec<u64> = nodes.keys().copied().collect();
     ids.sort_by_cached_key(|_id| rand::random::<u64>());
     let (few, most) = ids.split_at(ids.len().saturating_sub(1) / 2);
@@ -91,10 +93,11 @@ mod tests {
     use super::*;
 
     fn typed(request: &str) -> Result<String, String> {
-        let nodes = BTreeMap::from([(1, "up"), (2, "down"), (3, "paused")]);
+        let nodes =
+            BTreeMap::from([(1, NodeState::Up), (2, NodeState::Down), (3, NodeState::Paused)]);
         let request: FaultRequest =
             serde_json::from_str(request).map_err(|error| error.to_string())?;
-        request.order(&nodes).map(|order| order.to_string())
+        request.command(&nodes).map(|order| order.to_string())
     }
 
     #[test]

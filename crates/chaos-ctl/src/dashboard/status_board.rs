@@ -3,23 +3,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use chaos_run::fault::FaultOutcome;
+use chaos_run::states::StateLine;
 use serde::Serialize;
 
-use super::bench_listener::BenchProgress;
 use super::cluster_picture::{ClusterPicture, Headline, NodeControls};
-use super::fault_cost::FaultCost;
+use super::fault_cost::FaultHeadline;
 use super::words;
-use crate::events::{Event, StateLine};
+use crate::events::Event;
 
 /// Collects what happens, and describes it.
 #[derive(Debug, Default)]
 pub(super) struct StatusBoard {
     pub(super) cluster: ClusterPicture,
-    cost: FaultCost,
+    pub(super) fault: FaultHeadline,
     /// The descriptions of the faults that last.
     faults: BTreeMap<u32, String>,
-    /// Whether a load runs that does not report to the dashboard.
-    pub(super) has_unseen_load: bool,
     /// Whether the page has started a load. `None` if it cannot start one.
     pub(super) own_load: Option<bool>,
 }
@@ -41,18 +40,18 @@ impl StatusBoard {
 
     /// Takes an event into account. Returns it as a sentence, if the page lists it.
     pub(super) fn note(&mut self, now_us: u64, event: &Event) -> Option<String> {
-        self.cost.note(now_us, event, self.cluster.leader_term());
+        self.fault.note(now_us, event, self.cluster.leader_term());
         self.cluster.note(event);
         match event {
             Event::Fault { number, fault, what } => {
-                self.faults.insert(*number, words::fault(fault, what));
+                self.faults.insert(*number, words::fault(*fault, what));
             }
             Event::Over { number, fault, outcome, evidence } => {
                 return match (self.faults.remove(number), *outcome) {
-                    (Some(what), "installed") => Some(format!("healed: {what}")),
+                    (Some(what), FaultOutcome::Installed) => Some(format!("healed: {what}")),
                     (Some(what), _) => Some(format!("{what}: not confirmed: {evidence}")),
                     // Kills and pauses have events of their own.
-                    (None, "installed") => None,
+                    (None, FaultOutcome::Installed) => None,
                     (None, outcome) => Some(format!("{fault} {outcome}: {evidence}")),
                 };
             }
@@ -65,24 +64,11 @@ impl StatusBoard {
         self.cluster.see(now_us, states);
     }
 
-    pub(super) fn progress(&mut self, bench: u64, progress: &BenchProgress) {
-        self.cost.progress(bench, progress);
-    }
-
-    pub(super) fn bench_ended(&mut self, bench: u64) {
-        self.cost.bench_ended(bench);
-    }
-
-    /// The latest fault and its cost, if the load generators know the cost.
-    pub(super) fn cost(&self) -> Option<String> {
-        self.cost.result(self.cluster.leader_term())
-    }
-
     /// All texts as JSON.
     pub(super) fn to_json(&self) -> String {
         let status = Status {
             cluster: self.cluster.headline(),
-            fault: self.cost.headline(self.cluster.leader_term(), self.has_unseen_load),
+            fault: self.fault.headline(self.cluster.leader_term()),
             nodes: self.cluster.rows(),
             acts: self.cluster.acts(),
             own_load: self.own_load,
@@ -93,21 +79,23 @@ impl StatusBoard {
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::fault::FaultKind;
+
     use super::*;
 
     #[test]
     fn the_end_of_a_fault_names_the_fault() {
         let mut board = StatusBoard::default();
         let what = "n3 cut off from all others, until `chaos-ctl heal`".to_owned();
-        let fault = "partition";
+        let fault = FaultKind::Partition;
         let said = board.note(1, &Event::Fault { number: 1, fault, what });
         assert_eq!(said.unwrap(), "n3 cut off from all others");
         let mut over = |number, outcome| {
             let evidence = "8 bytes held back".to_owned();
             board.note(2, &Event::Over { number, fault, outcome, evidence })
         };
-        assert_eq!(over(1, "installed").unwrap(), "healed: n3 cut off from all others");
-        assert_eq!(over(2, "installed"), None);
-        assert_eq!(over(3, "skipped").unwrap(), "partition skipped: 8 bytes held back");
+        assert_eq!(over(1, FaultOutcome::Installed).unwrap(), "healed: n3 cut off from all others");
+        assert_eq!(over(2, FaultOutcome::Installed), None);
+        assert_eq!(over(3, FaultOutcome::Skipped).unwrap(), "partition skipped: 8 bytes held back");
     }
 }

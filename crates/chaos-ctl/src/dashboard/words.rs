@@ -1,18 +1,8 @@
 //! Describes events in sentences for the page.
 
-use crate::events::{Event, Shown, counted};
+use chaos_run::fault::FaultKind;
 
-/// A duration that still grows: `310 ms`, `3.1 s`. It has fewer digits than [`Shown`], so that
-/// people can read it.
-pub(super) fn growing(us: u64) -> String {
-    match us {
-        999_500..120_000_000 => {
-            let tenths = (us + 50_000) / 100_000;
-            format!("{}.{} s", tenths / 10, tenths % 10)
-        }
-        _ => Shown(us).to_string(),
-    }
-}
+use crate::events::{Event, Shown, counted};
 
 /// The nodes in words: `n1`, `n1 and n2`, `n1, n2 and n3`.
 pub(super) fn nodes(ids: &[u64]) -> String {
@@ -25,12 +15,12 @@ pub(super) fn nodes(ids: &[u64]) -> String {
 }
 
 /// The description of a fault, without the remark when it ends.
-pub(super) fn fault(kind: &str, what: &str) -> String {
+pub(super) fn fault(kind: FaultKind, what: &str) -> String {
     let end = [", until `", ", for "].iter().find_map(|remark| what.rfind(remark));
     let what = &what[..end.unwrap_or(what.len())];
     match kind {
-        "partition" if what.contains('|') => format!("network split: {what}"),
-        "link" if !what.contains("links") => format!("links {what}"),
+        FaultKind::Partition if what.contains('|') => format!("network split: {what}"),
+        FaultKind::Link if !what.contains("links") => format!("links {what}"),
         _ => what.to_owned(),
     }
 }
@@ -52,7 +42,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Resume { node, paused_us } => {
             format!("n{node} resumed after {}", Shown(*paused_us))
         }
-        Event::Fault { fault: kind, what, .. } => fault(kind, what),
+        Event::Fault { fault: kind, what, .. } => fault(*kind, what),
         Event::Leader { node, term, after_us: Some(after_us), cause: Some(cause) } => {
             format!("n{node} leads (term {term}), {} after the {cause}", Shown(*after_us))
         }
@@ -65,7 +55,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("n{node} has caught up: {entries} in {took}")
         }
         // The kill is an event of its own.
-        Event::Ended { cause, .. } if cause.starts_with("SIG") => return None,
+        Event::Ended { is_signal: true, .. } | Event::Other | Event::Over { .. } => return None,
         Event::Ended { node, cause, .. } => format!("n{node} exited because of the fault: {cause}"),
         Event::Crash { node, cause, .. } => format!("n{node} crashed: {cause}"),
         Event::Hung { node, after_us, .. } => {
@@ -83,19 +73,17 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Stop { reason } => format!("the cluster is stopping: {reason}"),
         Event::Stopped { leftovers: 0, .. } => "all processes have ended".to_owned(),
         Event::Stopped { leftovers, .. } => format!("{leftovers} processes are still running"),
-        // The caller knows which fault this was.
-        Event::Over { .. } => return None,
     })
 }
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::events::LeaderLoss;
+
     use super::*;
 
     #[test]
-    fn durations_and_nodes_are_words() {
-        let durations = [48_300, 999_600, 3_149_000, 125_000_000].map(growing);
-        assert_eq!(durations, ["48 ms", "1.0 s", "3.1 s", "2m05s"]);
+    fn nodes_are_listed_with_commas_and_and() {
         assert_eq!(
             [&[1][..], &[1, 2], &[1, 2, 3]].map(nodes),
             ["n1", "n1 and n2", "n1, n2 and n3"]
@@ -105,16 +93,23 @@ mod tests {
     #[test]
     fn faults_lose_their_remarks() {
         let cut = "n2 cut off from all others, until `chaos-ctl heal`";
-        assert_eq!(fault("partition", cut), "n2 cut off from all others");
-        assert_eq!(fault("partition", "n1 | n2 n3, for 5.00 s"), "network split: n1 | n2 n3");
-        assert_eq!(fault("link", "1>2 delayed by 80ms"), "links 1>2 delayed by 80ms");
-        assert_eq!(fault("link", "all links delayed"), "all links delayed");
+        assert_eq!(fault(FaultKind::Partition, cut), "n2 cut off from all others");
+        assert_eq!(
+            fault(FaultKind::Partition, "n1 | n2 n3, for 5.00 s"),
+            "network split: n1 | n2 n3"
+        );
+        assert_eq!(fault(FaultKind::Link, "1>2 delayed by 80ms"), "links 1>2 delayed by 80ms");
+        assert_eq!(fault(FaultKind::Link, "all links delayed"), "all links delayed");
     }
 
     #[test]
     fn events_are_sentences() {
-        let leader =
-            Event::Leader { node: 1, term: 5, after_us: Some(48_000), cause: Some("kill") };
+        let leader = Event::Leader {
+            node: 1,
+            term: 5,
+            after_us: Some(48_000),
+            cause: Some(LeaderLoss::Kill),
+        };
         assert_eq!(event(&leader).unwrap(), "n1 leads (term 5), 48 ms after the kill");
         let start = Event::Start { node: 2, pid: 7, down_us: 3_100_000 };
         assert_eq!(event(&start).unwrap(), "n2 started; it was down for 3.10 s");

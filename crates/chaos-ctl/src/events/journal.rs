@@ -7,10 +7,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use serde::Serialize;
+use chaos_run::events::{Event, EventLine};
+use chaos_run::progress::BenchProgress;
+use chaos_run::states::StateLine;
 
 use super::clock::{micros, monotonic_ns};
-use super::event::Event;
+use super::cost::CostTracker;
 use super::summary::Summary;
 use super::text::{is_news, text_line};
 use crate::exit::Failure;
@@ -47,23 +49,11 @@ pub(crate) trait EventSink: fmt::Debug + Send + Sync {
     /// The states of all nodes.
     fn states(&self, states: &[StateLine]);
 
-    /// The latest fault and its cost, if load generators have reported it.
-    fn cost(&self) -> Option<String>;
-}
+    /// The progress of the bench with this number.
+    fn bench_progress(&self, bench: u64, progress: &BenchProgress);
 
-/// The state of a node at a moment.
-#[derive(Clone, Debug)]
-pub(crate) struct StateLine {
-    /// The id of the node.
-    pub(crate) node: u64,
-    /// `up`, `down`, `paused`, or `silent` if the node runs but does not answer.
-    pub(crate) state: &'static str,
-    /// The role of the node. Empty if it did not answer.
-    pub(crate) role: &'static str,
-    /// The term of the node. 0 if it did not answer.
-    pub(crate) term: u64,
-    /// The line in states.jsonl.
-    pub(crate) line: String,
+    /// The bench with this number has ended.
+    fn bench_ended(&self, bench: u64);
 }
 
 /// Distributes the events of a run: to the event log, to the terminal, to the summary, and to a
@@ -77,24 +67,14 @@ pub(crate) struct Journal {
     output: Output,
     zero: Instant,
     summary: Summary,
-    sink: Option<Arc<dyn EventSink>>,
+    pub(crate) costs: CostTracker,
+    pub(crate) sink: Option<Arc<dyn EventSink>>,
     /// Whether the run is useless without its output.
     needs_output: bool,
     /// Whether the missing output has been reported.
     reported: bool,
     /// The number that the terminal shows for the number of a fault.
     ordinal: fn(u32) -> u32,
-}
-
-#[derive(Serialize)]
-struct JournalLine<'a> {
-    mono_ns: u64,
-    /// The time that the terminal and the live page show.
-    at_us: u64,
-    wall: String,
-    src: &'static str,
-    #[serde(flatten)]
-    event: &'a Event,
 }
 
 impl Journal {
@@ -119,6 +99,7 @@ impl Journal {
             output,
             zero: Instant::now(),
             summary: Summary::default(),
+            costs: CostTracker::default(),
             sink: None,
             needs_output: false,
             reported: false,
@@ -203,7 +184,8 @@ impl Journal {
         let wall = humantime::format_rfc3339_micros(SystemTime::now()).to_string();
         let at = self.zero.elapsed();
         let (mono_ns, at_us) = (monotonic_ns(), micros(at));
-        let record = JournalLine { mono_ns, at_us, wall, src: "chaos", event };
+        self.costs.note(mono_ns / 1000, event);
+        let record = EventLine { mono_ns, at_us, wall, src: "chaos".to_owned(), event };
         let mut line = serde_json::to_string(&record).expect("plain data becomes JSON");
         if self.format == Format::Json {
             self.output.line(&line);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use chaos_run::fault::{FaultKind, FaultOutcome};
 use raft_console::units::DurationRange;
 use tokio::task::JoinSet;
 
@@ -10,7 +11,7 @@ use super::FaultInjector;
 use super::disks::DiskFaults;
 use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_MAX};
-use super::record::{FaultRecord, Outcome};
+use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{Shown, monotonic_us};
 use crate::exit::Failure;
@@ -77,7 +78,7 @@ impl ActiveFault {
 
     /// Whether another fault must wait until this one has ended.
     pub(super) fn excludes(&self, other: &Fault, victims: &BTreeSet<NodeId>) -> bool {
-        let partitions = |kind: &str| matches!(kind, "partition" | "swizzle");
+        let partitions = |kind| matches!(kind, FaultKind::Partition | FaultKind::Swizzle);
         let changes = matches!(self.undo, Undo::Membership(..) | Undo::Transfer(_));
         let same_kind = self.record.kind == other.kind();
         let same_nodes = match &self.undo {
@@ -126,7 +127,7 @@ impl FaultInjector {
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
         if let Some(why) = self.why_impossible(&draw.fault) {
-            draw.fault.kind().clone_into(&mut record.what);
+            draw.fault.kind().name().clone_into(&mut record.what);
             self.skip(record, why);
             return Ok(None);
         }
@@ -170,15 +171,16 @@ impl FaultInjector {
 
     /// Records that a fault was not injected.
     pub(super) fn skip(&mut self, record: &mut FaultRecord, why: String) {
-        record.outcome = Outcome::Skipped;
+        record.outcome = FaultOutcome::Skipped;
         record.reason = why;
         record.until_us = Some(record.at_us);
         self.report_end(record);
     }
 
     /// Records a fault of a scenario that the guards did not allow in time.
-    pub(crate) fn skip_blocked(&mut self, mut record: FaultRecord, why: String) {
-        self.skip(&mut record, why);
+    pub(crate) fn skip_blocked(&mut self, mut record: FaultRecord) {
+        record.is_blocked = true;
+        self.skip(&mut record, "the guards did not allow it".to_owned());
         self.finished.push(record);
     }
 

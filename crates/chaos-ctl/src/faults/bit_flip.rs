@@ -6,10 +6,12 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use chaos_run::fault::FaultOutcome;
+
 use super::FaultInjector;
 use super::active::Undo;
 use super::processes::with_roles;
-use super::record::{FaultRecord, NO_FILE, Outcome};
+use super::record::FaultRecord;
 use crate::exit::{Failure, Verdict};
 use crate::observe::status::View;
 use crate::plan::MembershipChange;
@@ -45,7 +47,8 @@ impl FaultInjector {
             }
             Ok(None) => {
                 self.supervisor.start_now(id).await?;
-                self.skip(record, NO_FILE.to_owned());
+                record.is_blocked = true;
+                self.skip(record, "the node had no files to damage".to_owned());
                 return Ok(None);
             }
             Err(error) => {
@@ -66,7 +69,7 @@ impl FaultInjector {
         }
         if !exited(&self.supervisor) {
             record.evidence.clear();
-            record.outcome = Outcome::Indeterminate;
+            record.outcome = FaultOutcome::Indeterminate;
             "the node started without detecting the damage".clone_into(&mut record.reason);
             self.report_end(record);
             return Ok(None);

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use chaos_net::Net;
-use raft_api::cluster::ClusterConfig;
+use raft_api::cluster::ClusterSpec;
 
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
@@ -40,9 +40,11 @@ impl Capabilities {
     /// directory.
     pub(crate) async fn prepare(
         scenario: &Scenario,
-        config: &ClusterConfig,
+        config: &ClusterSpec,
         ids: u16,
-        (seed, dir, system): (u64, &Path, System),
+        seed: u64,
+        dir: &Path,
+        system: System,
     ) -> Result<Self, Failure> {
         let mut capabilities = Self { system, ..Self::default() };
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
@@ -76,8 +78,9 @@ impl Capabilities {
     /// Prepares the faults that a user may inject manually: proxies on all links, and simulated
     /// disks.
     pub(crate) async fn for_commands(
-        config: &ClusterConfig,
-        (seed, dir): (u64, &Path),
+        config: &ClusterSpec,
+        seed: u64,
+        dir: &Path,
     ) -> Result<Self, Failure> {
         let mut capabilities = Self::default();
         let ids = config.nodes.iter().map(|node| node.id.0).collect();
@@ -92,7 +95,7 @@ impl Capabilities {
 
     async fn add_net(
         &mut self,
-        config: &ClusterConfig,
+        config: &ClusterSpec,
         ids: &BTreeSet<u64>,
         seed: u64,
     ) -> Result<(), Failure> {
@@ -158,7 +161,7 @@ fn plain(address: &str) -> Result<SocketAddr, Failure> {
 
 /// Creates one proxy in front of each member, because all etcd members use the same address for a
 /// member. The proxy identifies the member that dials.
-async fn net_of_etcd(etcd: &mut Etcd, config: &ClusterConfig, seed: u64) -> Result<Net, Failure> {
+async fn net_of_etcd(etcd: &mut Etcd, config: &ClusterSpec, seed: u64) -> Result<Net, Failure> {
     let net = Net::new(seed);
     let all: BTreeSet<u64> = config.nodes.iter().map(|node| node.id.0).collect();
     for node in &config.nodes {

@@ -7,10 +7,13 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use chaos_run::events::LeaderLoss;
+use chaos_run::fault::FaultKind;
 use nix::sys::signal::Signal;
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
+use super::bench_listener::BenchListener;
 use super::cost::MeasuredFault;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
@@ -32,6 +35,8 @@ pub(super) type Lines = Result<Vec<String>, Failure>;
 pub(super) struct ManualState {
     /// Receives commands, if they are accepted.
     socket: Option<CommandSocket>,
+    /// Receives the pauses that load generators measure.
+    pub(super) benches: Option<BenchListener>,
     /// The faults whose cost is being measured.
     pub(super) measured: Vec<MeasuredFault>,
     /// The number of commands that have selected a target.
@@ -58,6 +63,7 @@ impl FaultInjector {
     /// Begins to accept commands. If this is not possible, the runner reports it and continues
     /// without them.
     pub(crate) fn accept_commands(&mut self) {
+        self.listen_to_benches();
         match CommandSocket::listen(self.supervisor.cluster().run_dir()) {
             Ok(socket) => self.manual.socket = Some(socket),
             Err(error) => {
@@ -199,7 +205,7 @@ impl FaultInjector {
         restart_after: Option<Duration>,
         view: &View,
     ) -> Lines {
-        let election = if signal == Signal::SIGKILL { "kill" } else { "order" };
+        let election = if signal == Signal::SIGKILL { LeaderLoss::Kill } else { LeaderLoss::Order };
         let shutdown = Shutdown { signal, restart_after, election };
         let ended = self.supervisor.end_nodes(nodes, shutdown, view).await?;
         Ok(self.report_ended(&ended, shutdown))
@@ -209,9 +215,14 @@ impl FaultInjector {
     pub(super) fn report_ended(&mut self, ended: &[EndedNode], shutdown: Shutdown) -> Vec<String> {
         let mut lines = Vec::new();
         for node in ended {
-            let EndedNode { id, pid, role, took, cause, exit } = node;
+            let EndedNode { id, pid, role, took, cause, exit, is_signal } = node;
             if *cause != ExitCause::Crash {
-                let event = Event::Ended { node: id.0, pid: *pid, cause: exit.clone() };
+                let event = Event::Ended {
+                    node: id.0,
+                    pid: *pid,
+                    cause: exit.clone(),
+                    is_signal: *is_signal,
+                };
                 self.supervisor.journal().record(&event);
             }
             let late =
@@ -276,7 +287,7 @@ impl FaultInjector {
             format!("{id} {}, pid {pid}, SIGSTOP, {seen}; {until}", view.role_of(*id))
         };
         let lines = paused.iter().map(line).collect();
-        let record = FaultRecord::new(None, "pause", paused);
+        let record = FaultRecord::new(None, FaultKind::Pause, paused);
         self.active.push(ActiveFault::manual(record, lasts, Undo::Pause));
         Ok(lines)
     }

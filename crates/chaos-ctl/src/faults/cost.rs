@@ -1,17 +1,23 @@
-//! Measures for how long a fault that a user injects stops the writes of other programs. The
-//! measurement uses the commit index of the nodes, so it works with any client.
+//! Tells what a fault cost that a user ordered or that `up` drew at random. If no bench reports its
+//! pauses, the runner measures them with the commit index.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use chaos_run::fault::FaultKind;
+use chaos_run::outage::{EFFECT_MAX_US, Window, WriteEffect};
+use chaos_run::progress::BenchProgress;
 use tokio::task::JoinSet;
 
 use super::FaultInjector;
+use super::bench_listener::BenchListener;
 use super::record::names;
 use crate::NodeId;
 use crate::control::{Answer, ControlCommand, KillSignal, PendingCommand};
-use crate::events::{Event, micros, outage_in_words};
+use crate::events::cost::{PauseSource, SourceKind};
+use crate::events::{Event, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::status::StatusPoller;
 use crate::plan::down_max;
@@ -23,95 +29,60 @@ const BEFORE_MORE: Duration = Duration::from_millis(400);
 /// With fewer new values of the commit index in this time, there is too little load to measure an
 /// outage.
 const STEPS_MIN: u32 = 5;
-/// The effect of a fault begins within this time.
-const EFFECT_MAX: Duration = Duration::from_millis(300);
-/// The maximum time to wait for the end of an outage.
-const OUTAGE_MAX: Duration = Duration::from_secs(3);
+/// The maximum time to wait for the end of an outage, in microseconds.
+const OUTAGE_MAX_US: u64 = 3_000_000;
 /// How often the runner looks for the end of an outage.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
-/// How the commit index of the cluster grows.
-#[derive(Clone, Copy, Debug, Default)]
-struct CommitProgress {
-    index: u64,
-    /// When the index was last seen to grow.
-    grew: Option<Instant>,
-    /// How often the index has grown, and the longest time between two steps.
-    steps: u32,
-    longest: Duration,
-}
-
-impl CommitProgress {
-    fn note(&mut self, at: Instant, index: u64) {
-        if index <= self.index {
-            return;
-        }
-        if let Some(before) = self.grew {
-            self.steps += 1;
-            self.longest = self.longest.max(at.saturating_duration_since(before));
-        }
-        (self.index, self.grew) = (index, Some(at));
-    }
-
-    /// Forgets the steps so far, but not when the last one was.
-    fn restart(&mut self) -> Self {
-        let before = *self;
-        (self.steps, self.longest) = (0, Duration::ZERO);
-        before
-    }
-
-    /// The time since the last step.
-    fn silence(&self) -> Duration {
-        self.grew.map_or(Duration::ZERO, |grew| grew.elapsed())
-    }
-
-    /// The outage since the restart, if it differs from the pauses before.
-    fn outage(&self, before: &Self, silence: Duration) -> Option<Duration> {
-        let longest = self.longest.max(silence);
-        (3 * before.longest < longest).then_some(longest)
-    }
-}
-
-/// Follows the commit index of the cluster until it is dropped.
+/// Reports the times in which the commit index does not grow as pauses, until it is dropped.
 #[derive(Debug)]
 struct CommitObserver {
-    progress: Arc<Mutex<CommitProgress>>,
+    /// How often the index has grown.
+    steps: Arc<AtomicU32>,
+    /// The task has only a weak reference, because an aborted task ends some time later.
+    _source: Arc<PauseSource>,
     _task: JoinSet<()>,
 }
 
 impl CommitObserver {
-    fn start(nodes: StatusPoller) -> Self {
-        let progress = Arc::new(Mutex::new(CommitProgress::default()));
-        let noted = Arc::clone(&progress);
+    fn start(nodes: StatusPoller, source: PauseSource) -> Self {
+        let steps = Arc::new(AtomicU32::new(0));
+        let source = Arc::new(source);
+        let (counter, weak) = (Arc::clone(&steps), Arc::downgrade(&source));
+        // The highest index, and when it was first seen.
+        let highest = Mutex::new((0, 0));
+        let note = move |index| {
+            let mut highest = highest.lock().unwrap_or_else(PoisonError::into_inner);
+            let ((before, since_us), mono_us) = (*highest, monotonic_us());
+            let mut progress = BenchProgress { mono_us, ..BenchProgress::default() };
+            *highest = if index > before { (index, mono_us) } else { *highest };
+            if before > 0 && index > before {
+                counter.fetch_add(1, Ordering::Relaxed);
+                (progress.gap_us, progress.gap_end_us) = (mono_us - since_us, mono_us);
+            } else if before > 0 {
+                progress.waiting_us = mono_us - since_us;
+            }
+            if let Some(source) = weak.upgrade() {
+                source.record(&progress);
+            }
+        };
         let mut task = JoinSet::new();
-        task.spawn(async move {
-            let note = |at, index| {
-                noted.lock().unwrap_or_else(PoisonError::into_inner).note(at, index);
-            };
-            nodes.follow_commits(note).await;
-        });
-        Self { progress, _task: task }
+        task.spawn(async move { nodes.follow_commits(note).await });
+        Self { steps, _source: source, _task: task }
     }
 
-    fn progress(&self) -> MutexGuard<'_, CommitProgress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+    fn steps(&self) -> u32 {
+        self.steps.load(Ordering::Relaxed)
     }
 }
 
-/// The writes and the nodes just before a fault.
+/// The state just before a fault.
 #[derive(Debug)]
 pub(super) struct StateBefore {
-    observer: CommitObserver,
-    progress: CommitProgress,
+    /// `None` if a bench reports, or if there is too little load.
+    _observer: Option<CommitObserver>,
     absent: BTreeSet<NodeId>,
-    began: Instant,
-}
-
-impl StateBefore {
-    /// Whether there were enough writes to measure an outage.
-    fn has_load(&self) -> bool {
-        self.progress.steps >= STEPS_MIN
-    }
+    at_us: u64,
 }
 
 /// A fault whose cost is being measured.
@@ -122,23 +93,21 @@ pub(super) struct MeasuredFault {
     command: Option<(PendingCommand, Vec<String>)>,
     /// The fault in words.
     what: String,
-    before: StateBefore,
-    /// The steps of the commit index when the log said that writes have stopped. The log says later
-    /// how long they were stopped.
-    stopped_at: Option<u32>,
+    /// The time in which the fault was injected.
+    injection: Window,
+    _before: StateBefore,
+    /// Whether the log says already that writes have stopped. It says later for how long.
+    is_announced: bool,
 }
 
 impl MeasuredFault {
     /// Whether the outage has ended and the leader is known, or the outage lasts so long that the
     /// answer must not wait for its end.
-    fn is_over(&self, can_elect: bool, has_leader: bool) -> bool {
-        let progress = *self.before.observer.progress();
-        if let Some(steps) = self.stopped_at {
-            return steps < progress.steps && has_leader;
-        }
-        let is_normal = progress.silence() <= 3 * self.before.progress.longest;
-        let lasted = self.before.began.elapsed();
-        lasted >= EFFECT_MAX && (is_normal && has_leader || !can_elect || lasted >= OUTAGE_MAX)
+    fn is_due(&self, effect: WriteEffect, can_elect: bool, has_leader: bool) -> bool {
+        let lasted_us = monotonic_us().saturating_sub(self.injection.from_us);
+        let is_stuck = !can_elect && effect != WriteEffect::Pending && lasted_us >= EFFECT_MAX_US;
+        effect.is_final() && has_leader
+            || !self.is_announced && (is_stuck || lasted_us >= OUTAGE_MAX_US)
     }
 }
 
@@ -146,6 +115,16 @@ impl MeasuredFault {
 const LEADER_ANSWERS: Duration = Duration::from_millis(200);
 
 impl FaultInjector {
+    /// Begins to receive the pauses that load generators measure.
+    pub(super) fn listen_to_benches(&mut self) {
+        let path = self.supervisor.cluster().run_dir().load_socket();
+        let journal = self.supervisor.journal();
+        match BenchListener::start(path, journal.costs.clone(), journal.sink.clone()) {
+            Ok(listener) => self.manual.benches = Some(listener),
+            Err(error) => tracing::warn!(%error, "load generators cannot report to the runner"),
+        }
+    }
+
     /// Executes a command of a user and answers it. If it is a fault, and other programs write
     /// meanwhile, the answer follows later. Its last line then tells what the fault cost: `n2 killed;
     /// writes stopped for 48 ms; n1 leads`.
@@ -163,52 +142,66 @@ impl FaultInjector {
             Err(failure) => return self.answer(pending, Answer::of(Err(failure))).await,
         };
         match self.execute(command).await {
-            Ok(lines) if before.has_load() => {
-                self.measure(before, verb, command.to_string(), Some((pending, lines)));
-            }
-            other => self.answer(pending, Answer::of(other)).await,
+            Ok(lines) => match self.measure(before, verb, command.to_string()) {
+                Some(fault) => fault.command = Some((pending, lines)),
+                None => self.answer(pending, Answer::Done { lines }).await,
+            },
+            failed => self.answer(pending, Answer::of(failed)).await,
         }
     }
 
-    /// Observes the writes for a moment, so that an outage can be told from a usual pause.
+    /// Prepares the measurement. Unless a bench reports, this observes the commit index for a moment,
+    /// so that an outage can be told from a usual pause.
     pub(super) async fn observe_writes(&mut self) -> Result<StateBefore, Failure> {
-        let observer = CommitObserver::start(self.supervisor.poller());
-        self.supervisor.wait_until(BEFORE, |_| false).await?;
-        let is_clear = |_: &_| !(1..STEPS_MIN).contains(&observer.progress().steps);
-        self.supervisor.wait_until(BEFORE_MORE, is_clear).await?;
-        let progress = observer.progress().restart();
-        let (absent, began) = (self.supervisor.absent(), Instant::now());
-        Ok(StateBefore { observer, progress, absent, began })
+        let costs = self.supervisor.journal().costs.clone();
+        let mut observer = None;
+        if !costs.has_bench(monotonic_us()) {
+            let source = costs.add_source(SourceKind::CommitIndex);
+            let started = CommitObserver::start(self.supervisor.poller(), source);
+            self.supervisor.wait_until(BEFORE, |_| false).await?;
+            let is_clear = |_: &_| !(1..STEPS_MIN).contains(&started.steps());
+            self.supervisor.wait_until(BEFORE_MORE, is_clear).await?;
+            observer = Some(started).filter(|it| it.steps() >= STEPS_MIN);
+        }
+        Ok(StateBefore {
+            _observer: observer,
+            absent: self.supervisor.absent(),
+            at_us: monotonic_us(),
+        })
     }
 
     /// Begins to measure the cost of a random fault, if other programs write.
-    pub(super) fn measure_random(&mut self, before: StateBefore, kind: &'static str) {
+    pub(super) fn measure_random(&mut self, before: StateBefore, kind: FaultKind) {
         let verb = match kind {
-            "kill" => "killed",
-            "pause" => "paused",
+            FaultKind::Kill => "killed",
+            FaultKind::Pause => "paused",
             _ => "",
         };
-        if before.has_load() {
-            self.measure(before, verb, format!("random fault {kind}"), None);
-        }
+        self.measure(before, verb, format!("random fault {kind}"));
     }
 
-    /// Begins to measure the cost of a fault. `what` describes it if no node went down.
+    /// Begins to measure the cost of a fault. `what` describes it if no node went down. `None` if no
+    /// load was measured.
     fn measure(
         &mut self,
         before: StateBefore,
         verb: &str,
         what: String,
-        command: Option<(PendingCommand, Vec<String>)>,
-    ) {
-        let absent = self.supervisor.absent();
-        let hit: BTreeSet<NodeId> = absent.difference(&before.absent).copied().collect();
+    ) -> Option<&mut MeasuredFault> {
+        let injection = Window { from_us: before.at_us, to_us: monotonic_us() };
+        if self.supervisor.journal().costs.effect(injection) == WriteEffect::Unknown {
+            return None;
+        }
+        let hit = &self.supervisor.absent() - &before.absent;
         let what = if hit.is_empty() || verb.is_empty() {
             what
         } else {
             format!("{} {verb}", names(&hit))
         };
-        self.manual.measured.push(MeasuredFault { command, what, before, stopped_at: None });
+        let fault =
+            MeasuredFault { command: None, what, injection, _before: before, is_announced: false };
+        self.manual.measured.push(fault);
+        self.manual.measured.last_mut()
     }
 
     /// When the faults whose cost is being measured must be looked at again.
@@ -219,32 +212,24 @@ impl FaultInjector {
     /// Answers the commands whose cost is known. If the run is about to end, answers all.
     pub(super) async fn tell_costs(&mut self, is_last_chance: bool) {
         let (can_elect, has_leader) = (self.can_elect(), !self.supervisor.is_leaderless());
-        let is_over =
-            |fault: &mut MeasuredFault| is_last_chance || fault.is_over(can_elect, has_leader);
-        let over: Vec<MeasuredFault> = self.manual.measured.extract_if(.., is_over).collect();
-        let leader = if over.is_empty() { None } else { self.current_leader().await };
-        for mut fault in over {
-            let after = *fault.before.observer.progress();
-            let was_told = fault.stopped_at.is_some();
-            if was_told && !fault.is_over(can_elect, has_leader) {
-                // The run ends during the outage.
-                continue;
+        for mut fault in std::mem::take(&mut self.manual.measured) {
+            let effect = self.supervisor.journal().costs.effect(fault.injection);
+            let is_due = fault.is_due(effect, can_elect, has_leader);
+            if is_due || is_last_chance && !fault.is_announced {
+                let text = format!("{}; {}", fault.what, self.describe(effect).await);
+                self.supervisor
+                    .journal()
+                    .record(&Event::Note { text: text.clone(), is_cost: true });
+                if let Some((command, mut lines)) = fault.command.take() {
+                    lines.push(text);
+                    self.answer(command, Answer::Done { lines }).await;
+                }
+                fault.is_announced = true;
+                if effect.is_final() || can_elect && has_leader {
+                    continue;
+                }
             }
-            // Load generators measure the cost more precisely than the commit index.
-            let reported = self.supervisor.reported_cost();
-            let silence = if was_told { Duration::ZERO } else { after.silence() };
-            let is_stopped = reported.is_none() && 3 * fault.before.progress.longest < silence;
-            let text = reported.unwrap_or_else(|| {
-                let cost = self.cost(&fault.before.progress, &after, silence, leader);
-                format!("{}; {cost}", fault.what)
-            });
-            self.supervisor.journal().record(&Event::Note { text: text.clone(), is_cost: true });
-            if let Some((command, mut lines)) = fault.command.take() {
-                lines.push(text);
-                self.answer(command, Answer::Done { lines }).await;
-            }
-            if is_stopped && !(can_elect && has_leader) && !is_last_chance {
-                fault.stopped_at = Some(after.steps);
+            if !is_last_chance {
                 self.manual.measured.push(fault);
             }
         }
@@ -256,23 +241,16 @@ impl FaultInjector {
         members - down_max(members) <= self.supervisor.members_responsive().len()
     }
 
-    /// The outage and the leader after it, in words. `silence` is the time since the last write.
-    fn cost(
-        &self,
-        before: &CommitProgress,
-        after: &CommitProgress,
-        silence: Duration,
-        leader: Option<NodeId>,
-    ) -> String {
-        if 3 * before.longest < silence {
+    /// The effect and the state of the cluster after it, in words.
+    async fn describe(&self, effect: WriteEffect) -> String {
+        if !effect.is_final() {
             let (up, all) =
                 (self.supervisor.members_responsive().len(), self.supervisor.members().len());
-            return format!("writes have stopped, with {up} of {all} nodes up");
+            return format!("{effect}, with {up} of {all} nodes up");
         }
-        let outage = outage_in_words(after.outage(before, silence).map(micros));
-        match leader.filter(|_| !self.supervisor.is_leaderless()) {
-            Some(leader) => format!("{outage}; {leader} leads"),
-            None => outage,
+        match self.current_leader().await.filter(|_| !self.supervisor.is_leaderless()) {
+            Some(leader) => format!("{effect}; {leader} leads"),
+            None => effect.to_string(),
         }
     }
 
@@ -303,29 +281,5 @@ fn verb(command: &ControlCommand) -> Option<&'static str> {
         ControlCommand::Start { .. }
         | ControlCommand::Resume { .. }
         | ControlCommand::Heal { .. } => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_outage_is_longer_than_the_pauses_before_the_fault() {
-        let start = Instant::now();
-        let at = |ms| start + Duration::from_millis(ms);
-        let mut progress = CommitProgress::default();
-        for step in 0..10 {
-            progress.note(at(2 * step), 100 + step);
-            progress.note(at(2 * step + 1), 90);
-        }
-        let before = progress.restart();
-        assert_eq!((before.steps, before.longest), (9, Duration::from_millis(2)));
-        progress.note(at(22), 110);
-        assert_eq!(progress.outage(&before, Duration::ZERO), None, "a normal pause");
-        progress.note(at(70), 111);
-        assert_eq!(progress.outage(&before, Duration::ZERO), Some(Duration::from_millis(48)));
-        let silence = Duration::from_millis(60);
-        assert_eq!(progress.outage(&before, silence), Some(silence), "it goes on");
     }
 }

@@ -287,6 +287,8 @@ pub(super) fn describe(effect: &DiskEffect, who: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::fault::FaultKind;
+
     use super::*;
 
     /// Another fault may kill the node while its disk is full. The counter of the new process begins
@@ -312,7 +314,7 @@ mod tests {
                 unneeded: None,
             };
             faults.note(&[(NodeId(1), ledger)].into());
-            let mut record = FaultRecord::new(Some(0), "disk_full", [NodeId(1)].into());
+            let mut record = FaultRecord::new(Some(0), FaultKind::DiskFull, [NodeId(1)].into());
             faults.count(&mut record);
             record.conclude("unknown");
             record.shown()

@@ -354,13 +354,7 @@ mod tests {
     #[test]
     fn a_link_is_told_what_to_do() {
         let effect = LinkEffect { jitter: Some("3ms".parse().unwrap()), ..LinkEffect::default() };
-        assert!(
-            shape_and_words(&LinkEffect::default())
-                .unwrap_err()
-                .error
-                .to_string()
-                .contains("--delay")
-        );
+        assert!(shape_and_words(&LinkEffect::default()).unwrap_err().error.contains("--delay"));
         assert!(shape_and_words(&effect).unwrap_err().error.contains("needs --delay"));
         let narrow = LinkEffect { rate: Some("100B".parse().unwrap()), ..LinkEffect::default() };
         assert!(shape_and_words(&narrow).unwrap_err().error.contains("below 1KiB"));

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use chaos_run::events::LeaderLoss;
+use chaos_run::fault::FaultOutcome;
 use nix::sys::signal::Signal;
 
 use super::FaultInjector;
 use super::active::Undo;
-use super::record::{FaultRecord, Outcome};
+use super::record::{BYTES_DROPPED, FaultRecord};
 use crate::NodeId;
 use crate::events::{Shown, micros};
 use crate::exit::{Failure, Verdict};
@@ -50,7 +52,7 @@ impl FaultInjector {
         count_kills(record, &ended)?;
         for disk in self.ledgers(&record.nodes).into_values() {
             self.has_dropped_data |= disk.unsynced_bytes > 0;
-            record.count("unsynced bytes dropped", disk.unsynced_bytes);
+            record.count(BYTES_DROPPED, disk.unsynced_bytes);
             record.count("unsynced names dropped", disk.unsynced_names);
             record.count("disks that held back what was not synced", 1);
         }
@@ -81,7 +83,7 @@ impl FaultInjector {
             let shutdown = Shutdown {
                 signal: Signal::SIGTERM,
                 restart_after: Some(Duration::ZERO),
-                election: "hand-over",
+                election: LeaderLoss::HandOver,
             };
             let ended = self.supervisor.end_nodes(&[id].into(), shutdown, view).await?;
             let Some(ended) = ended.first().filter(|it| it.cause == ExitCause::Signal) else {
@@ -91,7 +93,7 @@ impl FaultInjector {
             record.count("clean ends after SIGTERM", 1);
             record.took_us = record.took_us.max(Some(micros(ended.took)));
         }
-        record.outcome = Outcome::Installed;
+        record.outcome = FaultOutcome::Installed;
         self.report_end(record);
         Ok(None)
     }

@@ -2,38 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
+use chaos_run::fault::{FaultKind, FaultOutcome};
 
 use crate::NodeId;
 use crate::events::{Event, grouped, monotonic_us};
 
-/// The result of a fault.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Outcome {
-    /// There is evidence that the fault took effect.
-    Installed,
-    /// The fault was not attempted.
-    Skipped,
-    /// The fault was attempted, but there is no evidence that it took effect.
-    #[default]
-    Indeterminate,
-}
-
-impl Outcome {
-    pub(crate) fn word(self) -> &'static str {
-        match self {
-            Self::Installed => "installed",
-            Self::Skipped => "skipped",
-            Self::Indeterminate => "indeterminate",
-        }
-    }
-}
-
-/// The reason for a skipped fault if the guards did not allow it in time.
-pub(crate) const NO_ROOM: &str = "the guards did not allow it";
-/// The reason for a skipped `bit_flip` if the log has no suitable file.
-pub(crate) const NO_FILE: &str = "the node had no files to damage";
+/// The counter in the evidence of a power loss.
+pub(crate) const BYTES_DROPPED: &str = "unsynced bytes dropped";
 
 /// When the cluster was healthy again after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +27,7 @@ pub(crate) struct FaultRecord {
     /// The number of the fault in the run. Faults without a number are reported only by the events
     /// of their nodes.
     pub(crate) number: Option<u32>,
-    pub(crate) kind: &'static str,
+    pub(crate) kind: FaultKind,
     /// A description of the fault and its nodes.
     pub(crate) what: String,
     pub(crate) nodes: BTreeSet<NodeId>,
@@ -69,9 +44,11 @@ pub(crate) struct FaultRecord {
     /// The cause of the election after the fault. Empty if there was no election.
     pub(crate) election: String,
     pub(crate) whole: RecoveryTime,
-    pub(crate) outcome: Outcome,
+    pub(crate) outcome: FaultOutcome,
     /// Why the fault was skipped, or why its result is uncertain.
     pub(crate) reason: String,
+    /// Whether the fault was skipped although the machine and the system support it.
+    pub(crate) is_blocked: bool,
     /// The evidence that the fault took effect, as counters with their names.
     pub(crate) evidence: BTreeMap<&'static str, u64>,
     /// How long a node took to exit, or a membership change to complete, in microseconds.
@@ -80,7 +57,7 @@ pub(crate) struct FaultRecord {
 
 impl FaultRecord {
     /// The record of a fault that begins now.
-    pub(crate) fn new(number: Option<u32>, kind: &'static str, nodes: BTreeSet<NodeId>) -> Self {
+    pub(crate) fn new(number: Option<u32>, kind: FaultKind, nodes: BTreeSet<NodeId>) -> Self {
         Self {
             number,
             kind,
@@ -93,8 +70,9 @@ impl FaultRecord {
             after: None,
             election: String::new(),
             whole: RecoveryTime::NotYet,
-            outcome: Outcome::Indeterminate,
+            outcome: FaultOutcome::Indeterminate,
             reason: String::new(),
+            is_blocked: false,
             evidence: BTreeMap::new(),
             took_us: None,
         }
@@ -108,24 +86,24 @@ impl FaultRecord {
     }
 
     /// Decides the result: the fault took effect if there is evidence. Otherwise the result is
-    /// uncertain, and `forget_progress` is the reason unless there is one already.
-    pub(crate) fn conclude(&mut self, forget_progress: &str) {
-        if self.outcome == Outcome::Skipped {
+    /// uncertain, and `otherwise` is the reason unless there is one already.
+    pub(crate) fn conclude(&mut self, otherwise: &str) {
+        if self.outcome == FaultOutcome::Skipped {
             return;
         }
         if self.evidence.is_empty() {
-            self.outcome = Outcome::Indeterminate;
+            self.outcome = FaultOutcome::Indeterminate;
             if self.reason.is_empty() {
-                forget_progress.clone_into(&mut self.reason);
+                otherwise.clone_into(&mut self.reason);
             }
         } else {
-            self.outcome = Outcome::Installed;
+            self.outcome = FaultOutcome::Installed;
         }
     }
 
     /// The evidence in words, or the reason why there is none.
     pub(crate) fn shown(&self) -> String {
-        if self.outcome != Outcome::Installed {
+        if self.outcome != FaultOutcome::Installed {
             return self.reason.clone();
         }
         let words = self.evidence.iter().map(|(what, count)| {
@@ -163,12 +141,13 @@ impl FaultRecord {
     /// The event for the end of the fault, if it has a number.
     pub(crate) fn over(&self) -> Option<Event> {
         let (number, fault) = (self.number?, self.kind);
-        Some(Event::Over { number, fault, outcome: self.outcome.word(), evidence: self.shown() })
+        Some(Event::Over { number, fault, outcome: self.outcome, evidence: self.shown() })
     }
 
     /// The name of the fault for the user: `partition 1`.
     pub(crate) fn name(&self) -> String {
-        self.number.map_or_else(|| self.kind.to_owned(), |number| format!("{} {number}", self.kind))
+        self.number
+            .map_or_else(|| self.kind.to_string(), |number| format!("{} {number}", self.kind))
     }
 }
 
@@ -199,7 +178,12 @@ mod tests {
 
     fn record(led: bool, until_us: Option<u64>) -> FaultRecord {
         let before = Some((NodeId(1), 5));
-        FaultRecord { until_us, led, before, ..FaultRecord::new(Some(0), "kill", BTreeSet::new()) }
+        FaultRecord {
+            until_us,
+            led,
+            before,
+            ..FaultRecord::new(Some(0), FaultKind::Kill, BTreeSet::new())
+        }
     }
 
     /// A fault that spares the leader may still cause elections while the cluster recovers.

@@ -109,7 +109,7 @@ impl Scenario {
                 let what =
                     format!("a fault has the target {id}, but there are only {} nodes", self.nodes);
                 return Err(ScenarioError::new(
-                    [at, vec![Key(step.fault.kind()), Key("target")]].concat(),
+                    [at, vec![Key(step.fault.kind().name()), Key("target")]].concat(),
                     what,
                 ));
             }

@@ -212,7 +212,7 @@ schedule:
         let draws = all(7);
         let seen: Vec<_> = draws[..4]
             .iter()
-            .map(|draw| (draw.delay.as_micros(), draw.fault.kind(), draw.lot % 3))
+            .map(|draw| (draw.delay.as_micros(), draw.fault.kind().name(), draw.lot % 3))
             .collect();
         assert_eq!(
             seen,
@@ -230,7 +230,7 @@ schedule:
         let draws = all(3);
         assert_eq!(draws.len(), 202);
         let random = &draws[2..];
-        let kills = random.iter().filter(|draw| draw.fault.kind() == "kill").count();
+        let kills = random.iter().filter(|draw| draw.fault.kind().name() == "kill").count();
         assert!((120..180).contains(&kills), "{kills} of 200 at 3 in 4");
         for draw in random {
             assert!(
@@ -274,7 +274,7 @@ schedule:
     #[test]
     fn every_kind_is_drawn_and_the_faults_end() {
         let draws = first(up(7, "kill,pause"), 100);
-        let pauses = draws.iter().filter(|draw| draw.fault.kind() == "pause").count();
+        let pauses = draws.iter().filter(|draw| draw.fault.kind().name() == "pause").count();
         assert!((30..70).contains(&pauses), "{pauses}");
         let mut faults = RandomFaults { most: Some(2), ..up(7, "kill") };
         for last in [false, true] {

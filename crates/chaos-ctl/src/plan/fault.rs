@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
+use chaos_run::fault::FaultKind;
 use raft_console::units::{ByteSize, DurationRange};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -395,25 +396,24 @@ impl<'de> Deserialize<'de> for Percent {
 }
 
 impl Fault {
-    /// The name of the fault in scenarios, events and reports.
-    pub(crate) fn kind(&self) -> &'static str {
+    pub(crate) fn kind(&self) -> FaultKind {
         match self {
-            Self::Kill(_) => "kill",
-            Self::PowerLoss(_) => "power_loss",
-            Self::Restart(_) => "restart",
-            Self::Pause(_) => "pause",
-            Self::Partition(_) => "partition",
-            Self::Link(_) => "link",
-            Self::Swizzle(_) => "swizzle",
-            Self::SlowDisk(_) => "slow_disk",
-            Self::DiskError(_) => "disk_error",
-            Self::DiskFull(_) => "disk_full",
-            Self::BitFlip(_) => "bit_flip",
-            Self::Clock(_) => "clock",
-            Self::FileDescriptors(_) => "fds",
-            Self::BlockLog(_) => "block_log",
-            Self::Transfer(_) => "transfer",
-            Self::Membership(_) => "membership",
+            Self::Kill(_) => FaultKind::Kill,
+            Self::PowerLoss(_) => FaultKind::PowerLoss,
+            Self::Restart(_) => FaultKind::Restart,
+            Self::Pause(_) => FaultKind::Pause,
+            Self::Partition(_) => FaultKind::Partition,
+            Self::Link(_) => FaultKind::Link,
+            Self::Swizzle(_) => FaultKind::Swizzle,
+            Self::SlowDisk(_) => FaultKind::SlowDisk,
+            Self::DiskError(_) => FaultKind::DiskError,
+            Self::DiskFull(_) => FaultKind::DiskFull,
+            Self::BitFlip(_) => FaultKind::BitFlip,
+            Self::Clock(_) => FaultKind::Clock,
+            Self::FileDescriptors(_) => FaultKind::FileDescriptors,
+            Self::BlockLog(_) => FaultKind::BlockLog,
+            Self::Transfer(_) => FaultKind::Transfer,
+            Self::Membership(_) => FaultKind::Membership,
         }
     }
 

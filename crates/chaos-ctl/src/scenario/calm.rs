@@ -7,13 +7,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use chaos_report::CALM_DIR;
+use chaos_run::results::Results;
 
 use super::{EndedRun, MARK, Run};
 use crate::events::{Event, Format, Shown, micros};
 use crate::exit::{Failure, Verdict};
 use crate::process::run_dir::RunDir;
 use crate::process::signals::Signals;
-use crate::verdict::results::Results;
+use crate::verdict::calm::add_calm;
+use crate::verdict::results::write_results;
 
 impl Run {
     /// Runs the calm run, and adds it to the results of the run with faults.
@@ -28,15 +30,15 @@ impl Run {
             }
             Some(lasted) => self.run_calm(chaos, lasted).await,
         };
-        chaos.results.add_calm(calm);
+        add_calm(&mut chaos.results, calm);
     }
 
     async fn run_calm(&self, chaos: &mut EndedRun, lasted: Duration) -> Result<Results, Failure> {
         // If this program is killed during the calm run, the findings so far stay, and are no pass.
         let mut so_far = chaos.results.clone();
-        so_far.add_calm(Err(Failure::new(Verdict::Inconclusive, "it has not ended")));
+        add_calm(&mut so_far, Err(Failure::new(Verdict::Inconclusive, "it has not ended")));
         let not_written = |failure| Failure { code: Verdict::Internal, ..failure };
-        so_far.write(&chaos.dir.join("results.json")).map_err(not_written)?;
+        write_results(&so_far, &chaos.dir).map_err(not_written)?;
 
         let duration = Duration::from_millis(micros(lasted).div_ceil(1000).max(1));
         let time = Shown(micros(self.scenario.warmup.0 + duration)).rounded();
@@ -55,8 +57,8 @@ impl Run {
             ..self.clone()
         };
         let mut ended = Box::pin(calm.execute(&self.scenario)).await?;
-        if let Err(failure) = ended.results.write(&ended.dir.join("results.json")) {
-            ended.results.not_written(&failure);
+        if let Err(failure) = write_results(&ended.results, &ended.dir) {
+            ended.results.not_written(&failure.error);
         }
         Ok(ended.results)
     }

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
+use chaos_run::fault::FaultKind;
 use tokio::time::{sleep, sleep_until};
 
 use super::clients::Clients;
@@ -10,10 +11,11 @@ use super::elections::ElectionCounts;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, Verdict};
 use crate::faults::FaultInjector;
-use crate::faults::record::{FaultRecord, NO_ROOM, RecoveryTime, note_next_fault, note_recovery};
+use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_recovery};
 use crate::output::TextWidth;
 use crate::plan::{Draw, Plan, Scenario, Target};
 use crate::supervisor::Ending;
+use crate::verdict::fault_text;
 use crate::verdict::narrator::Narrator;
 
 /// The warm-up continues until this many entries are committed. It is several times the number that
@@ -65,7 +67,7 @@ impl Engine {
     ) -> Self {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
-        let [_, list_log] = clients.logs();
+        let list_log = clients.list_log();
         Self {
             faults,
             clients,
@@ -158,7 +160,7 @@ impl Engine {
     fn tell_faults(&mut self) {
         let (ended, active) = self.faults.ended_and_active();
         for fault in self.narrator.news(ended, &active) {
-            let line = fault.line(self.begun_us, TextWidth::of_stdout());
+            let line = fault_text::line(&fault, self.begun_us, TextWidth::of_stdout());
             self.faults.supervisor.journal().say(&line);
         }
     }
@@ -269,7 +271,7 @@ impl Engine {
         }
         let takes_leader = leader.is_some_and(|(leader, _)| nodes.contains(&leader))
             && draw.fault.takes_down()
-            && draw.fault.kind() != "partition";
+            && draw.fault.kind() != FaultKind::Partition;
         let record = FaultRecord {
             led: takes_leader,
             before: leader,
@@ -277,7 +279,7 @@ impl Engine {
         };
         self.begun += 1;
         if !allowed {
-            self.faults.skip_blocked(record, NO_ROOM.to_owned());
+            self.faults.skip_blocked(record);
             return Ok(true);
         }
         note_next_fault(self.faults.records());

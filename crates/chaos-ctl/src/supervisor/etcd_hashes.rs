@@ -5,16 +5,16 @@ use std::time::{Duration, Instant};
 
 use tokio::time::{sleep, timeout};
 
-use super::{Supervisor, TIME_LIMIT, shutdown};
+use super::{HashComparison, Supervisor, TIME_LIMIT, shutdown};
 use crate::NodeId;
-use crate::events::{Event, grouped};
+use crate::events::Event;
 
 /// How long a member may take to hash its data.
 const HASHING_MAX: Duration = Duration::from_secs(30);
 
 impl Supervisor {
     /// Waits until all members have the same revision, and compares their hashes at this revision.
-    pub(super) async fn compare_revisions(&mut self, time_limit: Duration) -> String {
+    pub(super) async fn compare_revisions(&mut self, time_limit: Duration) -> HashComparison {
         let deadline = Instant::now() + time_limit;
         let nodes = self.members();
         let revision = loop {
@@ -27,7 +27,7 @@ impl Supervisor {
                 break first;
             }
             if deadline < Instant::now() {
-                return "hash not compared".to_owned();
+                return HashComparison::NotCompared;
             }
             sleep(Duration::from_millis(50)).await;
         };
@@ -36,7 +36,7 @@ impl Supervisor {
         for (id, mut probe) in self.watch.probes() {
             match timeout(HASHING_MAX, probe.hash(revision)).await {
                 Ok(Ok(hash)) => drop(hashes.insert(id, hash)),
-                Ok(Err(_)) | Err(_) => return "hash not compared".to_owned(),
+                Ok(Err(_)) | Err(_) => return HashComparison::NotCompared,
             }
         }
         self.compared = shutdown::ComparisonResult { index: Some(index), caught_up: true };
@@ -50,10 +50,13 @@ impl Supervisor {
                 hash: format!("{hash:016x}"),
                 other_hash: format!("{other_hash:016x}"),
             });
-            return "hash DIFFERS".to_owned();
+            return HashComparison::Different;
         }
-        let names: Vec<_> = hashes.keys().map(ToString::to_string).collect();
-        format!("hash {} @ revision {}", names.join("="), grouped(index))
+        HashComparison::Equal {
+            nodes: hashes.into_keys().collect(),
+            unit: "revision",
+            position: index,
+        }
     }
 
     /// The revision of each member that answers.

@@ -3,6 +3,8 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
+use chaos_run::events::LeaderLoss;
+use chaos_run::states::Role;
 use nix::sys::signal::Signal;
 use tokio::time::timeout;
 
@@ -19,9 +21,6 @@ const CRASHES_MAX: usize = 5;
 /// If a node needs longer than this to catch up, the supervisor reports it.
 const RETURN_MAX: Duration = Duration::from_secs(10);
 
-/// The cause of an election after the leader was suspended.
-const PAUSE: &str = "pause";
-
 /// How to end nodes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shutdown {
@@ -29,13 +28,13 @@ pub(crate) struct Shutdown {
     /// The time from the signal to the new start. `None` if the nodes stay down.
     pub(crate) restart_after: Option<Duration>,
     /// The cause of the next election, if the leader is among the nodes.
-    pub(crate) election: &'static str,
+    pub(crate) election: LeaderLoss,
 }
 
 impl Shutdown {
     /// SIGKILL.
     pub(crate) fn kill(restart_after: Option<Duration>) -> Self {
-        Self { signal: Signal::SIGKILL, restart_after, election: "kill" }
+        Self { signal: Signal::SIGKILL, restart_after, election: LeaderLoss::Kill }
     }
 }
 
@@ -55,12 +54,14 @@ pub(crate) enum ExitCause {
 pub(crate) struct EndedNode {
     pub(crate) id: NodeId,
     pub(crate) pid: i32,
-    pub(crate) role: &'static str,
+    pub(crate) role: Role,
     /// The time from the signal to the exit.
     pub(crate) took: Duration,
     pub(crate) cause: ExitCause,
     /// The exit code or the signal, in words.
     pub(crate) exit: String,
+    /// Whether a signal ended the node.
+    pub(crate) is_signal: bool,
 }
 
 impl Supervisor {
@@ -92,24 +93,30 @@ impl Supervisor {
                 Event::Terminate { node, role, pid }
             } else {
                 let (signal, running) = (signal.as_str(), left.len());
-                Event::Kill { node, role, pid, signal, running, nodes }
+                Event::Kill { node, role, pid, signal: signal.to_owned(), running, nodes }
             });
         }
         let mut ended = Vec::new();
         for (id, pid) in running {
             let (exit, cause) = self.await_exit(id, signal, since).await?;
-            let (took, exit) = (since.elapsed(), {
-                let words = exit.cause();
-                if cause == ExitCause::Crash {
-                    self.on_exit(exit);
-                }
-                words
-            });
+            let (took, words) = (since.elapsed(), exit.cause());
+            let is_signal = exit.status.code().is_none();
+            if cause == ExitCause::Crash {
+                self.on_exit(exit);
+            }
             let restart = restart_after.and_then(|after| since.checked_add(after));
             self.set_phase(id, Phase::Down { since, restart });
             self.node(id).paused = None;
             self.expect_election(id, since, election);
-            ended.push(EndedNode { id, pid, role: view.role_of(id), took, cause, exit });
+            ended.push(EndedNode {
+                id,
+                pid,
+                role: view.role_of(id),
+                took,
+                cause,
+                exit: words,
+                is_signal,
+            });
         }
         Ok(ended)
     }
@@ -137,13 +144,13 @@ impl Supervisor {
     }
 
     /// Suspends a node with SIGSTOP. Returns whether the node was running and not yet suspended.
-    pub(crate) fn pause(&mut self, id: NodeId, role: &'static str) -> bool {
+    pub(crate) fn pause(&mut self, id: NodeId, role: Role) -> bool {
         let Some(pid) = self.cluster.pid(id).filter(|_| !self.is_paused(id)) else { return false };
         let since = Instant::now();
         self.node(id).paused = Some(since);
         self.cluster.signal(id, Signal::SIGSTOP);
         self.journal.record(&Event::Pause { node: id.0, role, pid });
-        self.expect_election(id, since, PAUSE);
+        self.expect_election(id, since, LeaderLoss::Pause);
         true
     }
 
@@ -268,8 +275,9 @@ impl Supervisor {
         if let Some(downtime) = expected.and_then(|expected| expected.downtime_after(&exit, now)) {
             node.phase = Phase::Down { since: now, restart: now.checked_add(downtime) };
             let (node, pid, cause) = (exit.id.0, exit.identity.pid, exit.cause());
-            self.journal.record(&Event::Ended { node, pid, cause });
-            self.expect_election(exit.id, now, "fault");
+            let is_signal = exit.status.code().is_none();
+            self.journal.record(&Event::Ended { node, pid, cause, is_signal });
+            self.expect_election(exit.id, now, LeaderLoss::Fault);
             return;
         }
         let node = self.node(exit.id);
@@ -281,10 +289,10 @@ impl Supervisor {
         self.journal.record(&Event::Crash { node, pid, cause, uptime_us, tail, restart_us });
         // The delay before the next fault begins again when the cluster is healthy.
         self.fault_timer.discard();
-        self.expect_election(exit.id, now, "crash");
+        self.expect_election(exit.id, now, LeaderLoss::Crash);
     }
 
-    pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: &'static str) {
+    pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: LeaderLoss) {
         if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == gone) {
             self.election = Some(Election { since, term, cause });
         }
@@ -360,7 +368,8 @@ impl Supervisor {
         let Some((leader, claim)) = view.leader() else { return };
         let seen = (leader, claim.term);
         // A leader that was suspended and resumed may still be the leader.
-        let back = |election: &Election| election.cause == PAUSE && election.term == seen.1;
+        let back =
+            |election: &Election| election.cause == LeaderLoss::Pause && election.term == seen.1;
         if self.election.as_ref().is_some_and(back) {
             self.election = None;
         }

@@ -1,6 +1,7 @@
 //! Ends a run: waits until the cluster is healthy, compares the nodes, and ends all processes.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
@@ -35,7 +36,37 @@ pub(crate) enum Recovery {
     Unknown,
 }
 
-/// The result of comparing the nodes at the end.
+/// The result of comparing the state hashes of the nodes at the end.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum HashComparison {
+    /// These nodes had the same hash at one position, whose unit is the index or etcd's revision.
+    Equal { nodes: Vec<NodeId>, unit: &'static str, position: u64 },
+    /// Two nodes had different hashes at the same position.
+    Different,
+    /// The hashes of all nodes were never known at one position.
+    NotCompared,
+}
+
+impl HashComparison {
+    pub(crate) fn is_equal(&self) -> bool {
+        matches!(self, Self::Equal { .. })
+    }
+}
+
+impl fmt::Display for HashComparison {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Equal { nodes, unit, position } => {
+                let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
+                write!(f, "hash {} @ {unit} {}", names.join("="), grouped(*position))
+            }
+            Self::Different => f.write_str("hash DIFFERS"),
+            Self::NotCompared => f.write_str("hash not compared"),
+        }
+    }
+}
+
+/// How far the nodes had come when they were compared.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ComparisonResult {
     /// The index at which all nodes had the same state hash.
@@ -102,9 +133,9 @@ impl Supervisor {
     }
 
     /// Searches for an index at which the state hashes of all nodes are known. The index must not
-    /// be below the commit index at the start of the search. Returns the result in words. If two
-    /// nodes differ, this is also recorded as an event.
-    pub(crate) async fn compare(&mut self, time_limit: Duration) -> String {
+    /// be below the commit index at the start of the search. If two nodes differ,
+    /// this is also recorded as an event.
+    pub(crate) async fn compare(&mut self, time_limit: Duration) -> HashComparison {
         if self.cluster.system().as_etcd().is_some() {
             return self.compare_revisions(time_limit).await;
         }
@@ -137,14 +168,11 @@ impl Supervisor {
         let index = fresh.compared(nodes.len());
         self.compared = ComparisonResult { index, caught_up: fresh.caught_up(&nodes) };
         if self.journal.summary().diverged > 0 {
-            return "hash DIFFERS".to_owned();
+            return HashComparison::Different;
         }
         match index {
-            Some(index) => {
-                let names: Vec<_> = nodes.iter().map(ToString::to_string).collect();
-                format!("hash {} @ index {}", names.join("="), grouped(index))
-            }
-            None => "hash not compared".to_owned(),
+            Some(position) => HashComparison::Equal { nodes, unit: "index", position },
+            None => HashComparison::NotCompared,
         }
     }
 
@@ -177,7 +205,7 @@ impl Supervisor {
         let grace = begun + self.cluster.config().runner.stop_grace;
         let mut killed = false;
         while self.cluster.running() > 0 {
-            let out_of_patience = self.hurried
+            let must_kill = self.hurried
                 || tokio::select! { biased;
                     _signal = self.signals.next() => true,
                     exit = self.cluster.next_exit() => {
@@ -186,7 +214,7 @@ impl Supervisor {
                     }
                     () = sleep_until(grace.into()), if !killed => true,
                 };
-            if out_of_patience && !killed {
+            if must_kill && !killed {
                 for id in self.cluster.ids() {
                     self.record_hung(id, begun);
                 }

@@ -6,12 +6,12 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 
-use serde::Serialize;
+use chaos_run::states::{NodeState, Role, StateLine};
 
 use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
-use crate::events::{EventSink, StateLine, monotonic_us};
-use crate::observe::status::{View, role_name};
+use crate::events::{EventSink, monotonic_us};
+use crate::observe::status::{View, recorded_role};
 
 /// The file with the states, as lines of JSON.
 #[derive(Debug)]
@@ -19,20 +19,6 @@ pub(super) struct States {
     file: BufWriter<File>,
     /// The first error. After it, lines may be missing.
     failed: Option<io::Error>,
-}
-
-/// The state of a node at a moment.
-#[derive(Serialize)]
-struct NodeSample {
-    mono_us: u64,
-    node: u64,
-    /// `up`, `down`, `paused`, or `silent` if the node runs but does not answer.
-    state: &'static str,
-    /// Empty if the node did not answer.
-    role: &'static str,
-    term: u64,
-    commit: u64,
-    applied: u64,
 }
 
 impl Supervisor {
@@ -55,30 +41,20 @@ impl Supervisor {
         self.sink = Some(sink);
     }
 
-    /// The latest fault and its cost, if load generators have reported it.
-    pub(crate) fn reported_cost(&self) -> Option<String> {
-        self.sink.as_ref().and_then(|sink| sink.cost())
-    }
-
     pub(super) fn write_states(&mut self, view: &View) {
         if self.states.is_none() && self.sink.is_none() {
             return;
         }
         let mono_us = monotonic_us();
         let members = self.nodes.iter().filter(|(_, node)| node.standing != MemberStatus::Former);
-        let states: Vec<NodeSample> =
+        let states: Vec<StateLine> =
             members.map(|(id, node)| state_of(*id, node, view, mono_us)).collect();
         if let Some(sink) = &self.sink {
-            let state = |it: &NodeSample| {
-                let line = serde_json::to_string(it).expect("plain data becomes JSON");
-                StateLine { node: it.node, state: it.state, role: it.role, term: it.term, line }
-            };
-            sink.states(&states.iter().map(state).collect::<Vec<_>>());
+            sink.states(&states);
         }
         let Some(written) = &mut self.states else { return };
         for line in &states {
-            let done = serde_json::to_writer(&mut written.file, line).map_err(io::Error::from);
-            if let Err(error) = done.and_then(|()| written.file.write_all(b"\n"))
+            if let Err(error) = writeln!(written.file, "{}", line.json())
                 && written.failed.is_none()
             {
                 tracing::warn!(%error, "could not write the states of the nodes");
@@ -88,22 +64,22 @@ impl Supervisor {
     }
 }
 
-fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> NodeSample {
-    let said = view.of(id);
-    let state = match (&node.phase, node.paused, said) {
-        (Phase::Down { .. }, _, _) => "down",
-        (_, Some(_), _) => "paused",
-        (_, None, Some(_)) => "up",
-        (_, None, None) => "silent",
+fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
+    let answer = view.of(id);
+    let state = match (&node.phase, node.paused, answer) {
+        (Phase::Down { .. }, _, _) => NodeState::Down,
+        (_, Some(_), _) => NodeState::Paused,
+        (_, None, Some(_)) => NodeState::Up,
+        (_, None, None) => NodeState::Silent,
     };
-    let said = said.filter(|_| state == "up");
-    NodeSample {
+    let answer = answer.filter(|_| state == NodeState::Up);
+    StateLine {
         mono_us,
         node: id.0,
         state,
-        role: said.map_or("", |status| role_name(status.role())),
-        term: said.map_or(0, |status| status.term),
-        commit: said.map_or(0, |status| status.commit_index),
-        applied: said.map_or(0, |status| status.applied_index),
+        role: answer.map_or(Role::Unknown, |status| recorded_role(status.role())),
+        term: answer.map_or(0, |status| status.term),
+        commit: answer.map_or(0, |status| status.commit_index),
+        applied: answer.map_or(0, |status| status.applied_index),
     }
 }

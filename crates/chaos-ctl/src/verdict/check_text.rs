@@ -1,7 +1,5 @@
 //! The list of checks in the terminal, for `run` and `verify`.
 
-use chaos_report::title;
-
 use crate::output::TextWidth;
 
 /// The mark of a check that does not apply to the run.
@@ -24,7 +22,7 @@ pub(crate) enum ResultDetail {
 pub(crate) struct ShownCheck<'a> {
     /// The result, in at most seven characters.
     pub(crate) mark: &'static str,
-    pub(crate) claim: &'a str,
+    pub(crate) title: &'static str,
     pub(crate) evidence: &'a str,
     /// Whether the check keeps the run from passing.
     pub(crate) is_problem: bool,
@@ -43,7 +41,7 @@ pub(crate) fn check_lines(
     let is_short = |check: &ShownCheck<'_>| detail == ResultDetail::Short && !check.is_problem;
     let mut lines = Vec::new();
     for group in checks.chunk_by(|one, next| is_short(one) && one.mark == next.mark) {
-        let names: Vec<&str> = group.iter().map(|check| title(check.claim)).collect();
+        let names: Vec<&str> = group.iter().map(|check| check.title).collect();
         lines.push(line(group[0].mark, &names.join(", ")));
         if !is_short(&group[0]) {
             let indent = NAMES + 2;

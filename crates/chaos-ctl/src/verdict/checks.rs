@@ -4,72 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::load_report::{LoadReport, Verification, VerifyResult};
+use chaos_run::outage::Spread;
+use chaos_run::states::{Role, StateLine};
 use raft_console::units::HumanDuration;
-use serde::{Deserialize, Serialize};
 
-use super::findings::{BusyMachine, Evidence};
+use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
-use super::outages::Spread;
 use super::{coverage, etcd, load};
 use crate::events::{Shown, counted, grouped, micros};
 use crate::exit::Verdict;
-use crate::process::bench::Verify;
-
-/// A check of a run, and its result.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Check {
-    /// The property that is checked.
-    pub(crate) claim: &'static str,
-    pub(crate) verdict: CheckResult,
-    /// The method.
-    pub(crate) how: &'static str,
-    /// The observations that the result is based on.
-    pub(crate) evidence: String,
-    /// The exit code of the program if the check fails.
-    #[serde(skip)]
-    pub(crate) code: Verdict,
-}
-
-impl Check {
-    /// Whether the check compares times with the expectations of the scenario.
-    pub(super) fn is_about_speed(&self) -> bool {
-        self.code == Verdict::TooSlow
-    }
-
-    /// If the cluster was too slow on a busy machine, this proves nothing about the cluster.
-    pub(super) fn excuse(&mut self, busy: Option<BusyMachine>) {
-        if let Some(busy) = busy
-            && self.exit() == Verdict::TooSlow
-        {
-            self.verdict = CheckResult::Unknown;
-            self.evidence = format!("{}; but {busy}", self.evidence);
-        }
-    }
-}
-
-/// The result of a check.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum CheckResult {
-    Pass,
-    Fail,
-    /// The evidence allows no conclusion.
-    Unknown,
-    /// The system does not promise this property, or it cannot be observed. The result is only
-    /// shown.
-    NotExercised,
-}
-
-/// The evidence of a check about faults, in a calm run.
-pub(super) const NO_FAULTS: &str = "the scenario has no faults";
-
-/// With fewer acknowledged writes than this, no result can be a pass.
-pub(super) const WRITES_MIN: u64 = 100;
 
 /// All checks, the most important first.
 pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<Check> {
-    let mut claims = vec![
+    let mut checks = vec![
         linearizable(evidence),
         etcd::nothing_lost(evidence).unwrap_or_else(|| nothing_lost(evidence)),
         etcd::nothing_twice(evidence).unwrap_or_else(|| nothing_twice(evidence)),
@@ -81,19 +31,19 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<C
         coverage::faults_took_effect(evidence),
         load::enough_load(evidence),
     ];
-    claims.extend(load::fast_enough(evidence, pauses));
-    claims
+    checks.extend(load::fast_enough(evidence, pauses));
+    checks
 }
 
 fn linearizable(evidence: &Evidence<'_>) -> Check {
-    let claim = "linearizable";
+    let id = CheckId::Linearizable;
     let how = "checks all operations on shared keys: the order of the servers' indexes must \
                explain every answer and its time; otherwise the checker searches for such an order";
     let (verdict, evidence) = match evidence.judged {
         CheckedHistory::Nothing(why) => (CheckResult::Unknown, why.clone()),
-        CheckedHistory::Said(judgement, _) => (judgement.held(), judgement.sentence()),
+        CheckedHistory::Said(judgement, _) => (judgement.result(), judgement.sentence()),
     };
-    Check { claim, verdict, how, evidence, code: Verdict::Unsafe }
+    Check::new(id, verdict, how, evidence)
 }
 
 fn nothing_lost(evidence: &Evidence<'_>) -> Check {
@@ -102,37 +52,37 @@ fn nothing_lost(evidence: &Evidence<'_>) -> Check {
 
 /// The number of acknowledged writes that are missing. `None` if the writes were not read back.
 pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
-    match evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()) {
-        Some(Verify::Done { lost, .. }) => Some(*lost),
-        Some(Verify::Undone { .. }) | None => etcd::writes_lost(evidence),
-    }
+    let lists = evidence.findings.clients.lists.as_ref();
+    lists.and_then(LoadReport::writes_lost).or_else(|| etcd::writes_lost(evidence))
 }
 
 /// The check for lost writes, from the report of the list client, which read all lists back.
-pub(super) fn lost_of(verify: Option<&Verify>) -> Check {
-    let claim = "no acknowledged write lost";
+pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
+    let id = CheckId::NoWriteLost;
     let how = "after the last fault, every list must contain all its acknowledged writes";
     let (verdict, evidence) = match verify {
-        Some(verify @ Verify::Done { checked, lost, unexpected, .. }) => {
+        Some(Verification::Done(found)) => {
+            let VerifyResult { checked, lost, applied_twice, unexpected, findings, .. } = found;
             let bad = lost + unexpected > 0;
-            let words = match verify.damage() {
-                Some(damage) if bad => damage,
-                _ => format!("0 of {} acknowledged writes lost", grouped(*checked)),
+            let words = if bad {
+                let first = findings.first().map_or("", String::as_str);
+                format!(
+                    "{lost} acknowledged writes lost, {applied_twice} applied twice, {unexpected} \
+                     other errors. {first}"
+                )
+            } else {
+                format!("0 of {} acknowledged writes lost", grouped(*checked))
             };
             let enough =
                 if *checked < WRITES_MIN { CheckResult::Unknown } else { CheckResult::Pass };
             (if bad { CheckResult::Fail } else { enough }, words)
         }
-        Some(Verify::Undone { error }) => (
-            CheckResult::Unknown,
-            format!(
-                "the lists could not be read: \
-                                                                   {error}"
-            ),
-        ),
+        Some(Verification::Undone(error)) => {
+            (CheckResult::Unknown, format!("the lists could not be read: {error}"))
+        }
         None => (CheckResult::Unknown, "the lists were not read".to_owned()),
     };
-    Check { claim, verdict, how, evidence, code: Verdict::Unsafe }
+    Check::new(id, verdict, how, evidence)
 }
 
 fn nothing_twice(evidence: &Evidence<'_>) -> Check {
@@ -141,45 +91,34 @@ fn nothing_twice(evidence: &Evidence<'_>) -> Check {
 }
 
 /// The check for repeated writes, from the report of the list client, which read all lists back.
-pub(super) fn twice_of(verify: Option<&Verify>, retries: u64) -> Check {
-    let claim = "no write applied twice";
+pub(super) fn twice_of(verify: Option<&Verification>, retries: u64) -> Check {
+    let id = CheckId::NoWriteTwice;
     let how = "no list may contain a write twice; clients retry writes with the same session and \
                number";
     let (verdict, evidence) = match verify {
-        Some(Verify::Done { applied_twice: 0, checked, .. }) => (
+        Some(Verification::Done(VerifyResult { applied_twice: 0, checked, .. })) => (
             CheckResult::Pass,
             format!("0 of {}, with {}", grouped(*checked), counted(retries, "retry")),
         ),
-        Some(Verify::Done { applied_twice, findings, .. }) => {
+        Some(Verification::Done(VerifyResult { applied_twice, findings, .. })) => {
             let first = findings.first().map_or("", String::as_str);
             (CheckResult::Fail, format!("{applied_twice} applied twice. {first}"))
         }
-        Some(Verify::Undone { .. }) | None => {
+        Some(Verification::Undone(_)) | None => {
             (CheckResult::Unknown, "the lists were not read".to_owned())
         }
     };
-    Check { claim, verdict, how, evidence, code: Verdict::Unsafe }
-}
-
-/// The fields of a line in `states.jsonl` that this check uses.
-#[derive(Deserialize)]
-struct RoleSample {
-    node: u64,
-    role: String,
-    term: u64,
+    Check::new(id, verdict, how, evidence)
 }
 
 /// The check for one leader per term, from the answers of the nodes in `states.jsonl`.
 pub(super) fn one_leader(dir: &Path) -> Check {
-    let claim = "one leader per term";
+    let id = CheckId::OneLeader;
     let how = "asks every node for its role and term at least ten times a second";
     let path = dir.join("states.jsonl");
     let mut leaders: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
-    let mut looks = 0_u64;
-    let unknown = |evidence: String| {
-        let (verdict, code) = (CheckResult::Unknown, Verdict::Unsafe);
-        Check { claim, verdict, how, evidence, code }
-    };
+    let mut answers = 0_u64;
+    let unknown = |evidence| Check::new(id, CheckResult::Unknown, how, evidence);
     let file = match std::fs::File::open(&path) {
         Ok(file) => file,
         Err(error) => return unknown(format!("{}: {error}", path.display())),
@@ -187,19 +126,22 @@ pub(super) fn one_leader(dir: &Path) -> Check {
     for line in BufReader::new(file).lines() {
         let read = line.map_err(|error| error.to_string());
         let state = read.and_then(|line| {
-            serde_json::from_str::<RoleSample>(&line).map_err(|error| error.to_string())
+            serde_json::from_str::<StateLine>(&line).map_err(|error| error.to_string())
         });
         match state {
+            Ok(state) if state.is_incomplete() => {
+                return unknown(format!("{}: a line is incomplete", path.display()));
+            }
             Ok(state) => {
-                looks += 1;
-                if state.role == "leader" {
+                answers += 1;
+                if state.role == Role::Leader {
                     leaders.entry(state.term).or_default().insert(state.node);
                 }
             }
             Err(error) => return unknown(format!("{}: {error}", path.display())),
         }
     }
-    let two = leaders.iter().find(|(_, nodes)| 1 < nodes.len());
+    let two = leaders.iter().find(|(_, nodes)| nodes.len() > 1);
     let (verdict, evidence) = match two {
         Some((term, nodes)) => {
             let names: Vec<String> = nodes.iter().map(|id| format!("n{id}")).collect();
@@ -209,27 +151,28 @@ pub(super) fn one_leader(dir: &Path) -> Check {
             (CheckResult::Unknown, "no node reported that it was leader".to_owned())
         }
         None => {
-            let (terms, looks) = (counted(leaders.len(), "term"), counted(looks, "answer"));
-            (CheckResult::Pass, format!("{terms} with one leader each, in {looks}"))
+            let (terms, answers) = (counted(leaders.len(), "term"), counted(answers, "answer"));
+            (CheckResult::Pass, format!("{terms} with one leader each, in {answers}"))
         }
     };
-    Check { claim, verdict, how, evidence, code: Verdict::Unsafe }
+    Check::new(id, verdict, how, evidence)
 }
 
 fn equal_states(evidence: &Evidence<'_>) -> Check {
-    let claim = "equal states";
+    let id = CheckId::EqualStates;
     let how = "compares the hashes of the nodes' states at the same index, during the run and at \
                its end, and then all keys and values of every node";
     let findings = evidence.findings;
-    let held: Vec<_> = findings.contents.values().collect();
+    let contents_read: Vec<_> = findings.contents.values().collect();
     let unread = findings.contents.iter().find_map(|(id, read)| Some((id, read.as_ref().err()?)));
-    let differ = held.windows(2).any(|pair| pair[0] != pair[1]);
-    let keys = held.first().and_then(|read| read.as_ref().ok()).map_or(0, |content| content.keys);
-    let compared = findings.hashes.contains('@');
+    let differ = contents_read.windows(2).any(|pair| pair[0] != pair[1]);
+    let keys =
+        contents_read.first().and_then(|read| read.as_ref().ok()).map_or(0, |content| content.keys);
+    let compared = findings.hashes.is_equal();
     let read = match differ {
-        _ if unread.is_some() || held.is_empty() => Read::NotAll,
-        true => Read::Differ,
-        false => Read::Alike,
+        _ if unread.is_some() || contents_read.is_empty() => ContentComparison::NotAll,
+        true => ContentComparison::Differ,
+        false => ContentComparison::Alike,
     };
     let verdict = alike(findings.cluster, compared, read);
     let contents = match unread {
@@ -238,12 +181,12 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
         None => format!("all nodes have the same {} keys and values", grouped(keys)),
     };
     let evidence = format!("{}; {contents}", findings.hashes);
-    Check { claim, verdict, how, evidence, code: Verdict::Unsafe }
+    Check::new(id, verdict, how, evidence)
 }
 
 /// The result of reading all keys and values from every node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Read {
+enum ContentComparison {
     Alike,
     Differ,
     NotAll,
@@ -251,13 +194,13 @@ enum Read {
 
 /// Whether the states are equal. Nodes without a common index may still be applying entries, so a
 /// difference between them proves nothing.
-fn alike(cluster: Verdict, compared: bool, read: Read) -> CheckResult {
+fn alike(cluster: Verdict, compared: bool, read: ContentComparison) -> CheckResult {
     match (cluster, compared, read) {
-        (Verdict::Unsafe, ..) | (_, true, Read::Differ) => CheckResult::Fail,
+        (Verdict::Unsafe, ..) | (_, true, ContentComparison::Differ) => CheckResult::Fail,
         (Verdict::Inconclusive | Verdict::Degraded | Verdict::Interrupted, ..)
         | (_, false, _)
-        | (_, true, Read::NotAll) => CheckResult::Unknown,
-        (_, true, Read::Alike) => CheckResult::Pass,
+        | (_, true, ContentComparison::NotAll) => CheckResult::Unknown,
+        (_, true, ContentComparison::Alike) => CheckResult::Pass,
     }
 }
 
@@ -266,7 +209,7 @@ fn logs_agree(evidence: &Evidence<'_>) -> Check {
 }
 
 pub(super) fn logs_agree_of(logs: &Logs) -> Check {
-    let claim = "the logs agree";
+    let id = CheckId::LogsAgree;
     let how = "reads the logs of the stopped nodes: they must have the same entry at each index, \
                and each acknowledged write at the index of its answer";
     let (verdict, words) = match (&logs.wrong, &logs.unread) {
@@ -285,7 +228,7 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
             )
         }
     };
-    Check { claim, verdict, how, evidence: words, code: Verdict::Unsafe }
+    Check::new(id, verdict, how, words)
 }
 
 fn no_crash(evidence: &Evidence<'_>) -> Check {
@@ -296,7 +239,7 @@ fn no_crash(evidence: &Evidence<'_>) -> Check {
 /// `crashes` counts nodes that exited unexpectedly, and `hung` nodes that did not exit after
 /// SIGTERM.
 pub(super) fn no_crash_of(crashes: u64, hung: u64) -> Check {
-    let claim = "no node ended by itself";
+    let id = CheckId::NoCrash;
     let how = "a process may exit only because of a fault, and must exit within 5 s after SIGTERM";
     let verdict = if crashes + hung == 0 { CheckResult::Pass } else { CheckResult::Fail };
     let killed = match hung {
@@ -304,7 +247,7 @@ pub(super) fn no_crash_of(crashes: u64, hung: u64) -> Check {
         _ => format!(", {hung} killed because they did not exit after SIGTERM"),
     };
     let evidence = format!("{}{killed}", counted(crashes, "unexpected exit"));
-    Check { claim, verdict, how, evidence, code: Verdict::Crashed }
+    Check::new(id, verdict, how, evidence)
 }
 
 fn recovered(evidence: &Evidence<'_>) -> Check {
@@ -325,7 +268,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
 /// `late` is true if the cluster was unhealthy at the end. `times` has the time from each fault
 /// until the cluster was healthy again.
 fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
-    let claim = "recovered";
+    let id = CheckId::Recovered;
     let how = "after each fault, or after the last one, all nodes must run, have caught up, and know the \
          leader";
     let (verdict, evidence, code) = match (late, times.iter().copied().max()) {
@@ -354,28 +297,30 @@ fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Chec
             Verdict::NotRecovered,
         ),
     };
-    Check { claim, verdict, how, evidence, code }
+    Check { code, ..Check::new(id, verdict, how, evidence) }
 }
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::check::BusyMachine;
+
     use super::*;
 
     #[test]
     fn nodes_that_were_not_seen_at_one_index_are_not_said_to_differ() {
-        assert_eq!(alike(Verdict::Done, true, Read::Differ), CheckResult::Fail);
-        assert_eq!(alike(Verdict::Done, true, Read::Alike), CheckResult::Pass);
+        assert_eq!(alike(Verdict::Done, true, ContentComparison::Differ), CheckResult::Fail);
+        assert_eq!(alike(Verdict::Done, true, ContentComparison::Alike), CheckResult::Pass);
         assert_eq!(
-            alike(Verdict::Unsafe, false, Read::NotAll),
+            alike(Verdict::Unsafe, false, ContentComparison::NotAll),
             CheckResult::Fail,
             "the hashes differ"
         );
         for (cluster, compared, read) in [
-            (Verdict::Done, false, Read::Differ),
-            (Verdict::Degraded, false, Read::Differ),
-            (Verdict::Done, false, Read::Alike),
-            (Verdict::Done, true, Read::NotAll),
-            (Verdict::Inconclusive, true, Read::Alike),
+            (Verdict::Done, false, ContentComparison::Differ),
+            (Verdict::Degraded, false, ContentComparison::Differ),
+            (Verdict::Done, false, ContentComparison::Alike),
+            (Verdict::Done, true, ContentComparison::NotAll),
+            (Verdict::Inconclusive, true, ContentComparison::Alike),
         ] {
             assert_eq!(
                 alike(cluster, compared, read),

@@ -1,115 +1,131 @@
 //! Checks whether the faults of a run took effect. Without effective faults, a run proves nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::checks::{Check, CheckResult, NO_FAULTS};
-use super::findings::Evidence;
-use super::results::FaultResult;
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::fault::{FaultKind, FaultOutcome, OutcomeCounts};
+use chaos_run::results::Coverage;
+
+use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::grouped;
-use crate::exit::Verdict;
-use crate::faults::record::{NO_FILE, NO_ROOM, Outcome};
+use crate::faults::record::{BYTES_DROPPED, FaultRecord};
+use crate::plan::Fault;
 
-/// If all faults of a kind were skipped for one of these reasons, the check does not pass. Other
-/// reasons mean that the machine does not support the fault.
-const NO_EXCUSE: [&str; 2] = [NO_ROOM, NO_FILE];
+/// The kinds of faults that the run exercised, and those that it did not.
+pub(super) fn of(findings: &Findings) -> Coverage {
+    let Findings { identity, records, missing, .. } = findings;
+    let kinds = count(records);
+    let planned: BTreeSet<FaultKind> = identity.scenario.faults().map(Fault::kind).collect();
+    let without_effect =
+        planned.into_iter().filter(|kind| kinds.get(kind).is_none_or(|it| it.installed == 0));
+    let reason = |kind: FaultKind| {
+        let skipped =
+            records.iter().find(|it| it.kind == kind && it.outcome == FaultOutcome::Skipped);
+        (kind.name(), skipped.map_or("not injected", |record| &record.reason))
+    };
+    let mut reasons: Vec<(&str, &str)> = without_effect.map(reason).collect();
+    for (part, why) in missing {
+        if reasons.iter().all(|(_, listed)| listed != why) {
+            reasons.push((part, why));
+        }
+    }
+    let lines = reasons.into_iter().map(|(what, why)| format!("{what}: {why}"));
+    Coverage {
+        kinds,
+        not_exercised: lines.chain(identity.system.unseen(&identity.scenario)).collect(),
+    }
+}
+
+fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
+    let mut kinds: BTreeMap<FaultKind, OutcomeCounts> = BTreeMap::new();
+    for record in records {
+        let counts = kinds.entry(record.kind).or_default();
+        match record.outcome {
+            FaultOutcome::Installed => counts.installed += 1,
+            FaultOutcome::Skipped => counts.skipped += 1,
+            _ => counts.indeterminate += 1,
+        }
+    }
+    kinds
+}
 
 /// The check that every kind of fault took effect, as far as the machine supports it.
 pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
-    let claim = "the faults bit";
+    let id = CheckId::FaultsTookEffect;
     let how = "each fault needs evidence, such as the signal in the exit status, bytes that a \
                proxy held back, or failed syncs";
     let (verdict, evidence) = if evidence.is_calm() {
         (CheckResult::NotExercised, NO_FAULTS.to_owned())
     } else {
-        bitten(evidence.lines)
+        judge(&evidence.findings.records)
     };
-    Check { claim, verdict, how, evidence, code: Verdict::Inconclusive }
+    Check::new(id, verdict, how, evidence)
 }
 
-fn bitten(lines: &[FaultResult]) -> (CheckResult, String) {
-    let mut kinds: BTreeMap<&str, [u64; 3]> = BTreeMap::new();
-    for line in lines {
-        let counts = kinds.entry(line.kind).or_default();
-        let place = match line.outcome {
-            Outcome::Installed => 0,
-            Outcome::Skipped => 1,
-            Outcome::Indeterminate => 2,
-        };
-        counts[place] += 1;
-    }
-    let words = kinds.iter().map(|(kind, [bit, skipped, open])| {
+fn judge(records: &[FaultRecord]) -> (CheckResult, String) {
+    let kinds = count(records);
+    let words = kinds.iter().map(|(kind, counts)| {
         let aside = |count: u64, word: &str| match count {
             0 => String::new(),
             _ => format!(" ({count} {word})"),
         };
-        format!("{bit} {kind}{}{}", aside(*skipped, "skipped"), aside(*open, "without evidence"))
+        let (skipped, open) =
+            (aside(counts.skipped, "skipped"), aside(counts.indeterminate, "without evidence"));
+        format!("{} {kind}{skipped}{open}", counts.installed)
     });
     let words = words.collect::<Vec<_>>().join(", ");
-    let left_out = lines.iter().find(|line| {
-        let never = kinds.get(line.kind).is_some_and(|[bit, _, open]| bit + open == 0);
-        never && line.outcome == Outcome::Skipped && NO_EXCUSE.contains(&line.reason.as_str())
-    });
+    let never_attempted =
+        |kind| kinds.get(kind).is_some_and(|it| it.installed + it.indeterminate == 0);
+    let blocked = records.iter().find(|record| record.is_blocked && never_attempted(&record.kind));
     // Skipped faults do not count, neither as effective nor as uncertain.
-    let in_doubt = kinds.iter().find(|(_, [bit, _, open])| bit < open);
-    let dropped = |what: &str| {
-        let lines = lines.iter().filter(|line| line.kind == "power_loss");
-        lines.filter_map(|line| line.evidence.get(what)).sum::<u64>()
-    };
-    let power = kinds.get("power_loss").is_some_and(|[bit, ..]| 0 < *bit);
-    let forget_progress = if kinds.values().all(|[bit, ..]| *bit == 0) {
-        Some("no fault took effect".to_owned())
+    let in_doubt = kinds.iter().find(|(_, counts)| counts.installed < counts.indeterminate);
+    let dropped: u64 = records.iter().filter_map(|record| record.evidence.get(BYTES_DROPPED)).sum();
+    let lost_power = kinds.get(&FaultKind::PowerLoss).is_some_and(|counts| counts.installed > 0);
+    let doubt = if kinds.values().all(|counts| counts.installed == 0) {
+        "no fault took effect".to_owned()
     } else if let Some((kind, _)) = in_doubt {
-        Some(format!("most faults of kind {kind} left no evidence"))
-    } else if let Some(line) = left_out {
-        Some(format!("no fault of kind {} was injected: {}", line.kind, line.reason))
-    } else if power && dropped("unsynced bytes dropped") == 0 {
-        Some("no disk dropped unsynced data".to_owned())
+        format!("most faults of kind {kind} left no evidence")
+    } else if let Some(record) = blocked {
+        format!("no fault of kind {} was injected: {}", record.kind, record.reason)
+    } else if !lost_power {
+        return (CheckResult::Pass, words);
+    } else if dropped == 0 {
+        "no disk dropped unsynced data".to_owned()
     } else {
-        None
+        return (CheckResult::Pass, format!("{words}; {} {BYTES_DROPPED}", grouped(dropped)));
     };
-    match forget_progress {
-        Some(why) if words.is_empty() => (CheckResult::Unknown, why),
-        Some(forget_progress) => {
-            (CheckResult::Unknown, format!("{forget_progress}; in all: {words}"))
-        }
-        None if power => {
-            let bytes = grouped(dropped("unsynced bytes dropped"));
-            (CheckResult::Pass, format!("{words}; {bytes} unsynced bytes dropped"))
-        }
-        None => (CheckResult::Pass, words),
-    }
+    (
+        CheckResult::Unknown,
+        if words.is_empty() { doubt } else { format!("{doubt}; in all: {words}") },
+    )
 }
 
 #[cfg(test)]
 mod tests {
+    use FaultKind::{Clock, Kill, Partition, Pause};
+    use FaultOutcome::{Indeterminate, Installed, Skipped};
+
     use super::*;
 
-    fn line(kind: &'static str, outcome: Outcome, reason: &str) -> FaultResult {
-        FaultResult { kind, outcome, reason: reason.to_owned(), ..FaultResult::default() }
+    fn record(kind: FaultKind, outcome: FaultOutcome) -> FaultRecord {
+        FaultRecord { outcome, ..FaultRecord::new(Some(0), kind, BTreeSet::new()) }
+    }
+
+    fn blocked(kind: FaultKind) -> FaultRecord {
+        FaultRecord { is_blocked: true, reason: "no room".to_owned(), ..record(kind, Skipped) }
     }
 
     #[test]
-    fn a_kind_of_fault_that_never_came_is_not_passed_over() {
-        let kill = || line("kill", Outcome::Installed, "");
-        let judge = |other: FaultResult| bitten(&[kill(), other]);
-        let (held, words) = judge(line("partition", Outcome::Skipped, NO_ROOM));
-        assert_eq!(held, CheckResult::Unknown);
-        assert_eq!(
-            words,
-            "no fault of kind partition was injected: the guards did not allow it; in all: 1 kill, 0 partition (1 skipped)"
-        );
-        assert_eq!(
-            judge(line("kill", Outcome::Skipped, NO_ROOM)).0,
-            CheckResult::Pass,
-            "another came"
-        );
-        let not_here = line("clock", Outcome::Skipped, "there is no libfaketime here");
-        assert_eq!(judge(not_here).0, CheckResult::Pass, "not to be had, and said");
-        assert_eq!(judge(line("pause", Outcome::Indeterminate, "")).0, CheckResult::Unknown);
-        assert_eq!(bitten(&[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
-        let mut most = vec![kill()];
-        most.extend((0..9).map(|_| line("kill", Outcome::Indeterminate, "")));
-        most.push(line("kill", Outcome::Skipped, NO_ROOM));
-        assert_eq!(bitten(&most).0, CheckResult::Unknown, "nine of ten left no trace");
+    fn coverage_needs_an_effect_of_each_supported_kind() {
+        let with_kill = |other| judge(&[record(Kill, Installed), other]);
+        let expected = "no fault of kind partition was injected: no room; in all: 1 kill, 0 partition (1 skipped)";
+        assert_eq!(with_kill(blocked(Partition)), (CheckResult::Unknown, expected.to_owned()));
+        assert_eq!(with_kill(blocked(Kill)).0, CheckResult::Pass, "another kill took effect");
+        assert_eq!(with_kill(record(Clock, Skipped)).0, CheckResult::Pass, "not supported");
+        assert_eq!(with_kill(record(Pause, Indeterminate)).0, CheckResult::Unknown);
+        assert_eq!(judge(&[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
+        let mut most = vec![record(Kill, Installed), blocked(Kill)];
+        most.extend((0..9).map(|_| record(Kill, Indeterminate)));
+        assert_eq!(judge(&most).0, CheckResult::Unknown, "nine of ten left no evidence");
     }
 }

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::outage::Spread;
 use lin_check::{Input, Operation, Outcome as Ending, Output};
 
-use super::checks::{Check, CheckResult};
-use super::findings::Evidence;
+use super::findings::{Evidence, WRITES_MIN};
 use super::history::CheckedHistory;
-use super::outages::Spread;
 use crate::events::{Shown, counted, grouped};
 use crate::exit::Verdict;
 use crate::system::etcd::leaders;
@@ -17,14 +17,14 @@ use crate::system::etcd::leaders;
 /// an acknowledged write had certainly replaced.
 pub(super) fn nothing_lost(evidence: &Evidence<'_>) -> Option<Check> {
     evidence.findings.identity.system.as_etcd()?;
-    let claim = "no acknowledged write lost";
+    let id = CheckId::NoWriteLost;
     let how = "after the last fault, a linearizable read of each key must return its last \
                acknowledged write, or a concurrent one";
     let (verdict, evidence) = match evidence.judged {
         CheckedHistory::Nothing(why) => (CheckResult::Unknown, why.clone()),
         CheckedHistory::Said(_, history) => ReadBack::of(history.operations()).verdict(),
     };
-    Some(Check { claim, verdict, how, evidence, code: Verdict::Unsafe })
+    Some(Check::new(id, verdict, how, evidence))
 }
 
 /// The number of lost writes that this check finds. `None` if it is unknown.
@@ -39,25 +39,25 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
 /// can be applied twice by a retry.
 pub(super) fn nothing_twice(evidence: &Evidence<'_>) -> Option<Check> {
     evidence.findings.identity.system.as_etcd()?;
-    let claim = "no write applied twice";
+    let id = CheckId::NoWriteTwice;
     let how = "not checked";
     let evidence = "not exercised: etcd has no sessions, so clients do not repeat writes with an \
                     unknown outcome";
-    let (verdict, code) = (CheckResult::NotExercised, Verdict::Unsafe);
-    Some(Check { claim, verdict, how, evidence: evidence.to_owned(), code })
+    let verdict = CheckResult::NotExercised;
+    Some(Check::new(id, verdict, how, evidence.to_owned()))
 }
 
 /// The check for one leader per term, from the elections in the logs of the members.
 pub(super) fn one_leader(evidence: &Evidence<'_>) -> Option<Check> {
     evidence.findings.identity.system.as_etcd()?;
-    let claim = "one leader per term";
+    let id = CheckId::OneLeader;
     let how = "reads all won elections from the logs of the members";
     let (verdict, evidence) = match leaders::read(&evidence.findings.identity.config) {
         Err(why) => (CheckResult::Unknown, why),
         Ok(leaders) if leaders.is_empty() => {
             (CheckResult::Unknown, "the logs contain no won election".to_owned())
         }
-        Ok(leaders) => match leaders.iter().find(|(_, leaders)| 1 < leaders.len()) {
+        Ok(leaders) => match leaders.iter().find(|(_, leaders)| leaders.len() > 1) {
             Some((term, leaders)) => {
                 let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
                 (
@@ -74,37 +74,37 @@ pub(super) fn one_leader(evidence: &Evidence<'_>) -> Option<Check> {
             ),
         },
     };
-    Some(Check { claim, verdict, how, evidence, code: Verdict::Unsafe })
+    Some(Check::new(id, verdict, how, evidence))
 }
 
 /// The check for equal states, from the hashes that the members compute at one revision.
 pub(super) fn equal_states(evidence: &Evidence<'_>) -> Option<Check> {
     evidence.findings.identity.system.as_etcd()?;
-    let claim = "equal states";
+    let id = CheckId::EqualStates;
     let how = "compares the members' hashes (HashKV) of all changes up to the same revision at the \
                end";
     let findings = evidence.findings;
     let verdict = match findings.cluster {
         Verdict::Unsafe => CheckResult::Fail,
-        _ if findings.hashes.contains('@') => CheckResult::Pass,
+        _ if findings.hashes.is_equal() => CheckResult::Pass,
         _ => CheckResult::Unknown,
     };
-    Some(Check { claim, verdict, how, evidence: findings.hashes.clone(), code: Verdict::Unsafe })
+    Some(Check::new(id, verdict, how, findings.hashes.to_string()))
 }
 
 /// This program cannot read etcd's log.
 pub(super) fn logs_agree(evidence: &Evidence<'_>) -> Option<Check> {
     evidence.findings.identity.system.as_etcd()?;
-    let (claim, how) = ("the logs agree", "not checked");
+    let (id, how) = (CheckId::LogsAgree, "not checked");
     let evidence = "not exercised: the log of etcd is not read".to_owned();
-    Some(Check { claim, verdict: CheckResult::NotExercised, how, evidence, code: Verdict::Unsafe })
+    Some(Check::new(id, CheckResult::NotExercised, how, evidence))
 }
 
 /// The times that a scenario expects apply to `raft-server` only. For etcd they are measured and
 /// not checked.
 pub(super) fn not_expected(
     evidence: &Evidence<'_>,
-    claim: &'static str,
+    id: CheckId,
     gaps: Option<Spread>,
 ) -> Option<Check> {
     evidence.findings.identity.system.as_etcd()?;
@@ -113,7 +113,7 @@ pub(super) fn not_expected(
         format!("; median {}, longest {}", Shown(gaps.median_us), Shown(gaps.max_us))
     });
     let evidence = format!("not exercised: etcd has no limits for these times{words}");
-    Some(Check { claim, verdict: CheckResult::NotExercised, how, evidence, code: Verdict::TooSlow })
+    Some(Check::new(id, CheckResult::NotExercised, how, evidence))
 }
 
 /// The result of the last read of each key.
@@ -196,7 +196,7 @@ impl ReadBack {
         if self.unread > 0 || keys == 0 {
             return (CheckResult::Unknown, format!("{} keys could not be read back", self.unread));
         }
-        let enough = self.acknowledged >= super::checks::WRITES_MIN;
+        let enough = self.acknowledged >= WRITES_MIN;
         (if enough { CheckResult::Pass } else { CheckResult::Unknown }, words)
     }
 }

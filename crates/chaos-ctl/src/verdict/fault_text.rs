@@ -2,72 +2,65 @@
 
 use std::time::Duration;
 
-use super::fault_results::is_effect;
-use super::results::FaultResult;
-use crate::events::{Shown, outage_in_words};
-use crate::faults::record::Outcome;
+use chaos_run::fault::{FaultKind, FaultOutcome, FaultResult};
+use chaos_run::outage::WriteEffect;
+
+use crate::events::Shown;
 use crate::output::TextWidth;
 
-impl FaultResult {
-    /// The line that the terminal shows for the fault while the run goes on.
-    pub(crate) fn line(&self, begun_us: u64, width: TextWidth) -> String {
-        width.fold(&format!("{}  {}", self.number_and_time(begun_us), self.sentence()), 16)
-    }
+/// The line that the terminal shows for the fault while the run goes on.
+pub(crate) fn line(fault: &FaultResult, begun_us: u64, width: TextWidth) -> String {
+    width.fold(&format!("{}  {}", number_and_time(fault, begun_us), sentence(fault)), 16)
+}
 
-    /// The number of the fault, counted from 1, and its time since the start of the load.
-    pub(super) fn number_and_time(&self, begun_us: u64) -> String {
-        let at = Duration::from_micros(self.at_mono_us.saturating_sub(begun_us));
-        format!("{:>4} {:>7.2} s", self.number + 1, at.as_secs_f64())
-    }
+/// The number of the fault, counted from 1, and its time since the start of the load.
+pub(super) fn number_and_time(fault: &FaultResult, begun_us: u64) -> String {
+    let at = Duration::from_micros(fault.at_mono_us.saturating_sub(begun_us));
+    format!("{:>4} {:>7.2} s", fault.number + 1, at.as_secs_f64())
+}
 
-    /// The fault, the outage, and the leader after it, as far as they are known.
-    pub(super) fn sentence(&self) -> String {
-        let happened = match self.outcome {
-            Outcome::Installed => self.happened(),
-            Outcome::Skipped => return format!("{} skipped: {}", self.name(), self.reason),
-            Outcome::Indeterminate => {
-                format!("{}, without evidence of an effect ({})", self.happened(), self.reason)
-            }
-        };
-        let outage = match self.same_outage_as {
-            Some(other) => Some(format!("same outage as #{}", other + 1)),
-            None => self.pause_us.map(|_| self.outage_text()),
-        };
-        let later = self.later_gap_us;
-        let later =
-            later.map(|later| format!("after its end, writes stopped for {}", Shown(later)));
-        let leader = self.leader_after.map(|leader| format!("n{leader} leads"));
-        let parts = [Some(happened), outage, later, leader];
-        parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
-    }
-
-    /// The longest write outage during the fault. If it began too late to be an effect of the fault alone, the
-    /// text says when.
-    fn outage_text(&self) -> String {
-        let text = outage_in_words(self.gap_us);
-        let late = self.outage.filter(|outage| !is_effect(*outage, self.at_mono_us));
-        let Some(late) = late else { return text };
-        let after = Shown(late.from_us.saturating_sub(self.at_mono_us));
-        if self.first_gap_us.is_none() {
-            return format!("{after} later, {text}");
+/// The fault, the outage, and the leader after it, as far as they are known.
+pub(super) fn sentence(fault: &FaultResult) -> String {
+    let happened = match fault.outcome {
+        FaultOutcome::Installed => action(fault),
+        FaultOutcome::Skipped => {
+            return format!("{} skipped: {}", fault.kind.title(), fault.reason);
         }
-        let first = outage_in_words(self.first_gap_us);
-        format!("{first}, and {after} later for {}", Shown(late.length_us()))
-    }
-
-    fn name(&self) -> String {
-        self.kind.replace('_', " ")
-    }
-
-    fn happened(&self) -> String {
-        let nodes: Vec<String> = self.nodes.iter().map(|id| format!("n{id}")).collect();
-        let nodes = nodes.join(" ");
-        match self.kind {
-            "kill" => format!("{nodes} killed"),
-            "power_loss" => format!("{nodes} lost power"),
-            "restart" => format!("{nodes} restarted"),
-            "pause" => format!("{nodes} paused"),
-            _ => self.what.clone(),
+        _ => {
+            format!("{}, without evidence of an effect ({})", action(fault), fault.reason)
         }
+    };
+    let outage = match fault.same_outage_as {
+        Some(other) => Some(format!("same outage as #{}", other + 1)),
+        None => fault.pause_us.map(|_| outage_text(fault)),
+    };
+    let later = fault.later_gap_us.map(|us| format!("after its end, {}", WriteEffect::Stopped(us)));
+    let leader = fault.leader_after.map(|leader| format!("n{leader} leads"));
+    let parts = [Some(happened), outage, later, leader];
+    parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
+}
+
+/// The outage that began with the fault. If a later one during the fault was longer, the text also
+/// says when it began.
+fn outage_text(fault: &FaultResult) -> String {
+    let first = WriteEffect::of(fault.first_gap_us);
+    let late = fault.outage.filter(|_| fault.gap_us != fault.first_gap_us);
+    let Some(late) = late else { return WriteEffect::of(fault.gap_us).to_string() };
+    let after = Shown(late.from_us.saturating_sub(fault.at_mono_us));
+    match fault.first_gap_us {
+        None => format!("{after} later, {}", WriteEffect::Stopped(late.length_us())),
+        Some(_) => format!("{first}, and {after} later for {}", Shown(late.length_us())),
+    }
+}
+
+fn action(fault: &FaultResult) -> String {
+    let nodes: Vec<String> = fault.nodes.iter().map(|id| format!("n{id}")).collect();
+    let nodes = nodes.join(" ");
+    match fault.kind {
+        FaultKind::Kill => format!("{nodes} killed"),
+        FaultKind::PowerLoss => format!("{nodes} lost power"),
+        FaultKind::Restart => format!("{nodes} restarted"),
+        FaultKind::Pause => format!("{nodes} paused"),
+        _ => fault.what.clone(),
     }
 }

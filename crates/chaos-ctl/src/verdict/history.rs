@@ -4,10 +4,10 @@
 use std::fs;
 use std::path::Path;
 
+use chaos_run::check::CheckResult;
+use chaos_run::results::{HistoryResult, HistoryVerdict};
 use lin_check::{Budget, Certificate, History};
-use serde::{Deserialize, Serialize};
 
-use super::checks::CheckResult;
 use super::partial_history;
 use crate::events::grouped;
 use crate::exit::Verdict;
@@ -18,29 +18,7 @@ pub(super) enum CheckedHistory {
     /// There is no history, or it cannot be read. The text contains the reason.
     Nothing(String),
     /// The result, and the history.
-    Said(HistoryResult, History),
-}
-
-/// The result of the linearizability check, as in results.json.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct HistoryResult {
-    /// `linearizable`, `violation` or `undecided`.
-    pub(crate) verdict: &'static str,
-    /// The method that gave the verdict.
-    pub(crate) method: String,
-    pub(crate) operations: usize,
-    pub(crate) keys: usize,
-    pub(crate) answered: usize,
-    pub(crate) failed: usize,
-    pub(crate) unknown_writes: usize,
-    pub(crate) took_effect: Option<usize>,
-    /// A sentence for users. For a violation, it names the operations and their answers.
-    pub(crate) words: String,
-    /// An error in the log indexes of the servers, although all answers were right.
-    pub(crate) wrong_hint: Option<String>,
-    /// Why the history or its proof is incomplete. Then the result cannot be a pass.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) incomplete: Option<String>,
+    Said(Box<HistoryResult>, History),
 }
 
 /// The maximum number of steps for each key, if a search is necessary.
@@ -50,28 +28,7 @@ impl CheckedHistory {
     pub(super) fn shown(&self) -> Option<HistoryResult> {
         match self {
             Self::Nothing(_) => None,
-            Self::Said(judgement, _) => Some(judgement.clone()),
-        }
-    }
-}
-
-impl HistoryResult {
-    /// The result of the check. It covers the answers of the servers and the log indexes in them.
-    pub(super) fn held(&self) -> CheckResult {
-        match (self.verdict, &self.wrong_hint, &self.incomplete) {
-            ("violation", ..) | (_, Some(_), _) => CheckResult::Fail,
-            ("linearizable", None, None) => CheckResult::Pass,
-            _ => CheckResult::Unknown,
-        }
-    }
-
-    /// The result as a sentence, including the reason if something is missing.
-    pub(super) fn sentence(&self) -> String {
-        match &self.incomplete {
-            Some(why) if self.held() == CheckResult::Unknown => {
-                format!("{}; but {why}", self.words)
-            }
-            _ => self.words.clone(),
+            Self::Said(judgement, _) => Some(HistoryResult::clone(judgement)),
         }
     }
 }
@@ -110,9 +67,9 @@ fn judge_history(
         Some(_) => lin_check::judge(&partial_history::with_missing_writes(&history), budget),
     };
     let verdict = match &judged.verdict {
-        lin_check::Verdict::Linearizable => "linearizable",
-        lin_check::Verdict::Violation(_) => "violation",
-        lin_check::Verdict::Undecided { .. } => "undecided",
+        lin_check::Verdict::Linearizable => HistoryVerdict::Linearizable,
+        lin_check::Verdict::Violation(_) => HistoryVerdict::Violation,
+        lin_check::Verdict::Undecided { .. } => HistoryVerdict::Undecided,
     };
     let mut incomplete = missing;
     // A proof for a part of the history is not written, because it proves nothing about the rest.
@@ -125,26 +82,17 @@ fn judge_history(
     let judgement = HistoryResult {
         verdict,
         method: judged.method.to_string(),
-        operations: history.operations().len(),
-        keys: counts.keys,
-        answered: counts.answered,
-        failed: counts.failed,
-        unknown_writes: counts.unknown_writes,
-        took_effect: counts.took_effect,
+        operations: history.operations().len() as u64,
+        keys: counts.keys as u64,
+        answered: counts.answered as u64,
+        failed: counts.failed as u64,
+        unknown_writes: counts.unknown_writes as u64,
+        took_effect: counts.took_effect.map(|count| count as u64),
         words: judged.to_string(),
         wrong_hint: judged.wrong_hint().map(ToString::to_string),
         incomplete,
     };
-    CheckedHistory::Said(judgement, history)
-}
-
-/// The fields of a run's results that describe its history.
-#[derive(Clone, Debug, Deserialize)]
-pub(crate) struct Recorded {
-    operations: usize,
-    /// Why the history was incomplete at the end of the run.
-    #[serde(default)]
-    incomplete: Option<String>,
+    CheckedHistory::Said(Box::new(judgement), history)
 }
 
 /// The result of checking a saved history again.
@@ -168,7 +116,7 @@ pub(crate) fn recheck_history(history: &Path) -> RecheckedHistory {
 
 /// Checks the history of a saved run again, and verifies the saved proof. Damaged or incomplete
 /// files are reported as such. They are no violation, because the cluster did not cause them.
-pub(crate) fn recheck_run_history(dir: &Path, recorded: &Recorded) -> RecheckedHistory {
+pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> RecheckedHistory {
     let path = dir.join("history.jsonl");
     if let Some(why) = &recorded.incomplete {
         return RecheckedHistory::of(&judge_history(
@@ -178,12 +126,12 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &Recorded) -> RecheckedH
         ));
     }
     let (history, damage) = match History::load(&path) {
-        Ok(history) if history.operations().len() == recorded.operations => {
+        Ok(history) if history.operations().len() as u64 == recorded.operations => {
             let judged = judge_history(Ok(history), None, None);
             let proof = match &judged {
                 // Only a history that passes has a proof.
                 CheckedHistory::Said(judgement, history)
-                    if judgement.held() == CheckResult::Pass =>
+                    if judgement.result() == CheckResult::Pass =>
                 {
                     Some(check(&dir.join("certificate.json"), history))
                 }
@@ -192,7 +140,7 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &Recorded) -> RecheckedH
             return RecheckedHistory { proof, ..RecheckedHistory::of(&judged) };
         }
         Ok(history) => {
-            let [now, then] = [history.operations().len(), recorded.operations].map(counted);
+            let [now, then] = [history.operations().len() as u64, recorded.operations].map(grouped);
             (Ok(history), format!("it has {now} operations, but the run checked {then}"))
         }
         Err(error) => (partial_history::load(&path), error.to_string()),
@@ -202,16 +150,12 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &Recorded) -> RecheckedH
     RecheckedHistory { damage: Some(damage), ..judged }
 }
 
-fn counted(operations: usize) -> String {
-    grouped(u64::try_from(operations).unwrap_or(u64::MAX))
-}
-
 /// Verifies a saved proof. If a run was proven once, the same order must prove it again.
 fn check(proof: &Path, history: &History) -> (Verdict, String) {
-    let held = Certificate::load(proof)
+    let verified = Certificate::load(proof)
         .map_err(|error| error.to_string())
         .and_then(|it| it.verify(history).map_err(|refusal| refusal.to_string()));
-    match held {
+    match verified {
         Ok(()) => (Verdict::Done, "the proof file explains the history".to_owned()),
         Err(why) => {
             (Verdict::Damaged, format!("the proof file does not explain the history: {why}"))
@@ -224,10 +168,10 @@ impl RecheckedHistory {
         let (history, words) = match judged {
             CheckedHistory::Nothing(words) => (Verdict::Inconclusive, words.clone()),
             CheckedHistory::Said(judgement, _) => {
-                let verdict = match judgement.held() {
+                let verdict = match judgement.result() {
                     CheckResult::Fail => Verdict::Unsafe,
                     CheckResult::Pass => Verdict::Done,
-                    CheckResult::Unknown | CheckResult::NotExercised => Verdict::Inconclusive,
+                    _ => Verdict::Inconclusive,
                 };
                 (verdict, judgement.sentence())
             }
@@ -243,7 +187,7 @@ mod tests {
     use super::*;
 
     /// Creates the directory of a run in which clients put `a`, put `b` and then read `read`.
-    fn run(read: &str) -> (tempfile::TempDir, Recorded) {
+    fn run(read: &str) -> (tempfile::TempDir, HistoryResult) {
         let dir = tempfile::tempdir().unwrap();
         let mut history = History::new();
         for (place, value) in (1..).zip(["a", "b"]) {
@@ -256,17 +200,17 @@ mod tests {
         history.place(last, 2);
         fs::create_dir(dir.path().join("load")).unwrap();
         history.save(dir.path().join("load/history.jsonl")).unwrap();
-        (dir, Recorded { operations: 3, incomplete: None })
+        (dir, HistoryResult { operations: 3, ..HistoryResult::default() })
     }
 
-    fn held(judged: &CheckedHistory) -> CheckResult {
-        judged.shown().map_or(CheckResult::NotExercised, |judgement| judgement.held())
+    fn result(judged: &CheckedHistory) -> CheckResult {
+        judged.shown().map_or(CheckResult::NotExercised, |judgement| judgement.result())
     }
 
     /// Changes one file of a run, and checks the run again.
     fn changed(name: &str, change: impl Fn(&mut Vec<u8>)) -> [Option<Verdict>; 3] {
         let (dir, recorded) = run("b");
-        assert_eq!(held(&judge(dir.path(), None)), CheckResult::Pass);
+        assert_eq!(result(&judge(dir.path(), None)), CheckResult::Pass);
         let path = dir.path().join(name);
         let mut bytes = fs::read(&path).unwrap();
         change(&mut bytes);
@@ -311,10 +255,10 @@ mod tests {
             (judge(dir.path(), missing()), dir)
         };
         let (fine, dir) = judged("b");
-        assert_eq!(held(&fine), CheckResult::Unknown);
+        assert_eq!(result(&fine), CheckResult::Unknown);
         assert!(!dir.path().join("certificate.json").exists());
-        assert_eq!(held(&judged("c").0), CheckResult::Unknown, "the write of c may be missing");
-        assert_eq!(held(&judged("a").0), CheckResult::Fail);
+        assert_eq!(result(&judged("c").0), CheckResult::Unknown, "the write of c may be missing");
+        assert_eq!(result(&judged("a").0), CheckResult::Fail);
     }
 
     #[test]
@@ -338,8 +282,8 @@ mod tests {
             judge(dir.path(), None)
         };
         let fine = unwritable("\"index\":1");
-        assert_eq!(held(&fine), CheckResult::Unknown);
+        assert_eq!(result(&fine), CheckResult::Unknown);
         assert!(fine.shown().unwrap().sentence().contains("the proof file could not be written"));
-        assert_eq!(held(&unwritable("\"index\":3")), CheckResult::Fail, "an index against time");
+        assert_eq!(result(&unwritable("\"index\":3")), CheckResult::Fail, "an index against time");
     }
 }

@@ -1,28 +1,26 @@
 //! Checks whether the load was sufficient: a run without enough load or measurements proves
 //! nothing.
 
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::load_report::LoadReport;
+use chaos_run::outage::{Spread, Window};
 use lin_check::{Operation, Outcome as Ending};
 
-use super::checks::{Check, CheckResult, NO_FAULTS};
 use super::etcd;
-use super::findings::Evidence;
+use super::findings::{Evidence, NO_FAULTS};
 use super::history::CheckedHistory;
-use super::outages::{Spread, Timeline, Window};
 use crate::events::{Shown, counted, micros};
-use crate::exit::Verdict;
 use crate::plan::Expect;
-use crate::process::bench::BenchResult;
 
 /// The minimum number of answered operations before the first fault.
 const BEFORE_MIN: u64 = 100;
 
 pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
-    let claim = "there was load before the faults";
+    let id = CheckId::EnoughLoad;
     let how = "requires answered operations of each kind before the first fault, and acknowledged \
                writes after the last one";
-    let (code, findings) = (Verdict::Inconclusive, evidence.findings);
-    let open =
-        |evidence: String| Check { claim, verdict: CheckResult::Unknown, how, evidence, code };
+    let findings = evidence.findings;
+    let open = |evidence: String| Check::new(id, CheckResult::Unknown, how, evidence);
     let registers = findings.clients.registers.as_ref();
     let (CheckedHistory::Said(_, history), Some(registers)) = (evidence.judged, registers) else {
         return open("the clients did not finish".to_owned());
@@ -43,7 +41,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
         }
         found => found,
     };
-    Check { claim, verdict, how, evidence, code }
+    Check::new(id, verdict, how, evidence)
 }
 
 /// The numbers of answered operations.
@@ -91,18 +89,17 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
     if expect.median_gap.is_none() && expect.longest_gap.is_none() {
         return None;
     }
-    let claim = "gaps as short as expected";
+    let id = CheckId::ShortOutages;
     let how = "the longest times without an acknowledged write, during each fault and between \
                faults, and without an answered read since the first fault";
     let [during, leader, later] = pauses;
-    let code = Verdict::TooSlow;
-    if let Some(claim) = etcd::not_expected(evidence, claim, during) {
-        return Some(claim);
+    if let Some(check) = etcd::not_expected(evidence, id, during) {
+        return Some(check);
     }
     let (registers, lists) = (&findings.clients.registers, &findings.clients.lists);
     let unmeasured = || {
         let evidence = "there are no measurements".to_owned();
-        Some(Check { claim, verdict: CheckResult::Unknown, how, evidence, code })
+        Some(Check::new(id, CheckResult::Unknown, how, evidence))
     };
     let (Some(registers), Some(lists)) = (registers, lists) else { return unmeasured() };
     let (from_us, median, longest) = match (during, evidence.lines.first()) {
@@ -114,16 +111,19 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
         _ if evidence.is_calm() => (0, None, lists.longest_gap_us),
         _ => return unmeasured(),
     };
-    let since = Window { from_us, to_us: u64::MAX };
-    let still = |load: &BenchResult| Timeline::of_stalls(load).longest(since);
-    let seen = Seen {
-        median,
-        longest,
-        reads: Timeline::of_reads(registers).longest(since).unwrap_or(0),
-        blind: still(registers).max(still(lists)).unwrap_or(0),
+    let stalls = |load: &LoadReport| {
+        longest_since(from_us, load.stalls.iter().map(|it| load.window(it.at, it.length)))
     };
+    let reads = registers.read_gaps.iter().map(|it| registers.window(it.at, it.length));
+    let (reads, blind) = (longest_since(from_us, reads), stalls(registers).max(stalls(lists)));
+    let seen = Seen { median, longest, reads, blind };
     let (verdict, evidence) = seen.verdict(&expect, findings.identity.debug_build);
-    Some(Check { claim, verdict, how, evidence, code })
+    Some(Check::new(id, verdict, how, evidence))
+}
+
+/// The length of the longest interval that ends after this time, or 0.
+fn longest_since(from_us: u64, intervals: impl Iterator<Item = Window>) -> u64 {
+    intervals.filter(|it| from_us < it.to_us).map(Window::length_us).max().unwrap_or(0)
 }
 
 /// Measured times, in microseconds.

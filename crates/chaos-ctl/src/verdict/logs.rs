@@ -7,9 +7,10 @@ use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use chaos_run::results::LogSummary;
 use lin_check::{History, Input, Outcome, Output};
-use raft_api::cluster::ClusterConfig;
-use serde::{Deserialize, Serialize};
+use raft_api::cluster::ClusterSpec;
+use serde::Deserialize;
 
 use crate::NodeId;
 use crate::events::grouped;
@@ -31,55 +32,45 @@ pub(crate) struct Logs {
     pub(crate) unread: Option<String>,
 }
 
-/// The part of the result in results.json. With it, the logs can be checked again.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct LogSummary {
-    /// The nodes whose logs were read.
-    nodes: Vec<u64>,
-    /// The highest index up to which the logs were read.
-    until: u64,
-    agree: u64,
-    found: u64,
+impl Logs {
+    /// The part for `results.json`. `until` is the highest index that was read.
+    pub(crate) fn summary(&self, until: u64) -> LogSummary {
+        let nodes = self.nodes.keys().map(|id| id.0).collect();
+        LogSummary { nodes, until, agree: self.agree, found: self.found }
+    }
 }
 
-impl LogSummary {
-    pub(crate) fn of(logs: &Logs, until: u64) -> Self {
-        let nodes = logs.nodes.keys().map(|id| id.0).collect();
-        Self { nodes, until, agree: logs.agree, found: logs.found }
+/// Reads the logs again, in the directory of a run. If less is found than in the run, the
+/// result is incomplete.
+pub(crate) fn read_again(summary: &LogSummary, dir: &Path) -> Logs {
+    match try_again(summary, dir) {
+        Ok(logs) => logs,
+        Err(why) => Logs { unread: Some(why), ..Logs::default() },
     }
+}
 
-    /// Reads the logs again, in the directory of a run. If less is found than in the run, the
-    /// result is incomplete.
-    pub(crate) fn read_again(&self, dir: &Path) -> Logs {
-        match self.try_again(dir) {
-            Ok(logs) => logs,
-            Err(why) => Logs { unread: Some(why), ..Logs::default() },
-        }
-    }
-
-    fn try_again(&self, dir: &Path) -> Result<Logs, String> {
-        let config = ClusterConfig::load(&dir.join("cluster.yaml")).map_err(|it| it.to_string())?;
-        let history = History::load(dir.join("history.jsonl")).map_err(|it| it.to_string())?;
-        // The path in the files of a run is not used, because the files may come from an untrusted
-        // source.
-        let program = programs::find(Path::new("raft-server"), programs::own_dir())
-            .ok_or("reading them needs raft-server beside this program")?;
-        let ids = self.nodes.iter().copied().map(NodeId);
-        let dirs: Result<Vec<_>, _> =
-            ids.map(|id| node_of(&config, id).map(|node| (id, node.data_dir))).collect();
-        let dirs = dirs.map_err(|error| error.to_string())?;
-        let (mut logs, placed) = read(&program, &dirs, self.until);
-        placed.look_up(&history, &mut logs);
-        if (logs.agree < self.agree || logs.found < self.found) && logs.unread.is_none() {
-            let [agree, found, before, found_before] =
-                [logs.agree, logs.found, self.agree, self.found].map(grouped);
-            logs.unread = Some(format!(
-                "{agree} equal entries with {found} writes; the run found {before} and \
+fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
+    let config = ClusterSpec::load(&dir.join("cluster.yaml")).map_err(|it| it.to_string())?;
+    let history = History::load(dir.join("history.jsonl")).map_err(|it| it.to_string())?;
+    // The path in the files of a run is not used, because the files may come from an untrusted
+    // source.
+    let program = programs::find(Path::new("raft-server"), programs::own_dir())
+        .ok_or("reading them needs raft-server beside this program")?;
+    let ids = summary.nodes.iter().copied().map(NodeId);
+    let dirs: Result<Vec<_>, _> =
+        ids.map(|id| node_of(&config, id).map(|node| (id, node.data_dir))).collect();
+    let dirs = dirs.map_err(|error| error.to_string())?;
+    let (mut logs, placed) = read(&program, &dirs, summary.until);
+    placed.look_up(&history, &mut logs);
+    if (logs.agree < summary.agree || logs.found < summary.found) && logs.unread.is_none() {
+        let [agree, found, before, found_before] =
+            [logs.agree, logs.found, summary.agree, summary.found].map(grouped);
+        logs.unread = Some(format!(
+            "{agree} equal entries with {found} writes; the run found {before} and \
                  {found_before}"
-            ));
-        }
-        Ok(logs)
+        ));
     }
+    Ok(logs)
 }
 
 /// The fields of a log entry that this module uses.
@@ -106,7 +97,7 @@ struct LoggedEntry {
 pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Logs, Placed) {
     let (mut logs, mut placed) = (Logs::default(), BTreeMap::new());
     for (id, dir) in dirs {
-        if let Err(error) = read_one(program, (*id, dir), until, (&mut logs, &mut placed)) {
+        if let Err(error) = read_one(program, *id, dir, until, &mut logs, &mut placed) {
             logs.unread.get_or_insert(format!("{id}: {error}"));
         }
     }
@@ -120,9 +111,11 @@ pub(crate) struct Placed(BTreeMap<u64, LoggedEntry>);
 
 fn read_one(
     program: &Path,
-    (id, dir): (NodeId, &Path),
+    id: NodeId,
+    dir: &Path,
     until: u64,
-    (logs, placed): (&mut Logs, &mut BTreeMap<u64, LoggedEntry>),
+    logs: &mut Logs,
+    placed: &mut BTreeMap<u64, LoggedEntry>,
 ) -> Result<(), String> {
     let mut child = Command::new(program)
         .arg("inspect")

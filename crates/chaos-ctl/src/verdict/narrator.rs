@@ -3,10 +3,12 @@
 
 use std::path::Path;
 
+use chaos_run::fault::{FaultOutcome, FaultResult};
+use chaos_run::outage::Pauses;
+
 use super::fault_results;
-use super::outages::Timeline;
-use super::results::FaultResult;
-use crate::faults::record::{FaultRecord, Outcome, RecoveryTime};
+use crate::events::micros;
+use crate::faults::record::{FaultRecord, RecoveryTime};
 use crate::process::live_gaps::LiveGaps;
 
 /// A fault can share its outage with this number of earlier faults. Older faults and their gaps are
@@ -56,14 +58,15 @@ impl Narrator {
         let load = &mut self.gaps.load;
         let started_us = load.started_mono_us;
         load.gaps.retain(|gap| {
-            !(first_us + 1..oldest_us).contains(&(started_us + gap.at_us + gap.length_us))
+            !(first_us + 1..oldest_us).contains(&(started_us + micros(gap.at + gap.length)))
         });
         let kept = ended.iter().filter(|it| it.number.is_some_and(|it| it == 0 || oldest <= it));
         // An active fault has no outcome yet, and may already be the cause of an outage.
-        let active =
-            active.iter().map(|it| FaultRecord { outcome: Outcome::Installed, ..(*it).clone() });
+        let active = active
+            .iter()
+            .map(|it| FaultRecord { outcome: FaultOutcome::Installed, ..(*it).clone() });
         let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
-        let mut results = fault_results::of(&records, Some(&Timeline::of(load)));
+        let mut results = fault_results::of(&records, Some(&Pauses::of(load)));
         results.retain(|result| (from..self.told).contains(&result.number));
         results
     }
@@ -73,7 +76,7 @@ impl Narrator {
 fn over_at(record: &FaultRecord) -> Option<u64> {
     match record.whole {
         RecoveryTime::At(us) => Some(us),
-        RecoveryTime::NotYet if record.outcome != Outcome::Skipped => None,
+        RecoveryTime::NotYet if record.outcome != FaultOutcome::Skipped => None,
         RecoveryTime::NotYet | RecoveryTime::Overtaken => record.until_us.or(Some(record.at_us)),
     }
 }
@@ -81,6 +84,8 @@ fn over_at(record: &FaultRecord) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use std::io::Write as _;
+
+    use chaos_run::fault::FaultKind;
 
     use super::*;
     use crate::NodeId;
@@ -96,8 +101,8 @@ mod tests {
             whole: RecoveryTime::At(at_us + 600 * MS),
             led: true,
             after: Some((NodeId(2), 2)),
-            outcome: Outcome::Installed,
-            ..FaultRecord::new(Some(number), "kill", [NodeId(1)].into())
+            outcome: FaultOutcome::Installed,
+            ..FaultRecord::new(Some(number), FaultKind::Kill, [NodeId(1)].into())
         }
     }
 
@@ -119,7 +124,7 @@ mod tests {
             narrator
                 .news(ended, &[])
                 .iter()
-                .map(FaultResult::sentence)
+                .map(super::super::fault_text::sentence)
                 .collect::<Vec<_>>()
                 .join("|")
         };

@@ -5,53 +5,47 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-use serde::Deserialize;
+use chaos_run::check::{Check, CheckResult};
+use chaos_run::events::{Event, EventLine};
+use chaos_run::load_report::LoadReport;
+use chaos_run::results::LogSummary;
 
-use super::checks::{self, Check, CheckResult};
-use super::logs::LogSummary;
-use crate::exit::Verdict;
-use crate::process::bench::BenchResult;
+use super::{checks, logs};
 
 /// The results of the checks that can be repeated for a cluster of `raft-server` nodes. `logs` is
 /// given if the run had a temporary cluster, whose data is still in the directory of the run.
 pub(crate) fn recheck(dir: &Path, logs: Option<&LogSummary>) -> Vec<Check> {
-    let mut claims = match lists(dir) {
+    let mut repeated = match lists(dir) {
         Ok(lists) => {
             let verify = lists.verify.as_ref();
             vec![checks::lost_of(verify), checks::twice_of(verify, lists.retries)]
         }
         Err(why) => {
-            let open = |claim: Check| Check {
+            let open = |check: Check| Check {
                 verdict: CheckResult::Unknown,
                 evidence: why.clone(),
-                ..claim
+                ..check
             };
             vec![open(checks::lost_of(None)), open(checks::twice_of(None, 0))]
         }
     };
-    claims.extend(logs.map(|kept| checks::logs_agree_of(&kept.read_again(dir))));
-    claims.push(checks::one_leader(dir));
-    claims.push(match crashes(dir) {
+    repeated.extend(logs.map(|kept| checks::logs_agree_of(&logs::read_again(kept, dir))));
+    repeated.push(checks::one_leader(dir));
+    repeated.push(match crashes(dir) {
         Ok((crashes, hung)) => checks::no_crash_of(crashes, hung),
         Err(why) => {
             Check { verdict: CheckResult::Unknown, evidence: why, ..checks::no_crash_of(0, 0) }
         }
     });
-    claims
+    repeated
 }
 
 /// The report of the list client.
-fn lists(dir: &Path) -> Result<BenchResult, String> {
+fn lists(dir: &Path) -> Result<LoadReport, String> {
     let path = dir.join("load/lists.json");
-    let told = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
-    let text = std::fs::read_to_string(&path).map_err(|error| told(&error))?;
-    serde_json::from_str(&text).map_err(|error| told(&error))
-}
-
-/// The field of a line in `events.jsonl` that this module uses.
-#[derive(Deserialize)]
-struct EventKind {
-    kind: String,
+    let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
+    let text = std::fs::read_to_string(&path).map_err(|error| with_path(&error))?;
+    LoadReport::parse(&text).map_err(|error| with_path(&error))
 }
 
 /// The numbers of crashed and of hung nodes in the last run. The file may also contain earlier runs
@@ -59,35 +53,24 @@ struct EventKind {
 /// result.
 fn crashes(dir: &Path) -> Result<(u64, u64), String> {
     let path = dir.join("events.jsonl");
-    let told = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
-    let file = File::open(&path).map_err(|error| told(&error))?;
+    let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
+    let file = File::open(&path).map_err(|error| with_path(&error))?;
     let (mut begun, mut ended, mut crashes, mut hung) = (false, false, 0, 0);
     for line in BufReader::new(file).lines() {
-        let line = line.map_err(|error| told(&error))?;
-        let line: EventKind = serde_json::from_str(&line).map_err(|error| told(&error))?;
-        match line.kind.as_str() {
-            "begin" => (begun, ended, crashes, hung) = (true, false, 0, 0),
-            "stopped" => ended = true,
-            "crash" => crashes += 1,
-            "hung" => hung += 1,
+        let line = line.map_err(|error| with_path(&error))?;
+        let line: EventLine = serde_json::from_str(&line).map_err(|error| with_path(&error))?;
+        match line.event {
+            Event::Begin { .. } => (begun, ended, crashes, hung) = (true, false, 0, 0),
+            Event::Stopped { .. } => ended = true,
+            Event::Crash { .. } => crashes += 1,
+            Event::Hung { .. } => hung += 1,
             _ => (),
         }
     }
     if begun && ended {
         Ok((crashes, hung))
     } else {
-        Err(told(&"the beginning or the end is missing"))
-    }
-}
-
-impl Check {
-    /// The exit code of the program for this check.
-    pub(crate) fn exit(&self) -> Verdict {
-        match self.verdict {
-            CheckResult::Fail => self.code,
-            CheckResult::Unknown => Verdict::Inconclusive,
-            CheckResult::Pass | CheckResult::NotExercised => Verdict::Done,
-        }
+        Err(with_path(&"the beginning or the end is missing"))
     }
 }
 
@@ -96,6 +79,7 @@ mod tests {
     use std::fs;
 
     use super::*;
+    use crate::exit::Verdict;
 
     fn files(lists: &str, states: &str, events: &str) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
@@ -107,7 +91,7 @@ mod tests {
     }
 
     fn verdicts(dir: &Path) -> Vec<(CheckResult, Verdict)> {
-        recheck(dir, None).iter().map(|claim| (claim.verdict, claim.exit())).collect()
+        recheck(dir, None).iter().map(|check| (check.verdict, check.exit())).collect()
     }
 
     fn lists(lost: u64, twice: u64) -> String {
@@ -118,7 +102,8 @@ mod tests {
         )
     }
 
-    const STATES: &str = "{\"node\":1,\"role\":\"leader\",\"term\":1}\n";
+    const STATES: &str =
+        "{\"mono_us\":1,\"node\":1,\"state\":\"up\",\"role\":\"leader\",\"term\":1}\n";
     const EVENTS: &str = "{\"kind\":\"begin\"}\n{\"kind\":\"stopped\"}\n";
 
     #[test]

@@ -3,16 +3,18 @@
 use std::path::Path;
 
 use chaos_report::{CALM_NAMES, LAG_US_MIN, account, calm_figures, found, in_short};
+use chaos_run::check::CheckResult;
+use chaos_run::fault::FaultResult;
+use chaos_run::load_report::LoadReport;
+use chaos_run::outage::Spread;
+use chaos_run::results::{HistoryVerdict, Results};
 
 use super::check_text::{NOT_EXERCISED, ResultDetail, ShownCheck, check_lines};
-use super::checks::CheckResult;
+use super::fault_text;
 use super::figure_table::figure_lines;
-use super::outages::Spread;
-use super::results::{FaultResult, Results};
 use crate::events::{Shown, counted};
 use crate::exit::{Verdict, headline};
 use crate::output::TextWidth;
-use crate::process::bench::BenchResult;
 
 /// The maximum number of faults that are listed. The report has all of them.
 const LINES_MAX: usize = 40;
@@ -26,136 +28,140 @@ pub(crate) fn violation_lines(words: &str, width: TextWidth) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-impl Results {
-    /// The results as text. The last line begins with the verdict.
-    pub(crate) fn text(&self, dir: &Path, detail: ResultDetail, width: TextWidth) -> String {
-        let verdict =
-            format!("{}  {}  {}", headline(self.exit), self.scenario, in_short(&self.why));
-        let (is_full, table) = (detail == ResultDetail::Full, self.calm_table());
-        let blocks = [
-            if is_full { self.fault_lines(width) } else { String::new() },
-            if is_full || table.is_empty() { self.numbers(detail, width) } else { String::new() },
-            self.check_lines(detail, width),
-            self.violation(width),
-            self.not_exercised(width),
-            self.files(dir, width),
-            table,
-            width.fold(&verdict, 2),
-        ];
-        let blocks = blocks.iter().filter(|block| !block.is_empty());
-        blocks.map(|block| format!("\n{block}")).collect::<Vec<_>>().join("\n")
-    }
+/// The results as text. The last line begins with the verdict.
+pub(crate) fn results_text(
+    results: &Results,
+    dir: &Path,
+    detail: ResultDetail,
+    width: TextWidth,
+) -> String {
+    let verdict =
+        format!("{}  {}  {}", headline(results.exit), results.scenario, in_short(&results.why));
+    let (is_full, table) = (detail == ResultDetail::Full, calm_table(results));
+    let blocks = [
+        if is_full { fault_lines(results, width) } else { String::new() },
+        if is_full || table.is_empty() { numbers(results, detail, width) } else { String::new() },
+        checks_text(results, detail, width),
+        violation(results, width),
+        not_exercised(results, width),
+        files(results, dir, width),
+        table,
+        width.fold(&verdict, 2),
+    ];
+    let blocks = blocks.iter().filter(|block| !block.is_empty());
+    blocks.map(|block| format!("\n{block}")).collect::<Vec<_>>().join("\n")
+}
 
-    /// The figures of the calm run and of this run. Empty if there was no calm run.
-    fn calm_table(&self) -> String {
-        let json = self.calm.as_ref().and_then(|_| self.json().ok());
-        let lines = json.map(|json| figure_lines(CALM_NAMES, &calm_figures(&json)));
-        lines.unwrap_or_default().join("\n")
-    }
+/// The figures of the calm run and of this run. Empty if there was no calm run.
+fn calm_table(results: &Results) -> String {
+    let json = results.calm.as_ref().map(|_| results.json());
+    let lines = json.map(|json| figure_lines(CALM_NAMES, &calm_figures(&json)));
+    lines.unwrap_or_default().join("\n")
+}
 
-    fn fault_lines(&self, width: TextWidth) -> String {
-        if self.faults.is_empty() {
-            return String::new();
-        }
-        let mut lines = vec!["   #        at   healthy  fault".to_owned()];
-        let shown = self.faults.iter().take(LINES_MAX);
-        lines.extend(shown.map(|fault| width.fold(&self.fault_line(fault), 25)));
-        let more = self.faults.len().saturating_sub(LINES_MAX);
-        if more > 0 {
-            lines.push(format!("      and {more} more, in results.json"));
-        }
-        if self.faults.iter().any(|fault| fault.overtaken) {
-            lines.push("\n-  the next fault came before the cluster was healthy again".to_owned());
-        }
-        lines.join("\n")
+fn fault_lines(results: &Results, width: TextWidth) -> String {
+    if results.faults.is_empty() {
+        return String::new();
     }
+    let mut lines = vec!["   #        at   healthy  fault".to_owned()];
+    let shown = results.faults.iter().take(LINES_MAX);
+    lines.extend(shown.map(|fault| width.fold(&fault_line(results, fault), 25)));
+    let more = results.faults.len().saturating_sub(LINES_MAX);
+    if more > 0 {
+        lines.push(format!("      and {more} more, in results.json"));
+    }
+    if results.faults.iter().any(|fault| fault.overtaken) {
+        lines.push("\n-  the next fault came before the cluster was healthy again".to_owned());
+    }
+    lines.join("\n")
+}
 
-    /// The number of the fault, its time, the time until the cluster was healthy again, and the
-    /// effect.
-    fn fault_line(&self, fault: &FaultResult) -> String {
-        let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |it| Shown(it).to_string());
-        format!("{} {healthy:>9}  {}", fault.number_and_time(self.begun_mono_us), fault.sentence())
-    }
+/// The number of the fault, its time, the time until the cluster was healthy again, and the
+/// effect.
+fn fault_line(results: &Results, fault: &FaultResult) -> String {
+    let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |it| Shown(it).to_string());
+    format!(
+        "{} {healthy:>9}  {}",
+        fault_text::number_and_time(fault, results.begun_mono_us),
+        fault_text::sentence(fault)
+    )
+}
 
-    fn numbers(&self, detail: ResultDetail, width: TextWidth) -> String {
-        let outages = self.outage_lines();
-        let names = ["write outages"].into_iter().chain(std::iter::repeat(""));
-        let outages = names.zip(outages);
-        let loads = [("read-write", &self.registers), ("append", &self.lists)];
-        let loads =
-            loads.into_iter().filter_map(|(name, it)| Some((name, load_text(it.as_ref()?))));
-        let cluster = self.summary.lines().map(str::trim).collect::<Vec<_>>().join("; ");
-        let lines = outages
-            .chain(loads)
-            .chain((detail == ResultDetail::Full).then_some(("cluster", cluster)));
-        let lines =
-            lines.map(|(name, text)| width.fold(&format!("{name:<VALUES$} {text}"), VALUES + 1));
-        lines.collect::<Vec<_>>().join("\n")
-    }
+fn numbers(results: &Results, detail: ResultDetail, width: TextWidth) -> String {
+    let outages = outage_lines(results);
+    let names = ["write outages"].into_iter().chain(std::iter::repeat(""));
+    let outages = names.zip(outages);
+    let loads = [("read-write", &results.registers), ("append", &results.lists)];
+    let loads = loads.into_iter().filter_map(|(name, it)| Some((name, load_text(it.as_ref()?))));
+    let cluster = results.summary.lines().map(str::trim).collect::<Vec<_>>().join("; ");
+    let lines =
+        outages.chain(loads).chain((detail == ResultDetail::Full).then_some(("cluster", cluster)));
+    let lines =
+        lines.map(|(name, text)| width.fold(&format!("{name:<VALUES$} {text}"), VALUES + 1));
+    lines.collect::<Vec<_>>().join("\n")
+}
 
-    /// The distributions of the write outages. Empty if they were not measured, or without faults.
-    fn outage_lines(&self) -> Vec<String> {
-        if self.lists.is_none() || self.faults.is_empty() {
-            return Vec::new();
-        }
-        let spreads = [
-            (self.gaps, "during faults"),
-            (
-                self.leader_gaps.filter(|it| Some(*it) != self.gaps),
-                "of these when the leader went down",
-            ),
-            (self.later_gaps, "after the end of a fault"),
-        ];
-        let lines =
-            spreads.into_iter().filter_map(|(spread, when)| Some(spread_text(spread?, when)));
-        let lines: Vec<String> = lines.collect();
-        if lines.is_empty() { vec!["none".to_owned()] } else { lines }
+/// The distributions of the write outages. Empty if they were not measured, or without faults.
+fn outage_lines(results: &Results) -> Vec<String> {
+    if results.lists.is_none() || results.faults.is_empty() {
+        return Vec::new();
     }
+    let spreads = [
+        (results.gaps, "during faults"),
+        (
+            results.leader_gaps.filter(|it| Some(*it) != results.gaps),
+            "of these when the leader went down",
+        ),
+        (results.later_gaps, "after the end of a fault"),
+    ];
+    let lines = spreads.into_iter().filter_map(|(spread, when)| Some(spread_text(spread?, when)));
+    let lines: Vec<String> = lines.collect();
+    if lines.is_empty() { vec!["none".to_owned()] } else { lines }
+}
 
-    fn check_lines(&self, detail: ResultDetail, width: TextWidth) -> String {
-        let checks = self.claims.iter().map(|check| ShownCheck {
-            mark: match check.verdict {
-                CheckResult::Pass => "ok",
-                CheckResult::Fail => "FAILED",
-                CheckResult::Unknown => "unknown",
-                CheckResult::NotExercised => NOT_EXERCISED,
-            },
-            claim: check.claim,
-            evidence: found(check.claim, &check.evidence),
-            is_problem: check.exit() != Verdict::Done,
-        });
-        check_lines(&checks.collect::<Vec<_>>(), detail, width)
-    }
+fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> String {
+    let checks = results.checks.iter().map(|check| ShownCheck {
+        mark: match check.verdict {
+            CheckResult::Pass => "ok",
+            CheckResult::Fail => "FAILED",
+            CheckResult::Unknown | CheckResult::Other(_) => "unknown",
+            CheckResult::NotExercised => NOT_EXERCISED,
+        },
+        title: check.id.title(),
+        evidence: found(check.id.name(), &check.evidence),
+        is_problem: check.exit() != Verdict::Done,
+    });
+    check_lines(&checks.collect::<Vec<_>>(), detail, width)
+}
 
-    fn violation(&self, width: TextWidth) -> String {
-        let broken = self.judgement.as_ref().filter(|it| it.verdict == "violation");
-        let text = broken.map(|it| format!("violations\n{}", violation_lines(&it.words, width)));
-        text.unwrap_or_default()
-    }
+fn violation(results: &Results, width: TextWidth) -> String {
+    let broken = results.judgement.as_ref().filter(|it| it.verdict == HistoryVerdict::Violation);
+    let text = broken.map(|it| format!("violations\n{}", violation_lines(&it.words, width)));
+    text.unwrap_or_default()
+}
 
-    fn not_exercised(&self, width: TextWidth) -> String {
-        if self.coverage.not_exercised.is_empty() {
-            return String::new();
-        }
-        let lines = self.coverage.not_exercised.iter();
-        let lines = lines.map(|line| width.fold(&format!("  {line}"), 4));
-        format!("not exercised\n{}", lines.collect::<Vec<_>>().join("\n"))
+fn not_exercised(results: &Results, width: TextWidth) -> String {
+    if results.coverage.not_exercised.is_empty() {
+        return String::new();
     }
+    let lines = results.coverage.not_exercised.iter();
+    let lines = lines.map(|line| width.fold(&format!("  {line}"), 4));
+    format!("not exercised\n{}", lines.collect::<Vec<_>>().join("\n"))
+}
 
-    /// The places of the files, and the command that repeats the run. They are not folded, so that
-    /// they can be copied.
-    fn files(&self, dir: &Path, width: TextWidth) -> String {
-        let mut lines = vec![format!("files      {}", dir.display())];
-        let report = dir.join("report.html");
-        if report.exists() {
-            lines.push(format!("report     {}", report.display()));
-        }
-        lines.push(format!("again      {}", self.command));
-        if let Some(busy) = self.busy {
-            lines.push(width.fold(&format!("note       {busy}"), 11));
-        }
-        lines.join("\n")
+/// The places of the files, and the command that repeats the run. They are not folded, so that
+/// they can be copied.
+fn files(results: &Results, dir: &Path, width: TextWidth) -> String {
+    let mut lines = vec![format!("files      {}", dir.display())];
+    let report = dir.join("report.html");
+    if report.exists() {
+        lines.push(format!("report     {}", report.display()));
     }
+    lines.push(format!("again      {}", results.command));
+    if let Some(busy) = results.busy {
+        lines.push(width.fold(&format!("note       {busy}"), 11));
+    }
+    lines.join("\n")
 }
 
 /// The number of outages and their lengths: `3 during faults: median 37 ms, longest 48 ms`.
@@ -167,7 +173,7 @@ fn spread_text(spread: Spread, when: &str) -> String {
     }
 }
 
-fn load_text(load: &BenchResult) -> String {
+fn load_text(load: &LoadReport) -> String {
     let [p50, p99] = [load.latency_us.p50, load.latency_us.p99].map(Shown);
     let operations = counted(load.ok, "operation");
     let missing = [(load.failed, "failed"), (load.unknown, "with unknown outcome")];
@@ -188,18 +194,19 @@ fn load_text(load: &BenchResult) -> String {
 pub(super) mod tests {
     use std::collections::BTreeMap;
 
-    use super::super::checks::Check;
-    use super::super::findings::{BusyMachine, SPEED_OPEN};
-    use super::super::history::HistoryResult;
-    use super::super::outages::Window;
-    use super::super::results::Coverage;
+    use chaos_run::check::{BusyMachine, Check, CheckId};
+    use chaos_run::fault::{FaultKind, FaultOutcome};
+    use chaos_run::load_report::Latency;
+    use chaos_run::outage::Window;
+    use chaos_run::results::{Coverage, HistoryResult, VerdictWord};
+
+    use super::super::calm::add_calm;
+    use super::super::conclude::SPEED_OPEN;
     use super::*;
     use crate::events::Summary;
-    use crate::faults::record::Outcome;
     use crate::output::expect_view;
-    use crate::process::bench::Latency;
 
-    fn fault(number: u32, kind: &'static str, node: u64, outage_ms: u64) -> FaultResult {
+    fn fault(number: u32, kind: FaultKind, node: u64, outage_ms: u64) -> FaultResult {
         let from_us = 1_000_000 + u64::from(number) * 1_350_000;
         let outage = Window { from_us, to_us: from_us + outage_ms * 1000 };
         FaultResult {
@@ -208,19 +215,19 @@ pub(super) mod tests {
             what: format!("n{node} cut off from all others for 1.50 s"),
             nodes: vec![node],
             at_mono_us: from_us,
-            leader_hit: kind == "kill",
+            leader_hit: kind == FaultKind::Kill,
             leader_after: Some(node % 3 + 1),
             gap_us: Some(outage.length_us()),
             pause_us: Some(outage.length_us()),
             outage: Some(outage),
             whole_us: Some(859_000),
-            outcome: Outcome::Installed,
+            outcome: FaultOutcome::Installed,
             ..FaultResult::default()
         }
     }
 
-    fn check(claim: &'static str, verdict: CheckResult, evidence: &str) -> Check {
-        Check { claim, verdict, how: "", evidence: evidence.to_owned(), code: Verdict::Unsafe }
+    fn check(id: CheckId, verdict: CheckResult, evidence: &str) -> Check {
+        Check { code: Verdict::Unsafe, ..Check::new(id, verdict, "", evidence.to_owned()) }
     }
 
     fn checks() -> Vec<Check> {
@@ -229,10 +236,10 @@ pub(super) mod tests {
                     builds";
         let states = "hash n1=n2=n3 @ index 7 678; all nodes have the same 209 keys and values";
         vec![
-            check("linearizable", ok, "5296 operations on 64 keys, proven by certificate"),
-            check("no acknowledged write lost", ok, "0 of 4 525 acknowledged writes lost"),
-            check("equal states", ok, states),
-            check("gaps as short as expected", CheckResult::NotExercised, slow),
+            check(CheckId::Linearizable, ok, "5296 operations on 64 keys, proven by certificate"),
+            check(CheckId::NoWriteLost, ok, "0 of 4 525 acknowledged writes lost"),
+            check(CheckId::EqualStates, ok, states),
+            check(CheckId::ShortOutages, CheckResult::NotExercised, slow),
         ]
     }
 
@@ -244,68 +251,57 @@ pub(super) mod tests {
             later_gap_us: Some(120_000),
             whole_us: None,
             overtaken: true,
-            ..fault(3, "partition", 3, 0)
+            ..fault(3, FaultKind::Partition, 3, 0)
         };
         let skipped = FaultResult {
-            outcome: Outcome::Skipped,
+            outcome: FaultOutcome::Skipped,
             reason: "libfaketime is not installed".to_owned(),
-            ..fault(4, "clock", 1, 0)
+            ..fault(4, FaultKind::Clock, 1, 0)
         };
-        let same = FaultResult { same_outage_as: Some(0), ..fault(1, "pause", 2, 37) };
-        vec![fault(0, "kill", 1, 37), same, fault(2, "power_loss", 2, 48), late, skipped]
+        let same = FaultResult { same_outage_as: Some(0), ..fault(1, FaultKind::Pause, 2, 37) };
+        vec![
+            fault(0, FaultKind::Kill, 1, 37),
+            same,
+            fault(2, FaultKind::PowerLoss, 2, 48),
+            late,
+            skipped,
+        ]
     }
 
     pub(in crate::verdict) fn results() -> Results {
         let spread =
             Spread { count: 3, min_us: 2000, median_us: 37_000, p90_us: 48_000, max_us: 48_000 };
-        let latency_us = Latency { p50: 5000, p99: 15_000, mean: 5500 };
-        let load = BenchResult {
+        let latency_us = Latency { p50: 5000, p99: 15_000, mean: 5500, ..Latency::default() };
+        let load = LoadReport {
             ok: 5232,
             ops_per_s: 915.2,
             longest_gap_us: 120_000,
             latency_us,
-            ..BenchResult::default()
+            ..LoadReport::default()
         };
         Results {
-            schema: "raft-chaos/1",
             scenario: "kill-leader".to_owned(),
-            shows: String::new(),
-            system: "raft",
-            seed: 7,
             command: "chaos-ctl run kill-leader --seed 7".to_owned(),
-            ended: String::new(),
-            begun_mono_us: 0,
             ended_mono_us: 9_000_000,
-            program: String::new(),
             debug_build: true,
             nodes: vec![1, 2, 3],
-            verdict: "PASS",
+            verdict: VerdictWord::Pass,
             why: "3 faults took effect under load, and all checks passed".to_owned(),
-            code: 0,
-            claims: checks(),
+            checks: checks(),
             faults: faults(),
-            orders_by_hand: 0,
             gaps: Some(spread),
             leader_gaps: Some(Spread { count: 2, median_us: 48_000, ..spread }),
             later_gaps: Spread::of([120_000]),
-            judgement: None,
-            logs: None,
-            registers: Some(BenchResult { unknown: 2, ..load.clone() }),
+            registers: Some(LoadReport { unknown: 2, ..load.clone() }),
             lists: Some(load),
             coverage: Coverage {
                 kinds: BTreeMap::new(),
                 not_exercised: vec!["clock: libfaketime is not installed".to_owned()],
             },
-            lines: BTreeMap::new(),
-            hashes: String::new(),
             summary: Summary { elections_us: vec![28_000, 32_000], ..Summary::default() }
                 .to_string(),
-            environment: BTreeMap::new(),
             writes_lost: Some(0),
-            calm: None,
-            busy: None,
-            is_speed_open: false,
-            exit: Verdict::Done,
+            ..Results::default()
         }
     }
 
@@ -313,7 +309,7 @@ pub(super) mod tests {
     fn the_latency_of_late_clients_is_explained() {
         let mut load = results().lists.unwrap();
         let mut text_with = |p50| {
-            load.schedule_lag_us = Some(Latency { p50, p99: 20_000_000, mean: p50 });
+            load.schedule_lag_us = Some(Latency { p50, p99: 20_000_000, ..Latency::default() });
             load_text(&load)
         };
         assert!(!text_with(900).contains("rate"), "only outages delayed operations");
@@ -323,7 +319,7 @@ pub(super) mod tests {
 
     #[test]
     fn the_results_fit_the_terminal() {
-        let text = |detail| move |width| results().text(Path::new("run"), detail, width);
+        let text = |detail| move |width| results_text(&results(), Path::new("run"), detail, width);
         expect_view("run-results.txt", text(ResultDetail::Short));
         expect_view("run-details.txt", text(ResultDetail::Full));
     }
@@ -335,12 +331,12 @@ pub(super) mod tests {
         let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
         let slow = "the median is 151 ms instead of at most 100 ms; but other programs used 87 % of \
                     the processor time";
-        both.claims[3] = check("gaps as short as expected", CheckResult::Unknown, slow);
+        both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
         both.coverage.not_exercised.clear();
         both.set_verdict(Verdict::Inconclusive, SPEED_OPEN.to_owned());
-        both.add_calm(Ok(calm));
+        add_calm(&mut both, Ok(calm));
         expect_view("run-against-calm.txt", |width| {
-            let text = both.text(Path::new("run"), ResultDetail::Short, width);
+            let text = results_text(&both, Path::new("run"), ResultDetail::Short, width);
             assert!(text.lines().count() < 24, "{text}");
             text
         });
@@ -352,7 +348,7 @@ pub(super) mod tests {
                      read X=3:21 from 1.310 to 1.311 s, node 3, term 2, index 790: the read began after \
                      the write of 4:40 was acknowledged, but does not show it";
         let judgement = HistoryResult {
-            verdict: "violation",
+            verdict: HistoryVerdict::Violation,
             method: String::new(),
             operations: 5296,
             keys: 64,
@@ -365,22 +361,22 @@ pub(super) mod tests {
             incomplete: None,
         };
         let broken = Results {
-            claims: vec![check("linearizable", CheckResult::Fail, words)],
-            faults: vec![fault(0, "kill", 1, 37)],
+            checks: vec![check(CheckId::Linearizable, CheckResult::Fail, words)],
+            faults: vec![fault(0, FaultKind::Kill, 1, 37)],
             judgement: Some(judgement),
             why: format!("linearizable: {words}"),
             exit: Verdict::Unsafe,
             ..results()
         };
         expect_view("run-unsafe.txt", |width| {
-            broken.text(Path::new("run"), ResultDetail::Short, width)
+            results_text(&broken, Path::new("run"), ResultDetail::Short, width)
         });
     }
 
     #[test]
     fn a_slow_cluster_is_not_called_unsafe() {
-        let slow = Results { exit: Verdict::TooSlow, verdict: "FAIL", ..results() };
-        let text = slow.text(Path::new("run"), ResultDetail::Short, TextWidth::default());
+        let slow = Results { exit: Verdict::TooSlow, verdict: VerdictWord::Fail, ..results() };
+        let text = results_text(&slow, Path::new("run"), ResultDetail::Short, TextWidth::default());
         let last = anstream::adapter::strip_str(text.lines().last().unwrap()).to_string();
         assert!(last.starts_with("TOO SLOW  kill-leader  "), "{last}");
     }

@@ -5,23 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The modules from the bottom to the top. A module imports only modules above it in this list.
-const LAYERS: [&str; 15] = [
-    "exit",
-    "output",
-    "process",
-    "events",
-    "plan",
-    "system",
-    "observe",
-    "control",
-    "supervisor",
-    "faults",
-    "verdict",
-    "dashboard",
-    "scenario",
-    "cli",
-    "lib",
+/// The layers from the bottom to the top. A module imports only modules of earlier layers.
+const LAYERS: [&[&str]; 11] = [
+    &["exit"],
+    &["output"],
+    &["process", "plan"],
+    &["system", "events", "control"],
+    &["observe"],
+    &["supervisor"],
+    &["faults"],
+    &["verdict", "dashboard"],
+    &["scenario"],
+    &["cli"],
+    &["lib"],
 ];
 
 /// The source files of a module: `name.rs`, and all files below the directory `name`.
@@ -52,17 +48,23 @@ fn source() -> PathBuf {
 }
 
 #[test]
-fn modules_import_only_what_is_below_them() {
+fn modules_import_only_lower_layers() {
     let mut below: BTreeSet<&str> = BTreeSet::new();
-    for module in LAYERS {
-        below.insert(module);
-        for file in files(&source(), module) {
-            let text = fs::read_to_string(&file).unwrap();
-            assert!(!text.contains("crate::{"), "{}: one line for each module", file.display());
-            for import in imports(&text) {
-                assert!(below.contains(import), "{} imports {import}", file.display());
+    for layer in LAYERS {
+        for module in layer {
+            for file in files(&source(), module) {
+                let text = fs::read_to_string(&file).unwrap();
+                assert!(!text.contains("crate::{"), "{}: one line for each module", file.display());
+                for import in imports(&text) {
+                    assert!(
+                        import == *module || below.contains(import),
+                        "{} imports {import}",
+                        file.display()
+                    );
+                }
             }
         }
+        below.extend(layer);
     }
     for entry in fs::read_dir(source()).unwrap() {
         let path = entry.unwrap().path();
@@ -82,9 +84,9 @@ fn type_in(line: &str) -> Option<&str> {
 }
 
 #[test]
-fn every_type_has_a_name_of_its_own() {
+fn type_names_are_unique() {
     let mut places: BTreeMap<String, PathBuf> = BTreeMap::new();
-    for file in LAYERS.iter().flat_map(|module| files(&source(), module)) {
+    for file in LAYERS.into_iter().flatten().flat_map(|module| files(&source(), module)) {
         let text = fs::read_to_string(&file).unwrap();
         for name in text.lines().filter_map(type_in) {
             if let Some(other) = places.insert(name.to_owned(), file.clone()) {

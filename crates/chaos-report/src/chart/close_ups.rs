@@ -1,9 +1,10 @@
 //! Close-ups of faults: a small chart for each, in bins of 10 ms.
 
+use chaos_run::fault::{FaultResult, ordinal};
+
 use super::palette;
 use crate::run::Run;
 use crate::run::history::{FINE_US, History, Window};
-use crate::run::results::{Fault, ordinal};
 use crate::run::states::States;
 use crate::text::{self, Escaped, put, px, real};
 
@@ -22,12 +23,12 @@ pub(crate) fn draw(run: &Run) -> Option<String> {
     (!out.is_empty()).then_some(out)
 }
 
-fn figure(out: &mut String, run: &Run, fault: &Fault, window: &Window) {
+fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     let states = run.states.as_ref().ok();
     let lanes = states.map_or(0, |states| states.nodes.len().min(9));
     let high = HIGH + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
-    let gap =
-        fault.gap_us.or(fault.pause_us).map_or_else(|| "unknown time".to_owned(), text::micros);
+    let gap = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
+    let gap = gap.map_or_else(|| "unknown time".to_owned(), text::micros);
     put!(
         out,
         "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write</span></figcaption>\
@@ -135,7 +136,7 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
 /// The number of close-ups, and the number of faults that took effect.
 pub(crate) fn words(run: &Run, history: &History) -> String {
     let shown = history.windows.len();
-    let all = run.results.faults.iter().filter(|fault| fault.is_confirmed()).count();
+    let all = run.results.faults.iter().filter(|fault| fault.took_effect()).count();
     if shown == all {
         return "Every confirmed fault, in intervals of 10 ms.".to_owned();
     }

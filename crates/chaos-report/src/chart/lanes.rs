@@ -1,9 +1,11 @@
 //! Draws the states of the nodes, the leader terms and the faults over time, in a lane for each
 //! node and each kind of fault.
 
+use chaos_run::fault::{FaultResult, ordinal};
+use chaos_run::results::Results;
+
 use super::frame::{Frame, LEFT};
 use super::palette;
-use crate::run::results::{Fault, Results, ordinal};
 use crate::run::states::{Mode, StateInterval, States};
 use crate::text::{self, Escaped, put, px, real};
 
@@ -36,7 +38,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
         let (x, title) = (px(real(leader_term.at_us) / 1e3), text::at(leader_term.at_us));
         put!(
             frame.body,
-            "<path class=\"reign\" d=\"M{x} 0V{}\"><title>n{} leads term {}, seen at {title}</title></path>",
+            "<path class=\"term-start\" d=\"M{x} 0V{}\"><title>n{} leads term {}, seen at {title}</title></path>",
             px(TERMS),
             leader_term.node,
             leader_term.term
@@ -53,13 +55,13 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
             free = x + wide;
         }
         let next = shown.get(place + 1).map_or(frame.span.length_us, |next| next.at_us);
-        label(frame, [leader_term.at_us, next], [x + 4.0, frame.y + 14.0], ("reigns", &name, fits));
+        label(frame, [leader_term.at_us, next], [x + 4.0, frame.y + 14.0], "leader-terms", &name, fits);
     }
     frame.y += TERMS + 4.0;
 }
 
 /// Draws a lane for each node.
-pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[Fault]) {
+pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) {
     for (node, intervals) in &states.nodes {
         let name = format!("n{node}");
         frame.side(frame.y + 15.0, "name", &name);
@@ -94,7 +96,7 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[Fault]) {
             }
             let at = [f64::midpoint(from, to), frame.y + 15.0];
             let class = format!("in {}", interval.mode.word());
-            label(frame, [interval.from_us, interval.to_us], at, (&class, &name, fits));
+            label(frame, [interval.from_us, interval.to_us], at, &class, &name, fits);
         }
         frame.y += NODE + 4.0;
     }
@@ -115,10 +117,9 @@ fn rect(frame: &mut Frame, node: u64, interval: StateInterval) {
 }
 
 /// Writes the label of a time interval. The label is hidden until zooming makes enough room for it.
-fn label(frame: &mut Frame, time_us: [u64; 2], at: [f64; 2], text: (&str, &str, bool)) {
+fn label(frame: &mut Frame, time_us: [u64; 2], at: [f64; 2], class: &str, name: &str, fits: bool) {
     let [from, to] = time_us.map(|us| px(real(us) / 1e3));
     let [x, y] = at.map(px);
-    let (class, name, fits) = text;
     let hidden = if fits { "" } else { " style=\"display:none\"" };
     put!(
         frame.body,
@@ -170,7 +171,7 @@ fn join(intervals: impl Iterator<Item = StateInterval>) -> Vec<StateInterval> {
 }
 
 /// The start and the end of a fault. A fault without an end has twice the same instant.
-fn during(frame: &Frame, fault: &Fault) -> [u64; 2] {
+fn during(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
     let from = frame.span.offset(fault.at_mono_us);
     let to = fault.until_mono_us.map_or(from, |until| frame.span.offset(until));
     [from, to.max(from)]
@@ -179,7 +180,7 @@ fn during(frame: &Frame, fault: &Fault) -> [u64; 2] {
 /// Draws a lane for each kind of fault.
 pub(crate) fn faults(frame: &mut Frame, results: &Results) {
     for (place, kind) in results.kinds().into_iter().take(16).enumerate() {
-        frame.side(frame.y + 12.0, "tick", &shortened(kind));
+        frame.side(frame.y + 12.0, "tick", &shortened(kind.name()));
         frame.open(FAULT);
         put!(
             frame.body,
@@ -192,12 +193,12 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             let [from, to] = during(frame, fault);
             let (x, wide) = (px(real(from) / 1e3), px(real(to - from) / 1e3));
             let (class, high) = (palette::curve(place), px(FAULT - 4.0));
-            let doubt = if fault.is_confirmed() { "" } else { " doubtful" };
+            let doubt = if fault.took_effect() { "" } else { " doubtful" };
             let title = format!(
                 "#{} {}: {}, at {}",
                 ordinal(fault.number),
                 fault.what,
-                fault.outcome_words(),
+                fault.outcome.title(),
                 text::at(from)
             );
             put!(
@@ -216,7 +217,7 @@ fn shortened(kind: &str) -> String {
 }
 
 /// Draws the duration of each fault as a band behind all rows.
-pub(crate) fn bands(frame: &Frame, faults: &[Fault], high: f64) -> String {
+pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], high: f64) -> String {
     let mut out = String::new();
     let mut behind = Frame::new(frame.span, frame.wide, frame.prefix);
     behind.open(high);

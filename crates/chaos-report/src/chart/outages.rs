@@ -1,8 +1,10 @@
 //! The outages by kind of fault: a row for each kind, with a dot for each outage on a logarithmic
 //! time axis.
 
+use chaos_run::fault::{FaultResult, ordinal};
+use chaos_run::results::Results;
+
 use super::axis::{decades, lines};
-use crate::run::results::{Fault, Results, ordinal};
 use crate::text::{self, Escaped, micros, put, px, real};
 
 /// The minimum width of the names, and the width that a character of a longer name needs.
@@ -30,13 +32,13 @@ pub(crate) struct Row<'a> {
     /// CSS class of the dots.
     pub(crate) class: &'static str,
     /// The faults whose outages the row shows.
-    pub(crate) faults: Vec<&'a Fault>,
+    pub(crate) faults: Vec<&'a FaultResult>,
 }
 
 /// Draws a row for each kind of fault. `None` if there was no outage.
 pub(crate) fn by_kind(results: &Results) -> Option<String> {
     let rows = results.kinds().into_iter().map(|kind| Row {
-        name: kind.replace('_', " "),
+        name: kind.title(),
         class: "outage",
         faults: results.with_outage(kind),
     });
@@ -85,7 +87,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
 
 impl Row<'_> {
     fn draw(&self, out: &mut String, (left, y): (f64, f64), x: impl Fn(u64) -> f64) {
-        let mut outages: Vec<(u64, &Fault)> =
+        let mut outages: Vec<(u64, &FaultResult)> =
             self.faults.iter().filter_map(|fault| Some((fault.outage_us()?, *fault))).collect();
         outages.sort_by_key(|(us, fault)| (*us, fault.number));
         let count = text::count(outages.len() as u64);

@@ -1,7 +1,8 @@
 //! Names two runs after the first property in which they differ.
 
+use chaos_run::results::Results;
+
 use super::{CALM_NAMES, RunSummary};
-use crate::run::results::Results;
 
 /// The maximum length of a name in characters, so that a table with both names fits 80 columns.
 const LENGTH_MAX: usize = 12;

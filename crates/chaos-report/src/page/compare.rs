@@ -5,7 +5,6 @@ use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Look};
 use crate::compare::{CALM_NAMES, Comparison, Figure, Trend, against_calm};
-use crate::run::results::Results;
 use crate::run::{Part, Run};
 use crate::text::{Escaped, put, px};
 
@@ -50,7 +49,7 @@ pub(super) fn calm_and_chaos(out: &mut String, calm: &Part<Run>, chaos: &Run) {
          The rest of this page shows the run with faults.</p>\n",
     );
     let both = chaos.results.calm.as_deref().into_iter().chain([&chaos.results]);
-    if let Some(percent) = both.filter_map(Results::busy_percent).max() {
+    if let Some(percent) = both.filter_map(|results| Some(results.busy?.percent)).max() {
         let why = format!("other programs used {percent} % of the processor time");
         note(out, &format!("{why}, so no figure is called better or worse"));
     }
@@ -102,13 +101,13 @@ fn table(out: &mut String, figures: &[Figure], names: [&str; 2]) {
 /// The outages of both runs on one time axis, with two rows for each kind of fault.
 fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     open(out, "outages", "Write outages by kind of fault");
-    let mut kinds: Vec<&str> = runs.into_iter().flat_map(|run| run.results.kinds()).collect();
+    let mut kinds: Vec<_> = runs.into_iter().flat_map(|run| run.results.kinds()).collect();
     kinds.sort_unstable();
     kinds.dedup();
     let rows = kinds.into_iter().flat_map(|kind| {
         [(names[0], runs[0], "outage"), (names[1], runs[1], "outage second")].map(
             |(name, run, class)| Row {
-                name: format!("{name}: {}", kind.replace('_', " ")),
+                name: format!("{name}: {}", kind.title()),
                 class,
                 faults: run.results.with_outage(kind),
             },

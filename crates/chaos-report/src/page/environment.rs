@@ -1,31 +1,15 @@
 //! The sections on the machine, on the faults that the run did not cover, and on the files of the
 //! run.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use chaos_run::fault::FaultKind;
+use chaos_run::results::value_text;
+
 use super::{close, open};
 use crate::run::Run;
 use crate::run::files::RawFile;
-use crate::run::results::words;
-use crate::text::{Escaped, base64, count, link, put};
-
-/// The kinds of faults that `chaos-ctl` can inject.
-const KINDS: [&str; 16] = [
-    "bit_flip",
-    "block_log",
-    "clock",
-    "disk_error",
-    "disk_full",
-    "fds",
-    "kill",
-    "link",
-    "membership",
-    "partition",
-    "pause",
-    "power_loss",
-    "restart",
-    "slow_disk",
-    "swizzle",
-    "transfer",
-];
+use crate::text::{Escaped, count, link, put};
 
 /// Files that the page shows as text.
 const SHOWN: [&str; 3] = ["scenario.yaml", "executed.yaml", "cluster.yaml"];
@@ -35,8 +19,7 @@ pub(super) fn environment(out: &mut String, run: &Run) {
     open(out, "environment", "Environment");
     out.push_str("<dl class=\"environment\">\n");
     let build = if results.debug_build { "debug build, which is slow" } else { "optimised build" };
-    let client = |it: &crate::run::results::Clients| it.client_debug_build;
-    let slow = [&results.registers, &results.lists].into_iter().flatten().any(client);
+    let slow = results.clients().iter().any(|it| it.client_debug_build);
     let clients = if slow { "debug build, which is slow" } else { "optimised build" };
     let mut lines: Vec<(String, String)> = vec![
         ("server".to_owned(), results.program.clone()),
@@ -48,7 +31,7 @@ pub(super) fn environment(out: &mut String, run: &Run) {
         other => other.replace('_', " "),
     };
     lines.extend(
-        results.environment.iter().take(60).map(|(name, value)| (named(name), words(value))),
+        results.environment.iter().take(60).map(|(name, value)| (named(name), value_text(value))),
     );
     for (name, value) in lines.iter().filter(|(_, value)| !value.is_empty()) {
         put!(out, "<dt>{}</dt><dd>{}</dd>\n", Escaped(name), Escaped(value));
@@ -76,7 +59,7 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
             put!(
                 out,
                 "<tr><th scope=\"row\">{}</th><td class=\"number\">{}</td><td class=\"number\">{}</td><td class=\"number\">{}</td></tr>\n",
-                Escaped(kind.replace('_', " ")),
+                Escaped(kind.title()),
                 count(tally.installed),
                 count(tally.skipped),
                 count(tally.indeterminate)
@@ -89,11 +72,11 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
         put!(out, "<li>planned, but not exercised: {}</li>\n", Escaped(line));
     }
     let seen = run.results.kinds();
-    let absent: Vec<String> = KINDS
+    let absent = FaultKind::ALL
         .iter()
-        .filter(|kind| !seen.contains(*kind) && !coverage.kinds.contains_key(**kind))
-        .map(|kind| kind.replace('_', " "))
-        .collect();
+        .filter(|kind| !seen.contains(kind) && !coverage.kinds.contains_key(kind));
+    let mut absent: Vec<String> = absent.map(|kind| kind.title()).collect();
+    absent.sort();
     if !absent.is_empty() {
         put!(out, "<li>faults that this scenario does not contain: {}</li>\n", absent.join(", "));
     }
@@ -130,7 +113,7 @@ pub(super) fn files(out: &mut String, files: &[RawFile], mut room: usize) {
                 out,
                 "<a download=\"{}\" href=\"data:application/octet-stream;base64,{}\">save</a>",
                 Escaped(name),
-                base64(content)
+                STANDARD.encode(content)
             );
         }
         out.push_str("</td></tr>\n");

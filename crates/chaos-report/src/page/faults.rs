@@ -1,7 +1,9 @@
 //! The table of faults, with the effect of each fault on the cluster.
 
+use chaos_run::fault::{FaultOutcome, FaultResult, ordinal};
+use chaos_run::results::{Results, value_text};
+
 use super::{NO_VALUE, cell, close, open};
-use crate::run::results::{Fault, Results, ordinal};
 use crate::text::{self, Escaped, micros, put, px, real};
 
 /// Maximum number of rows in the table. If there are more faults, faults without an effect take
@@ -37,11 +39,11 @@ pub(super) fn table(out: &mut String, results: &Results) {
     close(out);
 }
 
-fn shown(faults: &[Fault]) -> Vec<usize> {
+fn shown(faults: &[FaultResult]) -> Vec<usize> {
     let mut places: Vec<usize> = (0..faults.len()).collect();
     places.sort_by_key(|place| {
         let fault = &faults[*place];
-        (fault.is_confirmed(), std::cmp::Reverse(fault.outage_us()))
+        (fault.took_effect(), std::cmp::Reverse(fault.outage_us()))
     });
     places.truncate(ROWS_MAX);
     places.sort_unstable();
@@ -49,7 +51,7 @@ fn shown(faults: &[Fault]) -> Vec<usize> {
 }
 
 /// Writes a row. Its link is the address of the fault in this page, and can be reached by keyboard.
-fn row(out: &mut String, results: &Results, fault: &Fault, longest: u64) {
+fn row(out: &mut String, results: &Results, fault: &FaultResult, longest: u64) {
     let at_us = fault.at_mono_us.saturating_sub(results.begun_mono_us);
     let until =
         fault.until_mono_us.unwrap_or(fault.at_mono_us).saturating_sub(results.begun_mono_us);
@@ -71,17 +73,25 @@ fn row(out: &mut String, results: &Results, fault: &Fault, longest: u64) {
     cell(out, "Write outage", "number gap", outage(fault, longest));
     cell(out, "Outage after", "number", duration(fault.later_gap_us));
     cell(out, "Healthy after", "", healthy(fault));
-    let class = match fault.outcome.as_str() {
-        "installed" => "pass",
-        "skipped" => "harness",
+    let class = match fault.outcome {
+        FaultOutcome::Installed => "pass",
+        FaultOutcome::Skipped => "harness",
         _ => "open",
     };
-    let outcome = Escaped(fault.outcome_words());
+    let outcome = Escaped(fault.outcome.title());
     cell(out, "Outcome", "", format!("<span class=\"mark {class}\">{outcome}</span>"));
-    let evidence = [fault.shown(), fault.reason.clone()];
+    let evidence = [counters(fault), fault.reason.clone()];
     let evidence: Vec<String> = evidence.into_iter().filter(|it| !it.is_empty()).collect();
     cell(out, "Evidence", "said", Escaped(evidence.join("; ")));
     out.push_str("</tr>\n");
+}
+
+/// The evidence that the fault took effect.
+fn counters(fault: &FaultResult) -> String {
+    let counters = fault.evidence.iter().map(|(name, value)| {
+        format!("{name} {}", value.as_u64().map_or_else(|| value_text(value), text::count))
+    });
+    counters.collect::<Vec<_>>().join(", ")
 }
 
 fn or_none(text: &str) -> String {
@@ -92,23 +102,26 @@ fn duration(us: Option<u64>) -> String {
     us.map_or_else(|| NO_VALUE.to_owned(), micros)
 }
 
-/// The length of the outage, with a bar that compares it with the longest one.
-fn outage(fault: &Fault, longest: u64) -> String {
-    if let (Some(other), true) = (fault.same_outage_as, fault.is_confirmed()) {
+/// The outage that began with the fault, and a longer one that followed. A bar compares the longer one
+/// with the longest of the run.
+fn outage(fault: &FaultResult, longest: u64) -> String {
+    if let (Some(other), true) = (fault.same_outage_as, fault.took_effect()) {
         return format!("same outage as #{}", ordinal(other));
     }
     let Some(outage_us) = fault.outage_us() else {
-        let is_none = fault.is_confirmed() && fault.pause_us.is_some();
+        let is_none = fault.took_effect() && fault.pause_us.is_some();
         return if is_none { "none" } else { NO_VALUE }.to_owned();
     };
     let share = (real(outage_us) / real(longest.max(1)) * 100.0).min(100.0);
-    format!("{}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
+    let first = fault.first_gap_us.filter(|first_us| *first_us != outage_us);
+    let first = first.map(|us| format!("{}, later ", micros(us))).unwrap_or_default();
+    format!("{first}{}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
 }
 
-fn healthy(fault: &Fault) -> String {
+fn healthy(fault: &FaultResult) -> String {
     match fault.whole_us {
         Some(whole_us) => micros(whole_us),
-        None if !fault.is_confirmed() => NO_VALUE.to_owned(),
+        None if !fault.took_effect() => NO_VALUE.to_owned(),
         None if fault.overtaken => {
             format!("{NO_VALUE} <small class=\"dim\">next fault came first</small>")
         }
@@ -117,7 +130,7 @@ fn healthy(fault: &Fault) -> String {
 }
 
 /// The leaders before and after the fault, or one name if the leader stayed.
-fn leader(fault: &Fault) -> String {
+fn leader(fault: &FaultResult) -> String {
     match (fault.leader_before, fault.leader_after) {
         (None, None) => NO_VALUE.to_owned(),
         (Some(before), None) => format!("n{before}, then unclear"),
@@ -128,7 +141,7 @@ fn leader(fault: &Fault) -> String {
 }
 
 /// The terms before and after the fault, as far as they are known.
-fn term(fault: &Fault) -> String {
+fn term(fault: &FaultResult) -> String {
     match (fault.term_before, fault.term_after) {
         (None, None) => NO_VALUE.to_owned(),
         (Some(before), Some(after)) if before != after => format!("{before} → {after}"),

@@ -1,11 +1,11 @@
 //! The section on data integrity, with the counts of the checker and of the clients.
 
-use serde_json::Value;
+use chaos_run::load_report::{LoadReport, Verification};
+use chaos_run::results::HistoryResult;
 
 use super::{close, open};
 use crate::run::Run;
 use crate::run::history::History;
-use crate::run::results::{Clients, Judgement};
 use crate::text::{Escaped, count, micros, put};
 
 pub(super) fn section(out: &mut String, run: &Run) {
@@ -43,10 +43,10 @@ fn card(out: &mut String, title: &str, lines: &[(&str, String)]) {
     out.push_str("</dl></div>\n");
 }
 
-fn judged(judgement: &Judgement) -> Vec<(&'static str, String)> {
+fn judged(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
     let took = judgement.took_effect.map_or_else(|| "not known".to_owned(), count);
     vec![
-        ("verdict", judgement.verdict.clone()),
+        ("verdict", judgement.verdict.to_string()),
         ("method", judgement.method.clone()),
         ("operations", count(judgement.operations)),
         ("keys", count(judgement.keys)),
@@ -57,22 +57,16 @@ fn judged(judgement: &Judgement) -> Vec<(&'static str, String)> {
     ]
 }
 
-fn reported(clients: &Clients) -> Vec<(&'static str, String)> {
+fn reported(clients: &LoadReport) -> Vec<(&'static str, String)> {
     let mut lines = vec![
         ("acknowledged", count(clients.ok)),
         ("failed", count(clients.failed)),
         ("unknown outcome", count(clients.unknown)),
         ("retries", count(clients.retries)),
         ("longest time without a write", micros(clients.longest_gap_us)),
+        ("p50 latency", micros(clients.latency_us.p50)),
+        ("p99 latency", micros(clients.latency_us.p99)),
     ];
-    for (name, us) in &clients.latency_us {
-        let name = match name.as_str() {
-            "p50" => "p50 latency",
-            "p99" => "p99 latency",
-            _ => continue,
-        };
-        lines.push((name, us.map(micros).unwrap_or_default()));
-    }
     if let Some(lag_us) = clients.notable_lag_us() {
         let words = format!(
             "the clients could not keep the rate: half of the operations waited {} or longer to be sent",
@@ -86,17 +80,13 @@ fn reported(clients: &Clients) -> Vec<(&'static str, String)> {
         .map(|(kind, number)| format!("{} {}", kind.replace('_', " "), count(*number)))
         .collect();
     lines.push(("errors", errors.join(", ")));
-    if let Some(verify) = &clients.verify {
-        let number = |name: &str| verify.get(name).and_then(Value::as_u64);
-        let named = [
-            ("checked writes", "checked"),
-            ("lost writes", "lost"),
-            ("applied twice", "applied_twice"),
-            ("unexpected values", "unexpected"),
-        ];
-        for (name, key) in named {
-            lines.push((name, number(key).map(count).unwrap_or_default()));
-        }
+    if let Some(Verification::Done(verified)) = &clients.verify {
+        lines.extend([
+            ("checked writes", count(verified.checked)),
+            ("lost writes", count(verified.lost)),
+            ("applied twice", count(verified.applied_twice)),
+            ("unexpected values", count(verified.unexpected)),
+        ]);
     }
     lines
 }
@@ -114,23 +104,23 @@ fn agreement(out: &mut String, run: &Run) {
     }
     let (Ok(history), Some(clients)) = (&run.history, &run.results.registers) else { return };
     let seen = history.total;
-    let told = [clients.ok, clients.failed, clients.unknown];
+    let reported = [clients.ok, clients.failed, clients.unknown];
     let read = [seen.ok, seen.failed, seen.unknown];
     let [ok, failed, unknown] = read.map(count);
     let keys = run.results.judgement.as_ref().map_or(0, |it| it.keys);
-    if read[0].checked_sub(told[0]) == Some(keys) && told[1..] == read[1..] && keys > 0 {
+    if read[0].checked_sub(reported[0]) == Some(keys) && reported[1..] == read[1..] && keys > 0 {
         put!(
             out,
             "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome. These are the numbers of the clients, and {} final reads of all keys.</p>\n",
             count(keys)
         );
-    } else if told == read {
+    } else if reported == read {
         put!(
             out,
             "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome, as the clients report.</p>\n"
         );
     } else {
-        let [their_ok, their_failed, their_unknown] = told.map(count);
+        let [their_ok, their_failed, their_unknown] = reported.map(count);
         super::note(
             out,
             &format!(

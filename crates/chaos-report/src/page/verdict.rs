@@ -1,17 +1,20 @@
 //! The top of the page: the verdict, a violation in words, the main figures, and the checks.
 
+use chaos_run::check::CheckResult;
+use chaos_run::load_report::{LoadReport, Verification};
+use chaos_run::results::{Results, SystemKind, VerdictWord};
+use raft_console::exit::Verdict;
+
 use super::{cell, close, open};
-use crate::compare::CALM_CHECK;
 use crate::run::Run;
 use crate::run::history::History;
-use crate::run::results::{Claim, Results};
 use crate::run::span::Span;
 use crate::text::{self, Escaped, count, micros, put};
-use crate::violation::{account, found, in_short, title};
+use crate::violation::{account, found, in_short};
 
 /// How the page names and colours the result of a run.
 pub(super) struct Headline {
-    pub(super) word: String,
+    pub(super) word: &'static str,
     /// CSS class of the header, and of the failed checks.
     pub(super) class: &'static str,
     sign: &'static str,
@@ -20,23 +23,18 @@ pub(super) struct Headline {
 impl Headline {
     /// Tells an unsafe cluster from a slow one, as the terminal does. Both have the verdict `FAIL`.
     pub(super) fn of(results: &Results) -> Self {
-        let never_healthy = |claim: &Claim| {
-            let is_late = claim.words == "recovered"
-                && claim.evidence.starts_with("the cluster did not become healthy");
-            // A calm run has no expected times.
-            claim.verdict == "fail" && (is_late || claim.words == CALM_CHECK)
-        };
-        let (word, class, sign) = match (results.verdict.as_str(), results.code) {
-            ("FAIL", Some(5)) => ("UNSAFE", "fail", "✗"),
-            ("FAIL", Some(6)) if !results.claims.iter().any(never_healthy) => {
-                ("TOO SLOW", "slow", "…")
+        let word = results.verdict.name();
+        let (word, class, sign) = match results.verdict {
+            VerdictWord::Fail if results.code == Some(Verdict::Unsafe.exit_code()) => {
+                ("UNSAFE", "fail", "✗")
             }
-            (word @ "PASS", _) => (word, "pass", "✓"),
-            (word @ "FAIL", _) => (word, "fail", "✗"),
-            (word @ "INCONCLUSIVE", _) => (word, "open", "?"),
-            (word, _) => (word, "harness", "!"),
+            VerdictWord::Fail if results.exit == Verdict::TooSlow => ("TOO SLOW", "slow", "…"),
+            VerdictWord::Pass => (word, "pass", "✓"),
+            VerdictWord::Fail => (word, "fail", "✗"),
+            VerdictWord::Inconclusive => (word, "open", "?"),
+            VerdictWord::HarnessError | VerdictWord::Other(_) => (word, "harness", "!"),
         };
-        Self { word: word.to_owned(), class, sign }
+        Self { word, class, sign }
     }
 }
 
@@ -63,7 +61,7 @@ pub(super) fn strip(out: &mut String, run: &Run) {
     }
     out.push_str("</div>\n<dl class=\"facts\">\n");
     let seed = results.seed.map(|seed| seed.to_string()).unwrap_or_default();
-    let system = if results.system == "raft" { "" } else { &results.system };
+    let system = if results.system == SystemKind::Raft { "" } else { results.system.name() };
     let nodes =
         if results.nodes.is_empty() { String::new() } else { results.nodes.len().to_string() };
     let facts = [("system", system), ("nodes", &nodes), ("seed", &seed), ("ended", &results.ended)];
@@ -86,16 +84,16 @@ pub(super) fn strip(out: &mut String, run: &Run) {
 /// client read which value.
 pub(super) fn violation(out: &mut String, results: &Results) {
     let judgement = results.judgement.as_ref();
-    let broken = judgement.filter(|it| it.verdict == "violation" || it.wrong_hint.is_some());
-    let failed = results.claims.iter().filter(|it| it.verdict == "fail");
+    let broken = judgement.filter(|it| it.result() == CheckResult::Fail);
+    let failed = results.checks.iter().filter(|it| it.verdict == CheckResult::Fail);
     let failed: Vec<_> = failed.collect();
     if broken.is_none() && failed.is_empty() {
         return;
     }
-    let Headline { word, class, .. } = Headline::of(results);
-    let heading = match word.as_str() {
-        "TOO SLOW" => "Slower than expected",
-        "UNSAFE" => "Violations",
+    let class = Headline::of(results).class;
+    let heading = match results.exit {
+        Verdict::TooSlow => "Slower than expected",
+        Verdict::Unsafe => "Violations",
         _ => "Failed checks",
     };
     put!(
@@ -112,24 +110,20 @@ pub(super) fn violation(out: &mut String, results: &Results) {
             put!(out, "<pre class=\"account\">{}</pre>\n", Escaped(hint));
         }
     }
-    for claim in
-        failed.into_iter().filter(|claim| judgement.is_none_or(|it| it.words != claim.evidence))
+    for check in
+        failed.into_iter().filter(|check| judgement.is_none_or(|it| it.words != check.evidence))
     {
         put!(
             out,
             "<p><b>{}</b>: {}</p>\n",
-            Escaped(title(&claim.words)),
-            Escaped(found(&claim.words, &claim.evidence))
+            Escaped(check.id.title()),
+            Escaped(found(check.id.name(), &check.evidence))
         );
     }
-    for clients in [&results.registers, &results.lists].into_iter().flatten() {
-        let findings = clients.verify.as_ref().and_then(|it| it.get("findings")?.as_array());
-        for finding in findings.into_iter().flatten().take(20) {
-            put!(
-                out,
-                "<pre class=\"account\">{}</pre>\n",
-                Escaped(crate::run::results::words(finding))
-            );
+    for clients in results.clients() {
+        let Some(Verification::Done(verified)) = &clients.verify else { continue };
+        for finding in verified.findings.iter().take(20) {
+            put!(out, "<pre class=\"account\">{}</pre>\n", Escaped(finding));
         }
     }
     out.push_str("</section>\n");
@@ -140,7 +134,7 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
     let results = &run.results;
     let mut tiles: Vec<(String, &str)> = Vec::new();
     let clients = [&results.registers, &results.lists];
-    let sum = |of: &dyn Fn(&crate::run::results::Clients) -> u64| {
+    let sum = |of: &dyn Fn(&LoadReport) -> u64| {
         clients.iter().filter_map(|it| it.as_ref()).map(of).fold(0, u64::saturating_add)
     };
     if results.registers.is_some() || results.lists.is_some() {
@@ -148,7 +142,7 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
         let (failed, unknown) = (sum(&|it| it.failed), sum(&|it| it.unknown));
         tiles.push((format!("{} / {}", count(failed), count(unknown)), "failed / unknown"));
     }
-    let confirmed = results.faults.iter().filter(|fault| fault.is_confirmed()).count();
+    let confirmed = results.faults.iter().filter(|fault| fault.took_effect()).count();
     let all = results.faults.len();
     let faults =
         if confirmed == all { confirmed.to_string() } else { format!("{confirmed} of {all}") };
@@ -175,36 +169,35 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
 /// The table of checks with their results. Their methods are folded.
 pub(super) fn claims(out: &mut String, results: &Results) {
     open(out, "claims", "Checks");
-    if results.claims.is_empty() {
+    if results.checks.is_empty() {
         super::note(out, "the run has no checks");
         return close(out);
     }
-    let held = results.claims.iter().filter(|it| it.verdict == "pass").count() as u64;
+    let passed = results.checks.iter().filter(|it| it.verdict == CheckResult::Pass).count() as u64;
     put!(
         out,
-        "<p class=\"lead\">{held} of {} passed.</p>\n\
+        "<p class=\"lead\">{passed} of {} passed.</p>\n\
          <div class=\"wide\"><table class=\"claims stack\">\n<thead><tr><th>Check</th><th>Result</th><th>Evidence</th></tr></thead>\n<tbody>\n",
-        text::counted(results.claims.len() as u64, "check")
+        text::counted(results.checks.len() as u64, "check")
     );
-    let failed = Headline::of(results).class;
-    for claim in &results.claims {
-        let (class, sign) = match claim.verdict.as_str() {
-            "pass" => ("pass", "✓ passed"),
-            "fail" if failed == "slow" => (failed, "✗ failed"),
-            "fail" => ("fail", "✗ failed"),
-            "not_exercised" => ("open", "– not exercised"),
+    for check in &results.checks {
+        let (class, sign) = match check.verdict {
+            CheckResult::Pass => ("pass", "✓ passed"),
+            CheckResult::Fail if results.exit == Verdict::TooSlow => ("slow", "✗ failed"),
+            CheckResult::Fail => ("fail", "✗ failed"),
+            CheckResult::NotExercised => ("open", "– not exercised"),
             _ => ("open", "? unknown"),
         };
-        put!(out, "<tr><th scope=\"row\">{}</th>", Escaped(title(&claim.words)));
+        put!(out, "<tr><th scope=\"row\">{}</th>", Escaped(check.id.title()));
         cell(out, "Result", "", format!("<span class=\"mark {class}\">{sign}</span>"));
-        cell(out, "Evidence", "said", Escaped(found(&claim.words, &claim.evidence)));
+        cell(out, "Evidence", "said", Escaped(found(check.id.name(), &check.evidence)));
         out.push_str("</tr>\n");
     }
     out.push_str(
         "</tbody></table></div>\n<details><summary>How each check works</summary>\n<dl class=\"methods\">\n",
     );
-    for claim in results.claims.iter().filter(|claim| !claim.how.is_empty()) {
-        put!(out, "<dt>{}</dt><dd>{}</dd>\n", Escaped(title(&claim.words)), Escaped(&claim.how));
+    for check in results.checks.iter().filter(|check| !check.how.is_empty()) {
+        put!(out, "<dt>{}</dt><dd>{}</dd>\n", Escaped(check.id.title()), Escaped(&check.how));
     }
     out.push_str("</dl></details>\n");
     close(out);

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use chaos_run::events::EventLine;
+use chaos_run::lines;
+use chaos_run::results::value_text;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::Part;
-use super::lines;
-use super::results::words;
 use super::span::Span;
 
 /// Maximum number of events on the page.
@@ -29,24 +30,24 @@ pub(crate) struct Events {
     pub(crate) count: u64,
 }
 
+/// An event of any kind, also of a later version.
 #[derive(Deserialize)]
-struct EventLine {
-    mono_ns: u64,
+struct AnyEvent {
     kind: String,
     #[serde(flatten)]
     more: Map<String, Value>,
 }
 
-/// Fields that the page leaves out, because every event has them or because they do not help a
-/// reader. The `number` of a fault counts from 0, unlike the numbers on the page.
-const PLAIN: [&str; 5] = ["wall", "src", "pid", "config", "number"];
+/// Fields that the page leaves out, because they do not help a reader. The `number` of a fault
+/// counts from 0, unlike the numbers on the page.
+const PLAIN: [&str; 3] = ["pid", "config", "number"];
 
 pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     let mut events = Events { shown: Vec::new(), count: 0 };
-    lines::each(path, |line: EventLine| {
+    lines::each(path, |line: EventLine<AnyEvent>| {
         events.count += 1;
         if events.shown.len() < EVENTS_MAX {
-            events.shown.push(line.event(span));
+            events.shown.push(line.event.shown(span.offset(line.mono_ns / 1_000)));
         }
     })?;
     if events.count == 0 {
@@ -55,8 +56,8 @@ pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     Ok(events)
 }
 
-impl EventLine {
-    fn event(self, span: Span) -> Event {
+impl AnyEvent {
+    fn shown(self, at_us: u64) -> Event {
         let more = self.more.iter().filter(|(name, value)| {
             !PLAIN.contains(&name.as_str()) && !value.is_null() && value.as_str() != Some("")
         });
@@ -67,10 +68,10 @@ impl EventLine {
                 let name = name.trim_end_matches("_us").replace('_', " ");
                 format!("{name} {}", crate::text::micros(us.as_u64().unwrap_or_default()))
             }
-            _ => format!("{} {}", name.replace('_', " "), words(value)),
+            _ => format!("{} {}", name.replace('_', " "), value_text(value)),
         };
         let words = more.map(said).collect::<Vec<_>>().join(", ");
         let words = words.chars().take(WORDS_MAX).collect();
-        Event { at_us: span.offset(self.mono_ns / 1_000), kind: self.kind, words }
+        Event { at_us, kind: self.kind, words }
     }
 }

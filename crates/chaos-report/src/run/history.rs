@@ -6,12 +6,12 @@
 
 use std::path::Path;
 
+use chaos_run::fault::FaultResult;
+use chaos_run::lines;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::latency::Latencies;
-use super::lines;
-use super::results::Fault;
 use super::span::Span;
 
 /// Width of a bin in a close-up of a fault.
@@ -45,7 +45,7 @@ pub(crate) struct Window {
 impl Window {
     /// Covers the time from shortly before the fault until well after the gap that it caused, at
     /// most four seconds.
-    pub(crate) fn around(fault: &Fault, span: Span) -> Self {
+    pub(crate) fn around(fault: &FaultResult, span: Span) -> Self {
         let before_us = 250_000;
         let gaps_us = fault.gap_us.map_or(0, |gap_us| gap_us.saturating_add(gap_us / 2));
         let after_us = gaps_us.clamp(750_000, 4_000_000 - before_us);

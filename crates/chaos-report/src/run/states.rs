@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde::Deserialize;
+use chaos_run::lines;
+use chaos_run::states::{NodeState, Role, StateLine};
 
-use super::lines;
 use super::span::Span;
 
 /// How long the last observed state of a node counts, unless a new observation arrives.
@@ -44,15 +44,15 @@ impl Mode {
         Self::Silent,
     ];
 
-    fn of(state: &str, role: &str) -> Self {
+    fn of(state: NodeState, role: Role) -> Self {
         match (state, role) {
-            ("down", _) => Self::Down,
-            ("paused", _) => Self::Paused,
-            ("silent", _) => Self::Silent,
-            (_, "leader") => Self::Leader,
-            (_, "follower") => Self::Follower,
-            (_, "candidate" | "pre-candidate") => Self::Candidate,
-            (_, "learner") => Self::Learner,
+            (NodeState::Down, _) => Self::Down,
+            (NodeState::Paused, _) => Self::Paused,
+            (NodeState::Silent, _) => Self::Silent,
+            (_, Role::Leader) => Self::Leader,
+            (_, Role::Follower) => Self::Follower,
+            (_, Role::Candidate | Role::PreCandidate) => Self::Candidate,
+            (_, Role::Learner) => Self::Learner,
             _ => Self::Other,
         }
     }
@@ -110,17 +110,6 @@ pub(crate) struct States {
     pub(crate) tally: lines::LineCounts,
 }
 
-#[derive(Deserialize)]
-struct StateLine {
-    mono_us: u64,
-    node: u64,
-    state: String,
-    #[serde(default)]
-    role: String,
-    #[serde(default)]
-    term: u64,
-}
-
 impl States {
     pub(crate) fn read(path: &Path, span: Span) -> Result<Self, String> {
         let mut states = Self::default();
@@ -137,7 +126,7 @@ impl States {
     }
 
     fn add(&mut self, state: &StateLine, span: Span) {
-        let mode = Mode::of(&state.state, &state.role);
+        let mode = Mode::of(state.state, state.role);
         let at_us = span.offset(state.mono_us);
         let intervals = self.nodes.entry(state.node).or_default();
         let hold_us = at_us.saturating_add(HOLD_US).min(span.length_us);

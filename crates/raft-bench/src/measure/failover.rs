@@ -5,9 +5,12 @@ use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use chaos_run::events::{Event, EventLine};
+use chaos_run::load_report::Micros;
+use chaos_run::outage::Window;
+use chaos_run::states::Role;
+use serde::Serialize;
 
-use super::json::Micros;
 use super::outages::{Gap, LeaderTerm};
 use raft_console::numbers::micros;
 
@@ -25,26 +28,6 @@ pub struct FaultEvent {
     /// Role of the node. Empty if unknown.
     pub role: String,
 }
-
-/// The fields of an event that are needed here.
-#[derive(Debug, Deserialize)]
-struct EventLine {
-    mono_ns: u64,
-    kind: String,
-    /// The kind of the fault, if `kind` is [`FAULT`].
-    #[serde(default)]
-    fault: String,
-    #[serde(default)]
-    node: u64,
-    #[serde(default)]
-    role: String,
-}
-
-/// Kinds of events that are faults.
-const FAULTS: [&str; 5] = ["kill", "terminate", "pause", "partition", "crash"];
-
-/// The kind of the events for all other faults.
-const FAULT: &str = "fault";
 
 impl FaultEvent {
     /// For example `KILL n2`.
@@ -76,14 +59,17 @@ impl FaultLog {
     pub(crate) fn read(&mut self) -> &[FaultEvent] {
         let new = self.new_lines().unwrap_or_default();
         let events = new.lines().filter_map(|line| serde_json::from_str::<EventLine>(line).ok());
-        let faults = events.filter_map(|EventLine { mono_ns, kind, fault, node, role }| {
-            let at = Duration::from_nanos(mono_ns).checked_sub(self.started)?;
-            let kind = if kind == FAULT {
-                fault
-            } else {
-                Some(kind).filter(|it| FAULTS.contains(&&**it))?
+        let faults = events.filter_map(|line| {
+            let at = Duration::from_nanos(line.mono_ns).checked_sub(self.started)?;
+            let (kind, node, role) = match line.event {
+                Event::Kill { node, role, .. } => ("kill", node, role),
+                Event::Terminate { node, role, .. } => ("terminate", node, role),
+                Event::Pause { node, role, .. } => ("pause", node, role),
+                Event::Crash { node, .. } => ("crash", node, Role::Unknown),
+                Event::Fault { fault, .. } => (fault.name(), 0, Role::Unknown),
+                _ => return None,
             };
-            Some(FaultEvent { at, kind, node, role })
+            Some(FaultEvent { at, kind: kind.to_owned(), node, role: role.to_string() })
         });
         self.faults.extend(faults);
         &self.faults
@@ -135,10 +121,6 @@ pub struct Failover {
     pub retries: u64,
 }
 
-/// Maximum time from a fault to the start of the gap that it causes. A fault during a gap belongs
-/// to it, too.
-const BELONGS: Duration = Duration::from_millis(500);
-
 pub(crate) fn failovers(changes: &[Gap], events: &[FaultEvent]) -> Vec<Failover> {
     changes.iter().map(|change| failover(change, events)).collect()
 }
@@ -150,10 +132,9 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     let (leader_before, term_before) = split(change.before);
     let (leader_after, term_after) = split(change.after);
     let end = change.at + change.length;
+    let pause = Window { from_us: micros(change.at), to_us: micros(end) };
     let at_node = |node: u64| {
-        events
-            .iter()
-            .rfind(|event| event.node == node && change.at <= event.at + BELONGS && event.at <= end)
+        events.iter().rfind(|event| event.node == node && pause.is_effect_of(micros(event.at)))
     };
     // Some faults, such as partitions, name no node.
     let fault = at_node(leader_before).or_else(|| at_node(0));

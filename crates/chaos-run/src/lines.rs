@@ -6,69 +6,66 @@ use std::path::Path;
 
 use serde::de::DeserializeOwned;
 
-use crate::text;
-
 /// A longer line is damaged, because a run writes only much shorter lines.
 const LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// Numbers of lines in a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct LineCounts {
-    pub(crate) read: u64,
-    pub(crate) damaged: u64,
+pub struct LineCounts {
+    /// All lines, including the damaged ones.
+    pub read: u64,
+    /// Lines that could not be parsed.
+    pub damaged: u64,
     /// Lines that the run wrote and the file no longer has.
-    pub(crate) missing: u64,
+    pub missing: u64,
 }
 
 impl LineCounts {
-    /// Compares the file with the number of lines that the run recorded.
-    pub(crate) fn expect(&mut self, recorded: u64) {
-        self.missing = recorded.saturating_sub(self.read);
+    /// Whether no line is damaged or missing.
+    pub fn is_intact(self) -> bool {
+        self.damaged == 0 && self.missing == 0
     }
 
-    /// A note for readers about damaged and missing lines, if there are any.
-    pub(crate) fn note(self) -> Option<String> {
-        let damaged = text::counted(self.damaged, "damaged line");
-        let damaged = format!("{damaged} left out, of {}", text::count(self.read));
-        let missing = text::counted(self.missing, "missing line");
-        let notes = [(self.damaged, damaged), (self.missing, missing)];
-        let notes = notes.into_iter().filter(|(count, _)| 0 < *count).map(|(_, note)| note);
-        notes.reduce(|damaged, missing| format!("{damaged}; {missing}"))
+    /// Compares the file with the number of lines that the run recorded.
+    pub fn expect(&mut self, recorded: u64) {
+        self.missing = recorded.saturating_sub(self.read);
     }
 }
 
 /// Passes each line that can be parsed to `take`.
-pub(crate) fn each<T: DeserializeOwned>(
+pub fn each<T: DeserializeOwned>(
     path: &Path,
     mut take: impl FnMut(T),
 ) -> Result<LineCounts, String> {
     let name = path.file_name().unwrap_or_default().display();
     let file = File::open(path).map_err(|error| format!("{name} cannot be read: {error}"))?;
     let mut reader = BufReader::with_capacity(1 << 16, file);
-    let (mut tally, mut line) = (LineCounts::default(), Vec::new());
+    let (mut counts, mut line) = (LineCounts::default(), Vec::new());
     loop {
         line.clear();
         let part = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line);
         match part {
-            Ok(0) => return Ok(tally),
-            Ok(_) => tally.read += 1,
-            Err(error) if tally.read == 0 => return Err(format!("{name} cannot be read: {error}")),
+            Ok(0) => return Ok(counts),
+            Ok(_) => counts.read += 1,
+            Err(error) if counts.read == 0 => {
+                return Err(format!("{name} cannot be read: {error}"));
+            }
             Err(_) => {
-                tally.damaged += 1;
-                return Ok(tally);
+                counts.damaged += 1;
+                return Ok(counts);
             }
         }
         if !line.ends_with(b"\n") && line.len() as u64 >= LINE_BYTES_MAX {
-            tally.damaged += 1;
+            counts.damaged += 1;
             if reader.skip_until(b'\n').is_err() {
-                return Ok(tally);
+                return Ok(counts);
             }
             continue;
         }
         match serde_json::from_slice(&line) {
             Ok(value) => take(value),
-            Err(_) if line.trim_ascii().is_empty() => tally.read -= 1,
-            Err(_) => tally.damaged += 1,
+            Err(_) if line.trim_ascii().is_empty() => counts.read -= 1,
+            Err(_) => counts.damaged += 1,
         }
     }
 }
@@ -78,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn damage_costs_a_line_and_no_more() {
+    fn damaged_lines_are_counted_and_skipped() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("lines");
         let mut text = b"1\n{\n\n2\n".to_vec();
@@ -86,12 +83,9 @@ mod tests {
         text.extend(b"\n4\n\xff\n5");
         std::fs::write(&path, text).unwrap();
         let mut seen = Vec::new();
-        let tally = each(&path, |number: u64| seen.push(number)).unwrap();
+        let counts = each(&path, |number: u64| seen.push(number)).unwrap();
         assert_eq!(seen, [1, 2, 4, 5]);
-        assert_eq!(tally, LineCounts { read: 7, damaged: 3, missing: 0 });
-        assert_eq!(tally.note().unwrap(), "3 damaged lines left out, of 7");
-        let cut = LineCounts { read: 7, damaged: 1, missing: 5 };
-        assert_eq!(cut.note().unwrap(), "1 damaged line left out, of 7; 5 missing lines");
+        assert_eq!(counts, LineCounts { read: 7, damaged: 3, missing: 0 });
         let missing = each(&dir.path().join("gone"), |_: u64| ()).unwrap_err();
         assert!(missing.starts_with("gone cannot be read: "), "{missing}");
     }

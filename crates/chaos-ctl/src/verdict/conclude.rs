@@ -1,0 +1,259 @@
+//! Computes the results of a run from its evidence.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use chaos_report::without_name;
+use chaos_run::check::{BusyMachine, Check};
+use chaos_run::fault::FaultResult;
+use chaos_run::outage::{Pauses, Spread};
+use chaos_run::results::{Results, SCHEMA};
+use serde_json::Value;
+
+use super::findings::{Evidence, Findings, Identity};
+use super::history::{self, CheckedHistory};
+use super::{checks, coverage, fault_results};
+use crate::events::counted;
+use crate::exit::{Failure, Verdict};
+
+impl Findings {
+    /// Computes the results.
+    pub(crate) fn conclude(mut self, dir: &Path) -> Results {
+        let judged = history::judge(dir, self.clients.missing());
+        if let CheckedHistory::Said(_, history) = &judged {
+            self.placed.look_up(history, &mut self.logs);
+        }
+        let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
+        let lines = fault_results::of(&self.records, write_pauses.as_ref());
+        let effective: Vec<&FaultResult> = lines.iter().filter(|line| line.took_effect()).collect();
+        let gaps = fault_results::outages(effective.iter().copied());
+        let on_leader = effective.iter().copied().filter(|line| line.leader_hit);
+        let leader_gaps = fault_results::outages(on_leader);
+        let later_gaps = Spread::of(effective.iter().filter_map(|line| line.later_gap_us));
+        let evidence = Evidence { findings: &self, judged: &judged, lines: &lines, dir };
+        let on_leader = effective.iter().copied().filter(|line| line.leader_hit);
+        let pauses = [
+            fault_results::pauses(effective.iter().copied()),
+            fault_results::pauses(on_leader),
+            Spread::of(effective.iter().filter_map(|line| line.later_pause_us)),
+        ];
+        let mut checks = checks::all(&evidence, pauses);
+        let (writes_lost, busy) = (checks::writes_lost(&evidence), self.busy());
+        let is_speed_open = self.is_speed_open(&checks);
+        let found = self.decide(&mut checks);
+        let (exit, why) = found.unwrap_or_else(|| (Verdict::Done, self.passed(effective.len())));
+        let (code, why) = interfered(exit, why, self.summary.orders);
+        let coverage = coverage::of(&self);
+        let logs = self.until.map(|until| self.logs.summary(until));
+        let environment = self.environment();
+        let Identity { scenario, seed, repro, wall, begun_us, ended_us, .. } = self.identity;
+        let (program, debug_build) = (self.identity.program, self.identity.debug_build);
+        let mut results = Results {
+            schema: SCHEMA.to_owned(),
+            scenario: scenario.name,
+            shows: scenario.shows,
+            system: self.identity.system.kind(),
+            seed: Some(seed),
+            command: repro,
+            ended: wall,
+            begun_mono_us: begun_us,
+            ended_mono_us: ended_us,
+            program: program.display().to_string(),
+            debug_build,
+            nodes: self.nodes.iter().map(|id| id.0).collect(),
+            checks,
+            faults: lines,
+            orders_by_hand: self.summary.orders,
+            gaps,
+            leader_gaps,
+            later_gaps,
+            judgement: judged.shown(),
+            logs,
+            registers: self.clients.registers,
+            lists: self.clients.lists,
+            writes_lost,
+            coverage,
+            busy,
+            is_speed_open,
+            lines: super::file_lengths::count(dir),
+            hashes: self.hashes.to_string(),
+            summary: self.summary.to_string(),
+            environment,
+            ..Results::default()
+        };
+        results.set_verdict(code, why);
+        results
+    }
+
+    /// Whether other programs may have slowed the cluster down.
+    fn busy(&self) -> Option<BusyMachine> {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        BusyMachine::of(self.identity.others_percent?, cores, self.nodes.len())
+    }
+
+    fn is_only_slow(&self, checks: &[Check]) -> bool {
+        self.halts.is_empty() && self.cluster == Verdict::Done && lacks_only_speed(checks)
+    }
+
+    /// Whether a busy machine is the only reason why the run does not pass.
+    fn is_speed_open(&self, checks: &[Check]) -> bool {
+        self.is_only_slow(checks) && self.busy().is_some() && self.summary.orders == 0
+    }
+
+    /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy machine
+    /// it is inconclusive. `None` if there is no problem.
+    fn decide(&self, checks: &mut [Check]) -> Option<(Verdict, String)> {
+        let busy = self.busy();
+        for check in checks.iter_mut() {
+            check.excuse(busy);
+        }
+        let (code, why) = verdict(&self.halts, checks, self.cluster)?;
+        if self.is_speed_open(checks) {
+            return Some((code, SPEED_OPEN.to_owned()));
+        }
+        let passed = if self.is_only_slow(checks) { "all other checks passed; " } else { "" };
+        Some((code, format!("{passed}{why}")))
+    }
+
+    /// The reason for a pass, if this number of faults took effect.
+    fn passed(&self, faults: usize) -> String {
+        if self.identity.scenario.is_calm() {
+            return "the load ran without faults, and all checks passed".to_owned();
+        }
+        format!("{} took effect under load, and all checks passed", counted(faults, "fault"))
+    }
+
+    /// The properties of the machine and of the system under test that matter for the results.
+    fn environment(&self) -> BTreeMap<String, Value> {
+        let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default().trim().to_owned();
+        let cores = std::thread::available_parallelism().map_or(0, usize::from);
+        let cpu = read("/proc/cpuinfo");
+        let cpu = cpu.lines().find_map(|line| line.strip_prefix("model name"));
+        let cpu = cpu.and_then(|line| line.split_once(": ")).map_or("", |(_, name)| name);
+        let mut environment = BTreeMap::from([
+            ("cpu", cpu.to_owned()),
+            ("cores", cores.to_string()),
+            ("kernel", read("/proc/sys/kernel/osrelease")),
+            ("load", read("/proc/loadavg")),
+            ("version", env!("CARGO_PKG_VERSION").to_owned()),
+        ]);
+        if let Some(etcd) = self.identity.system.as_etcd() {
+            environment.insert("etcd", etcd.members().version());
+        }
+        if let Some(others) = self.identity.others_percent {
+            environment.insert("other_programs", format!("{others} % of the processor time"));
+        }
+        environment.into_iter().map(|(name, text)| (name.to_owned(), text.into())).collect()
+    }
+}
+
+/// The reason for the verdict if a busy machine leaves only the speed in doubt.
+pub(super) const SPEED_OPEN: &str =
+    "No write was lost. Speed was not judged, because the machine was busy.";
+
+/// Whether some checks did not pass, and all of them are about speed.
+fn lacks_only_speed(checks: &[Check]) -> bool {
+    let mut open = checks.iter().filter(|it| it.exit() != Verdict::Done).peekable();
+    open.peek().is_some() && open.all(|check| check.code == Verdict::TooSlow)
+}
+
+/// Computes the verdict, which is the most serious of all findings. So a run that proves nothing
+/// does not pass, and a lost write is a failure even if the run did little else. `cluster` is the
+/// verdict that follows from the nodes alone. `None` if there is no problem.
+fn verdict(halts: &[Failure], checks: &[Check], cluster: Verdict) -> Option<(Verdict, String)> {
+    let halts = halts.iter().map(|halt| (halt.code, format!("{:#}", halt.error)));
+    let described =
+        |it: &Check| format!("{}: {}", it.id.title(), without_name(it.id.name(), &it.evidence));
+    let checks = checks.iter().map(|it| (it.exit(), described(it)));
+    let why = match cluster {
+        Verdict::Crashed => "a node exited by itself",
+        Verdict::Internal => "a process could not be stopped",
+        _ => "at the end, the cluster was not healthy, or the nodes had different states",
+    };
+    // If several findings are equally serious, the first is reported. The reason why a run ended
+    // early explains more than the evidence that is missing because of it.
+    Verdict::gravest(halts.chain(checks).chain([(cluster, why.to_owned())]))
+}
+
+/// Adjusts the verdict if the user injected faults manually. Damage is still a failure. But if the
+/// cluster was slow or did not recover, this proves nothing.
+fn interfered(code: Verdict, why: String, orders: u64) -> (Verdict, String) {
+    if orders == 0 {
+        return (code, why);
+    }
+    let slow = matches!(code, Verdict::TooSlow | Verdict::NotRecovered);
+    let code = if slow { Verdict::Inconclusive } else { code };
+    let were = if orders == 1 { "was" } else { "were" };
+    (code, format!("{why}; {} {were} given by hand", counted(orders, "command")))
+}
+
+#[cfg(test)]
+mod tests {
+    use chaos_run::check::{CheckId, CheckResult};
+
+    use super::*;
+
+    fn check(verdict: CheckResult, code: Verdict) -> Check {
+        Check { code, ..Check::new(CheckId::NoWriteLost, verdict, "", String::new()) }
+    }
+
+    /// The evidence of the linearizability check may begin with the name of the check.
+    #[test]
+    fn a_failed_check_is_named_once() {
+        let evidence = "linearizable: 9 operations, but an index is wrong".to_owned();
+        let check = Check::new(CheckId::Linearizable, CheckResult::Fail, "", evidence);
+        let (_, why) = verdict(&[], &[check], Verdict::Done).unwrap();
+        assert_eq!(why, "linearizable: 9 operations, but an index is wrong");
+    }
+
+    /// Each row has a description, the findings, and the exit code of `run`.
+    #[test]
+    fn what_happened_decides_the_exit_code() {
+        let kept = || check(CheckResult::Pass, Verdict::Unsafe);
+        let stale = || check(CheckResult::Fail, Verdict::Unsafe);
+        let unread = || check(CheckResult::Unknown, Verdict::Unsafe);
+        let slow = || check(CheckResult::Fail, Verdict::TooSlow);
+        let unmeasured = || check(CheckResult::NotExercised, Verdict::TooSlow);
+        let away = || check(CheckResult::Fail, Verdict::NotRecovered);
+        let halt = |code| vec![Failure::new(code, "it was halted")];
+        let well = Verdict::Done;
+        let table = [
+            ("every promise was kept", vec![], vec![kept()], well, 0, 0),
+            ("the servers are debug builds", vec![], vec![kept(), unmeasured()], well, 0, 0),
+            ("a read was stale", vec![], vec![kept(), stale()], well, 0, 5),
+            ("and a client gave no report", halt(Verdict::Inconclusive), vec![stale()], well, 0, 5),
+            ("and somebody pressed Ctrl-C", halt(Verdict::Interrupted), vec![stale()], well, 0, 5),
+            ("somebody pressed Ctrl-C", halt(Verdict::Interrupted), vec![unread()], well, 0, 130),
+            ("the lists could not be read back", vec![], vec![unread()], well, 0, 10),
+            ("writes stopped for too long", vec![], vec![slow()], well, 0, 6),
+            ("and no fault left a trace", vec![], vec![slow(), unread()], well, 0, 10),
+            ("and somebody gave orders by hand", vec![], vec![slow()], well, 1, 10),
+            (
+                "a client gave up, because the cluster never recovered",
+                halt(Verdict::Inconclusive),
+                vec![away(), unread()],
+                Verdict::NotRecovered,
+                0,
+                6,
+            ),
+            ("a node ended by itself", vec![], vec![slow()], Verdict::Crashed, 0, 9),
+            ("a process is left", vec![], vec![kept()], Verdict::Internal, 0, 1),
+            ("a disk was full", halt(Verdict::Internal), vec![unread()], well, 0, 1),
+        ];
+        for (what, halts, checks, cluster, orders, code) in table {
+            let (exit, why) = verdict(&halts, &checks, cluster).unwrap_or_default();
+            assert_eq!(interfered(exit, why, orders).0.exit_code(), code, "{what}");
+        }
+    }
+
+    /// "No write was lost" must not be said if any other check is in doubt.
+    #[test]
+    fn only_checks_about_speed_may_be_open_on_a_busy_machine() {
+        use CheckResult::{Fail, Pass, Unknown};
+        let only_speed = |lost, speed| {
+            lacks_only_speed(&[check(lost, Verdict::Unsafe), check(speed, Verdict::TooSlow)])
+        };
+        assert!(only_speed(Pass, Fail) && only_speed(Pass, Unknown));
+        assert!(!only_speed(Pass, Pass) && !only_speed(Unknown, Fail) && !only_speed(Fail, Fail));
+    }
+}

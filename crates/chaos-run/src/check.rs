@@ -1,0 +1,147 @@
+//! The checks of a run, as `results.json` records them.
+
+use raft_console::exit::Verdict;
+use serde::{Deserialize, Serialize};
+
+use crate::named::named_enum;
+
+named_enum! {
+    /// The property that a check is about.
+    pub enum CheckId {
+        Linearizable = "linearizable",
+        NoWriteLost = "no acknowledged write lost",
+        NoWriteTwice = "no write applied twice",
+        OneLeader = "one leader per term",
+        EqualStates = "equal states",
+        LogsAgree = "the logs agree",
+        NoCrash = "no node ended by itself",
+        Recovered = "recovered",
+        FaultsTookEffect = "the faults bit",
+        EnoughLoad = "there was load before the faults",
+        ShortOutages = "gaps as short as expected",
+        /// It stands for all checks of the calm run that a run was compared with.
+        Calm = "the calm run passed",
+    }
+}
+
+impl CheckId {
+    /// The name for readers.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::NoCrash => "no node exited by itself",
+            Self::FaultsTookEffect => "the faults took effect",
+            Self::EnoughLoad => "enough load before the faults",
+            Self::ShortOutages => "time without writes as expected",
+            other => other.name(),
+        }
+    }
+}
+
+named_enum! {
+    /// The result of a check.
+    pub enum CheckResult {
+        /// The evidence allows no conclusion.
+        Unknown = "unknown",
+        Pass = "pass",
+        Fail = "fail",
+        /// The system does not promise the property, or it cannot be observed.
+        NotExercised = "not_exercised",
+    }
+}
+
+/// A check of a run, and its result.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Check {
+    /// The property.
+    #[serde(rename = "claim")]
+    pub id: CheckId,
+    /// The result.
+    pub verdict: CheckResult,
+    /// The method.
+    #[serde(default)]
+    pub how: String,
+    /// The observations that the result is based on.
+    #[serde(default)]
+    pub evidence: String,
+    /// The verdict on the run if the check fails. The file does not have it.
+    #[serde(skip)]
+    pub code: Verdict,
+}
+
+impl Check {
+    /// A check whose failure has the usual severity for its property.
+    pub fn new(id: CheckId, verdict: CheckResult, how: &str, evidence: String) -> Self {
+        let code = match id {
+            CheckId::NoCrash => Verdict::Crashed,
+            CheckId::Recovered => Verdict::NotRecovered,
+            CheckId::FaultsTookEffect | CheckId::EnoughLoad => Verdict::Inconclusive,
+            CheckId::ShortOutages => Verdict::TooSlow,
+            _ => Verdict::Unsafe,
+        };
+        Self { id, verdict, how: how.to_owned(), evidence, code }
+    }
+
+    /// The verdict on the run that follows from this check.
+    pub fn exit(&self) -> Verdict {
+        match self.verdict {
+            CheckResult::Fail => self.code,
+            CheckResult::Unknown | CheckResult::Other(_) => Verdict::Inconclusive,
+            CheckResult::Pass | CheckResult::NotExercised => Verdict::Done,
+        }
+    }
+
+    /// If the cluster was too slow on a busy machine, this proves nothing about the cluster.
+    pub fn excuse(&mut self, busy: Option<BusyMachine>) {
+        if let Some(busy) = busy
+            && self.exit() == Verdict::TooSlow
+        {
+            self.verdict = CheckResult::Unknown;
+            self.evidence = format!("{}; but {busy}", self.evidence);
+        }
+    }
+}
+
+/// A smaller share of the processor time does not make a machine busy.
+const BUSY_PERCENT_MIN: u32 = 15;
+
+/// Whether other programs, which used `others` percent of the processor time, left too few
+/// processors for the processes of a run: each node and each of the two clients can use one.
+pub fn is_busy(others: u32, cores: usize, nodes: usize) -> bool {
+    let free = cores.saturating_mul(100_usize.saturating_sub(others as usize));
+    others >= BUSY_PERCENT_MIN && free < (nodes + 2) * 100
+}
+
+/// Other programs used so much processor time during a run that the cluster may have been slow
+/// because of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct BusyMachine {
+    /// Their share of the processor time.
+    pub percent: u32,
+}
+
+impl BusyMachine {
+    /// `None` unless [`is_busy`] is true for these arguments.
+    pub fn of(others: u32, cores: usize, nodes: usize) -> Option<Self> {
+        is_busy(others, cores, nodes).then_some(Self { percent: others })
+    }
+}
+
+impl std::fmt::Display for BusyMachine {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "other programs used {} % of the processor time", self.percent)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn machine_is_busy_if_too_few_processors_are_free() {
+        let busy = |others, cores| is_busy(others, cores, 3);
+        assert!(busy(40, 2) && busy(15, 2) && busy(100, 64));
+        assert!(!busy(10, 2), "this is little");
+        assert!(!busy(40, 16), "nine processors are free");
+        assert!(busy(40, 8), "fewer than five processors are free");
+    }
+}

@@ -1,0 +1,311 @@
+//! `events.jsonl`, the record of what `chaos-ctl` did and observed.
+
+use serde::{Deserialize, Serialize};
+
+use crate::fault::{FaultKind, FaultOutcome};
+use crate::named::named_enum;
+use crate::states::Role;
+
+/// A line of the file. A reader that shows events of every kind takes a JSON map for `E`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct EventLine<E = Event> {
+    /// The time on the monotonic clock.
+    #[serde(default)]
+    pub mono_ns: u64,
+    /// The time since the start of the run, which the terminal and the live page show.
+    #[serde(default)]
+    pub at_us: u64,
+    /// The time on the wall clock.
+    #[serde(default)]
+    pub wall: String,
+    /// The program that wrote the line.
+    #[serde(default)]
+    pub src: String,
+    /// The kind of the event and its fields.
+    #[serde(flatten)]
+    pub event: E,
+}
+
+named_enum! {
+    /// How a leader was lost.
+    pub enum LeaderLoss {
+        Kill = "kill",
+        Pause = "pause",
+        Crash = "crash",
+        /// It exited because of a fault on its disk.
+        Fault = "fault",
+        /// A command stopped it.
+        Order = "order",
+        /// The fault `restart` stopped it.
+        HandOver = "hand-over",
+    }
+}
+
+/// Defines the events so that a reader accepts unknown kinds and missing fields.
+macro_rules! events {
+    ($(#[$doc:meta])* pub enum Event { $($(#[$kind_doc:meta])* $kind:ident {
+        $($(#[$field_doc:meta])* $field:ident: $type:ty,)*
+    },)* }) => {
+        $(#[$doc])*
+        #[derive(Clone, Debug, Serialize, Deserialize)]
+        #[serde(tag = "kind", rename_all = "snake_case")]
+        pub enum Event {
+            $($(#[$kind_doc])* $kind { $($(#[$field_doc])* #[serde(default)] $field: $type,)* },)*
+            /// An event that this version does not know.
+            #[serde(other)]
+            Other,
+        }
+    };
+}
+
+events! {
+    /// An event of a run.
+    pub enum Event {
+        /// The run began.
+        Begin {
+            /// The name of the cluster.
+            cluster: String,
+            /// The path of the cluster file.
+            config: String,
+            /// The number of nodes.
+            nodes: usize,
+            /// The seed of the random faults, if there are any.
+            seed: Option<u64>,
+            /// The pid of the supervisor.
+            pid: u32,
+        },
+        /// The cluster is ready: its nodes follow a leader.
+        Ready {
+            /// The time since the first start.
+            took_us: u64,
+            /// The leader.
+            node: u64,
+            /// The term of the leader.
+            term: u64,
+        },
+        /// The user gave a command in another terminal.
+        Order {
+            /// The command as it was typed.
+            what: String,
+        },
+        /// The supervisor refused a command.
+        Refused {
+            /// The command as it was typed.
+            what: String,
+            /// The reason.
+            why: String,
+        },
+        /// The supervisor killed a node.
+        Kill {
+            /// The id of the node.
+            node: u64,
+            /// The role of the node at that moment.
+            role: Role,
+            /// The pid of the node.
+            pid: i32,
+            /// The name of the signal.
+            signal: String,
+            /// The number of nodes that still run and are not paused.
+            running: usize,
+            /// The number of all nodes.
+            nodes: usize,
+        },
+        /// The supervisor sent SIGTERM to a node.
+        Terminate {
+            /// The id of the node.
+            node: u64,
+            /// The role of the node at that moment.
+            role: Role,
+            /// The pid of the node.
+            pid: i32,
+        },
+        /// The supervisor suspended a node with SIGSTOP.
+        Pause {
+            /// The id of the node.
+            node: u64,
+            /// The role of the node at that moment.
+            role: Role,
+            /// The pid of the node.
+            pid: i32,
+        },
+        /// A suspended node continues.
+        Resume {
+            /// The id of the node.
+            node: u64,
+            /// How long the node was suspended.
+            paused_us: u64,
+        },
+        /// A fault began. Faults with an event of their own, such as `Kill`, have no such event.
+        Fault {
+            /// The number of the fault in the run.
+            number: u32,
+            /// The kind of the fault.
+            fault: FaultKind,
+            /// A description of the fault.
+            what: String,
+        },
+        /// A fault ended.
+        Over {
+            /// The number of the fault in the run.
+            number: u32,
+            /// The kind of the fault.
+            fault: FaultKind,
+            /// Whether the fault took effect.
+            outcome: FaultOutcome,
+            /// The evidence that the fault took effect, or the reason why it did not.
+            evidence: String,
+        },
+        /// A node exited as expected: after a command, or because of a fault on its disk.
+        Ended {
+            /// The id of the node.
+            node: u64,
+            /// The pid of the node.
+            pid: i32,
+            /// The exit code or the signal.
+            cause: String,
+            /// Whether a signal ended the node. The file does not have this field.
+            #[serde(skip)]
+            is_signal: bool,
+        },
+        /// A new node was started. It waits until it is added to the cluster.
+        Join {
+            /// The id of the node.
+            node: u64,
+            /// The pid of the node.
+            pid: i32,
+        },
+        /// The leader confirmed a membership change.
+        Change {
+            /// The voters before the change.
+            before: Vec<u64>,
+            /// The voters after the change.
+            after: Vec<u64>,
+            /// The time from the request to the answer.
+            took_us: u64,
+        },
+        /// A removed node has learnt that it is no longer a member.
+        Told {
+            /// The id of the node.
+            node: u64,
+            /// The time since the change.
+            after_us: u64,
+        },
+        /// There is a new leader, or the same leader in a new term.
+        Leader {
+            /// The id of the leader.
+            node: u64,
+            /// The term of the leader.
+            term: u64,
+            /// The time from the loss of the previous leader until this leader was first seen. `None`
+            /// if no loss was seen.
+            after_us: Option<u64>,
+            /// How the previous leader was lost.
+            cause: Option<LeaderLoss>,
+        },
+        /// A node was started again.
+        Start {
+            /// The id of the node.
+            node: u64,
+            /// The pid of the node.
+            pid: i32,
+            /// How long the node was down.
+            down_us: u64,
+        },
+        /// A restarted node has applied all entries that were committed when it started.
+        Healthy {
+            /// The id of the node.
+            node: u64,
+            /// The number of entries that the node applied in this time.
+            entries: u64,
+            /// The time since the start.
+            took_us: u64,
+            /// The time until the next fault, if the whole cluster is healthy now.
+            next_us: Option<u64>,
+        },
+        /// A node exited although no command or fault had caused it.
+        Crash {
+            /// The id of the node.
+            node: u64,
+            /// The pid of the node.
+            pid: i32,
+            /// The exit code or the signal.
+            cause: String,
+            /// How long the node had run.
+            uptime_us: u64,
+            /// The last lines of the node's log.
+            tail: Vec<String>,
+            /// The time until the node is started again, if it will be.
+            restart_us: Option<u64>,
+        },
+        /// A node did not exit after SIGTERM, and was killed.
+        Hung {
+            /// The id of the node.
+            node: u64,
+            /// The pid of the node.
+            pid: i32,
+            /// The time from SIGTERM to the kill.
+            after_us: u64,
+        },
+        /// Two nodes have applied the same entries, but have different states.
+        Diverged {
+            /// The id of the first node.
+            node: u64,
+            /// The id of the second node.
+            other: u64,
+            /// The index that both nodes have applied.
+            index: u64,
+            /// The state hash of the first node.
+            hash: String,
+            /// The state hash of the second node.
+            other_hash: String,
+        },
+        /// A message to the user.
+        Note {
+            /// The text.
+            text: String,
+            /// Whether the text says what a fault cost.
+            #[serde(skip_serializing_if = "std::ops::Not::not")]
+            is_cost: bool,
+        },
+        /// The run ends.
+        Stop {
+            /// The reason.
+            reason: String,
+        },
+        /// All nodes have exited.
+        Stopped {
+            /// How long it took.
+            took_us: u64,
+            /// The number of processes that are still alive.
+            leftovers: usize,
+        },
+    }
+}
+
+impl Event {
+    /// A message to the user that is not about the cost of a fault.
+    pub fn note(text: impl Into<String>) -> Self {
+        Self::Note { text: text.into(), is_cost: false }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn event_line_keeps_its_fields_and_unknown_values() {
+        let text = r#"{"mono_ns":5,"at_us":1,"wall":"w","src":"chaos","kind":"over","number":0,"fault":"flood","outcome":"installed","evidence":"e"}"#;
+        let line: EventLine = serde_json::from_str(text).unwrap();
+        assert!(matches!(line.event, Event::Over { fault: FaultKind::Other("flood"), .. }));
+        assert_eq!(serde_json::to_string(&line).unwrap(), text);
+    }
+
+    #[test]
+    fn event_line_needs_only_a_kind() {
+        let read = |text| serde_json::from_str::<EventLine>(text).map(|line| line.event);
+        assert!(matches!(read(r#"{"kind":"crash","new":1}"#), Ok(Event::Crash { node: 0, .. })));
+        assert!(matches!(read(r#"{"kind":"flood","node":1}"#), Ok(Event::Other)));
+        assert!(read(r#"{"mono_ns":1}"#).is_err());
+    }
+}

@@ -1,0 +1,156 @@
+//! The kinds of faults, and what became of a fault.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::named::named_enum;
+use crate::outage::Window;
+
+named_enum! {
+    /// The kind of a fault. Scenarios use the same names.
+    pub enum FaultKind {
+        Kill = "kill",
+        PowerLoss = "power_loss",
+        Restart = "restart",
+        Pause = "pause",
+        Partition = "partition",
+        Link = "link",
+        Swizzle = "swizzle",
+        SlowDisk = "slow_disk",
+        DiskError = "disk_error",
+        DiskFull = "disk_full",
+        BitFlip = "bit_flip",
+        Clock = "clock",
+        FileDescriptors = "fds",
+        BlockLog = "block_log",
+        Transfer = "transfer",
+        Membership = "membership",
+    }
+}
+
+impl FaultKind {
+    /// The name in a sentence: `slow disk`.
+    pub fn title(self) -> String {
+        self.name().replace('_', " ")
+    }
+}
+
+named_enum! {
+    /// Whether a fault took effect.
+    pub enum FaultOutcome {
+        /// The fault was attempted, but there is no evidence that it took effect.
+        Indeterminate = "indeterminate",
+        /// There is evidence that the fault took effect.
+        Installed = "installed",
+        /// The fault was not attempted.
+        Skipped = "skipped",
+    }
+}
+
+/// The number of faults of a kind, by outcome.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OutcomeCounts {
+    /// Faults that took effect.
+    pub installed: u64,
+    /// Faults that were not attempted.
+    pub skipped: u64,
+    /// Faults without evidence.
+    pub indeterminate: u64,
+}
+
+/// A fault in `results.json`, and how the cluster reacted to it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FaultResult {
+    /// The number of the fault in the run, from 0.
+    pub number: u32,
+    /// The kind.
+    pub kind: FaultKind,
+    /// A description of the fault and its nodes.
+    pub what: String,
+    /// The nodes that it hit.
+    pub nodes: Vec<u64>,
+    /// When it began.
+    pub at_mono_us: u64,
+    /// When it ended.
+    pub until_mono_us: Option<u64>,
+    /// Whether it took down the leader.
+    pub leader_hit: bool,
+    /// The leader before the fault.
+    pub leader_before: Option<u64>,
+    /// Its term.
+    pub term_before: Option<u64>,
+    /// The leader when the cluster had recovered or the next fault began.
+    pub leader_after: Option<u64>,
+    /// Its term.
+    pub term_after: Option<u64>,
+    /// The causes of the elections after the fault, for readers.
+    pub election: String,
+    /// The longest write outage from the start of the fault to its end. `None` if there was none, or
+    /// if it was not measured.
+    pub gap_us: Option<u64>,
+    /// The outage that began with the fault. A later one may be longer.
+    pub first_gap_us: Option<u64>,
+    /// The longest time without an acknowledged write in the same time, even if it was no outage.
+    /// Times below 2 ms count as 2 ms. `None` if it was not measured.
+    pub pause_us: Option<u64>,
+    /// The number of an earlier fault, if `gap_us` is the same outage as for that fault.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub same_outage_as: Option<u32>,
+    /// The interval whose length is `gap_us`.
+    #[serde(skip)]
+    pub outage: Option<Window>,
+    /// The interval whose length is `pause_us`. `None` if it was too short to be measured.
+    #[serde(skip)]
+    pub pause: Option<Window>,
+    /// The longest other outage until the next fault. `None` if there was none.
+    pub later_gap_us: Option<u64>,
+    /// The longest other time without an acknowledged write until the next fault. `None` if the next
+    /// fault began at once.
+    #[serde(skip)]
+    pub later_pause_us: Option<u64>,
+    /// How long a membership change took to complete, or a process to exit.
+    pub took_us: Option<u64>,
+    /// The time until the cluster was healthy again. `None` if the next fault began before.
+    pub whole_us: Option<u64>,
+    /// Whether the next fault began before the cluster was healthy again.
+    pub overtaken: bool,
+    /// Whether the fault took effect.
+    pub outcome: FaultOutcome,
+    /// Why it was skipped, or why its outcome is uncertain.
+    pub reason: String,
+    /// The evidence that it took effect, as counters with their names.
+    pub evidence: BTreeMap<String, Value>,
+}
+
+impl FaultResult {
+    /// Whether there is evidence that the fault took effect. Only then does its outage mean anything.
+    pub fn took_effect(&self) -> bool {
+        self.outcome == FaultOutcome::Installed
+    }
+
+    /// The longest write outage during the fault. `None` if there was none, if the fault did not take
+    /// effect, or if the outage counts for an earlier fault.
+    pub fn outage_us(&self) -> Option<u64> {
+        self.gap_us.filter(|_| self.took_effect() && self.same_outage_as.is_none())
+    }
+}
+
+/// The number of a fault for readers, who count from 1.
+pub fn ordinal(number: u32) -> u64 {
+    u64::from(number) + 1
+}
+
+impl FaultOutcome {
+    /// The outcome for readers.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Installed => "confirmed",
+            Self::Indeterminate => "not confirmed",
+            other => other.name(),
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Enums whose values stand in files as names.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+
+/// Limits for the unknown names that a process keeps.
+const UNKNOWN_NAMES_MAX: usize = 256;
+const UNKNOWN_NAME_BYTES_MAX: usize = 256;
+
+/// Keeps an unknown name until the process ends, so that the enums can be `Copy`.
+pub(crate) fn intern(name: &str) -> &'static str {
+    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    let fits = names.len() < UNKNOWN_NAMES_MAX && name.len() <= UNKNOWN_NAME_BYTES_MAX;
+    if fits && !names.contains(name) {
+        names.insert(name.to_owned().leak());
+    }
+    names.get(name).copied().unwrap_or("other")
+}
+
+/// Defines an enum with the name of each value in files. The further variant `Other` has a name that
+/// a later version wrote. The first variant is the default, and values are ordered by their names.
+macro_rules! named_enum {
+    ($(#[$doc:meta])* pub enum $type:ident {
+        $(#[$first_doc:meta])* $first:ident = $first_name:literal,
+        $($(#[$variant_doc:meta])* $variant:ident = $name:literal,)*
+    }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+        pub enum $type {
+            #[doc = concat!("`", $first_name, "`.")] $(#[$first_doc])* #[default] $first,
+            $(#[doc = concat!("`", $name, "`.")] $(#[$variant_doc])* $variant,)*
+            /// A name that this version does not know.
+            Other(&'static str),
+        }
+
+        impl $type {
+            /// All values that this version knows.
+            pub const ALL: &[Self] = &[Self::$first, $(Self::$variant),*];
+
+            /// The name in files.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    Self::$first => $first_name,
+                    $(Self::$variant => $name,)*
+                    Self::Other(name) => name,
+                }
+            }
+
+            /// The value with this name.
+            pub fn named(name: &str) -> Self {
+                let known = Self::ALL.iter().copied().find(|it| it.name() == name);
+                known.unwrap_or_else(|| Self::Other($crate::named::intern(name)))
+            }
+        }
+
+        impl Ord for $type {
+            fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+                self.name().cmp(other.name())
+            }
+        }
+
+        impl PartialOrd for $type {
+            fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+                Some(self.cmp(other))
+            }
+        }
+
+        impl std::fmt::Display for $type {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.pad(self.name())
+            }
+        }
+
+        impl serde::Serialize for $type {
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                serializer.serialize_str(self.name())
+            }
+        }
+
+        impl<'de> serde::Deserialize<'de> for $type {
+            fn deserialize<D: serde::Deserializer<'de>>(reader: D) -> Result<Self, D::Error> {
+                Ok(Self::named(&String::deserialize(reader)?))
+            }
+        }
+    };
+}
+pub(crate) use named_enum;

@@ -1,0 +1,334 @@
+//! `results.json`, the verdict on a run with its evidence. Readers accept missing and unknown fields.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use raft_console::exit::Verdict;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::check::{BusyMachine, Check, CheckId, CheckResult};
+use crate::fault::{FaultKind, FaultResult, OutcomeCounts};
+use crate::load_report::LoadReport;
+use crate::named::named_enum;
+use crate::outage::Spread;
+
+/// The name of the file in the directory of a run.
+pub const FILE_NAME: &str = "results.json";
+
+/// The schema of the file.
+pub const SCHEMA: &str = "raft-chaos/1";
+
+named_enum! {
+    /// The verdict on a run in one word. The exit code tells more.
+    pub enum VerdictWord {
+        Inconclusive = "INCONCLUSIVE",
+        Pass = "PASS",
+        Fail = "FAIL",
+        HarnessError = "HARNESS ERROR",
+    }
+}
+
+named_enum! {
+    /// The system under test.
+    pub enum SystemKind {
+        Raft = "raft",
+        Etcd = "etcd",
+    }
+}
+
+/// The results of a run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Results {
+    /// [`SCHEMA`].
+    pub schema: String,
+    /// The name of the scenario.
+    pub scenario: String,
+    /// The purpose of the scenario.
+    pub shows: String,
+    /// The system under test.
+    pub system: SystemKind,
+    /// The seed of the faults and of the load.
+    pub seed: Option<u64>,
+    /// The command that repeats the run.
+    pub command: String,
+    /// When the run ended, on the wall clock.
+    pub ended: String,
+    /// When the load began.
+    pub begun_mono_us: u64,
+    /// When the load ended.
+    pub ended_mono_us: u64,
+    /// The path of the server program.
+    pub program: String,
+    /// Whether the servers were debug builds.
+    pub debug_build: bool,
+    /// The ids of the nodes.
+    pub nodes: Vec<u64>,
+    /// The verdict in one word.
+    pub verdict: VerdictWord,
+    /// The reason for the verdict.
+    pub why: String,
+    /// The exit code of the run.
+    pub code: Option<u8>,
+    /// Tells a cluster that did not recover from a slow one, which has the same exit code.
+    pub not_recovered: Option<bool>,
+    /// The checks, the most important first.
+    #[serde(rename = "claims")]
+    pub checks: Vec<Check>,
+    /// The faults, in the order in which they began.
+    pub faults: Vec<FaultResult>,
+    /// The number of manual commands. If there were any, the seed alone does not reproduce the run.
+    pub orders_by_hand: u64,
+    /// The distribution of the write outages during the faults.
+    pub gaps: Option<Spread>,
+    /// The same for the faults that hit the leader.
+    pub leader_gaps: Option<Spread>,
+    /// The same for the outages after the faults, for example when a node returned.
+    pub later_gaps: Option<Spread>,
+    /// The result of the linearizability checker.
+    pub judgement: Option<HistoryResult>,
+    /// The result of checking the Raft logs. `None` if they are not in the directory of the run.
+    pub logs: Option<LogSummary>,
+    /// The report of the client of the shared keys.
+    pub registers: Option<LoadReport>,
+    /// The report of the list client.
+    pub lists: Option<LoadReport>,
+    /// The number of acknowledged writes that are missing. `None` if they were not read back.
+    pub writes_lost: Option<u64>,
+    /// The kinds of faults that the run exercised, and those that it did not.
+    pub coverage: Coverage,
+    /// The numbers of lines in files that `verify` reads again.
+    pub lines: BTreeMap<String, u64>,
+    /// The comparison of the state hashes, for readers.
+    pub hashes: String,
+    /// The counts of the events, for readers.
+    pub summary: String,
+    /// Properties of the machine, for readers.
+    pub environment: BTreeMap<String, Value>,
+    /// The results of the same load without faults, if the run was compared with them. The verdict
+    /// then covers both runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub calm: Option<Box<Results>>,
+    /// The load by other programs, if it may have slowed the cluster down.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub busy: Option<BusyMachine>,
+    /// Whether that load is the only reason why the run does not pass. The file does not have it.
+    #[serde(skip)]
+    pub is_speed_open: bool,
+    /// The verdict. In results that were read, it is a failure, a pass, or inconclusive.
+    #[serde(skip)]
+    pub exit: Verdict,
+}
+
+named_enum! {
+    /// The verdict of the linearizability checker.
+    pub enum HistoryVerdict {
+        Undecided = "undecided",
+        Linearizable = "linearizable",
+        Violation = "violation",
+    }
+}
+
+/// The result of the linearizability checker.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HistoryResult {
+    /// The verdict.
+    pub verdict: HistoryVerdict,
+    /// The method that gave the verdict.
+    pub method: String,
+    /// The number of operations.
+    pub operations: u64,
+    /// The number of keys.
+    pub keys: u64,
+    /// The number of operations with an answer.
+    pub answered: u64,
+    /// The number of operations that never took effect.
+    pub failed: u64,
+    /// The number of writes with an unknown outcome.
+    pub unknown_writes: u64,
+    /// How many of these took effect, if this is known.
+    pub took_effect: Option<u64>,
+    /// A sentence for users. For a violation, it names the operations and their answers.
+    pub words: String,
+    /// An error in the log indexes of the servers, although all answers were right.
+    pub wrong_hint: Option<String>,
+    /// Why the history or its proof is incomplete. Then the result cannot be a pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub incomplete: Option<String>,
+}
+
+impl HistoryResult {
+    /// The result of the check. It covers the answers of the servers and the log indexes in them.
+    pub fn result(&self) -> CheckResult {
+        match (self.verdict, &self.wrong_hint, &self.incomplete) {
+            (HistoryVerdict::Violation, ..) | (_, Some(_), _) => CheckResult::Fail,
+            (HistoryVerdict::Linearizable, None, None) => CheckResult::Pass,
+            _ => CheckResult::Unknown,
+        }
+    }
+
+    /// The result as a sentence, including the reason if something is missing.
+    pub fn sentence(&self) -> String {
+        match &self.incomplete {
+            Some(why) if self.result() == CheckResult::Unknown => {
+                format!("{}; but {why}", self.words)
+            }
+            _ => self.words.clone(),
+        }
+    }
+}
+
+/// What the run found in the Raft logs. With it, the logs can be checked again.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LogSummary {
+    /// The nodes whose logs were read.
+    pub nodes: Vec<u64>,
+    /// The highest index up to which the logs were read.
+    pub until: u64,
+    /// The number of entries that are in at least two logs and equal in all of them.
+    pub agree: u64,
+    /// The number of acknowledged writes that are in a log at the right index.
+    pub found: u64,
+}
+
+/// The kinds of faults that a run exercised, and those that it did not.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Coverage {
+    /// The number of faults of each kind, by outcome.
+    pub kinds: BTreeMap<FaultKind, OutcomeCounts>,
+    /// Kinds of faults in the scenario that did not take effect, with the reasons.
+    pub not_exercised: Vec<String>,
+}
+
+impl Results {
+    /// Parses the content of the file.
+    pub fn parse(json: &[u8]) -> serde_json::Result<Self> {
+        let mut results: Self = serde_json::from_slice(json)?;
+        results.complete();
+        Ok(results)
+    }
+
+    /// The results in the directory of a run. `None` if they are missing or damaged.
+    pub fn of_run(dir: &Path) -> Option<Self> {
+        Self::parse(&std::fs::read(dir.join(FILE_NAME)).ok()?).ok()
+    }
+
+    /// Computes the fields that the file does not have.
+    fn complete(&mut self) {
+        self.faults.sort_by_key(|fault| (fault.at_mono_us, fault.number));
+        self.writes_lost = self.writes_lost.or_else(|| self.lists.as_ref()?.writes_lost());
+        if self.not_recovered.is_none() {
+            self.convert_sentences();
+        }
+        self.exit = match (self.verdict, self.code) {
+            (VerdictWord::Pass, _) => Verdict::Done,
+            (VerdictWord::Fail, Some(6)) if self.not_recovered == Some(true) => {
+                Verdict::NotRecovered
+            }
+            (VerdictWord::Fail, Some(6)) => Verdict::TooSlow,
+            (VerdictWord::Fail, Some(9)) => Verdict::Crashed,
+            (VerdictWord::Fail, _) => Verdict::Unsafe,
+            _ => Verdict::Inconclusive,
+        };
+        if let Some(calm) = &mut self.calm {
+            calm.complete();
+        }
+    }
+
+    /// Files without the field `not_recovered` have it and `busy` only in sentences.
+    fn convert_sentences(&mut self) {
+        let mut failed = self.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
+        self.not_recovered = Some(failed.any(|check| match check.id {
+            CheckId::Recovered => check.evidence.starts_with("the cluster did not become healthy"),
+            // A calm run has no expected times.
+            other => other == CheckId::Calm,
+        }));
+        let number = |name: &str| {
+            value_text(self.environment.get(name)?).split(' ').next()?.parse::<u32>().ok()
+        };
+        if let (Some(others), Some(cores)) = (number("other_programs"), number("cores")) {
+            self.busy = BusyMachine::of(others, cores as usize, self.nodes.len());
+        }
+    }
+
+    /// Sets all fields of the verdict.
+    pub fn set_verdict(&mut self, exit: Verdict, why: String) {
+        (self.exit, self.code, self.why) = (exit, Some(exit.exit_code()), why);
+        self.verdict = VerdictWord::named(exit.word());
+        self.not_recovered = Some(exit == Verdict::NotRecovered);
+    }
+
+    /// Records that the results could not be written. A run that passed fails then, because it
+    /// cannot be checked again. Other verdicts stay.
+    pub fn not_written(&mut self, error: &str) {
+        if self.exit == Verdict::Done {
+            self.set_verdict(Verdict::Internal, error.to_owned());
+        } else {
+            self.why = format!("{}; and {error}", self.why);
+        }
+    }
+
+    /// The results as one line of JSON.
+    pub fn json(&self) -> String {
+        serde_json::to_string(self).expect("plain data becomes JSON")
+    }
+
+    /// The lengths of all outages, sorted.
+    pub fn outages(&self) -> Vec<u64> {
+        let mut outages: Vec<u64> = self.faults.iter().filter_map(FaultResult::outage_us).collect();
+        outages.sort_unstable();
+        outages
+    }
+
+    /// The faults of this kind that have an outage of their own.
+    pub fn with_outage(&self, kind: FaultKind) -> Vec<&FaultResult> {
+        self.faults.iter().filter(|it| it.kind == kind && it.outage_us().is_some()).collect()
+    }
+
+    /// The reports of both clients, as far as there are any.
+    pub fn clients(&self) -> Vec<&LoadReport> {
+        [&self.registers, &self.lists].into_iter().flatten().collect()
+    }
+
+    /// The kinds of the faults, without repetition, in the order of their first fault.
+    pub fn kinds(&self) -> Vec<FaultKind> {
+        let mut kinds = Vec::new();
+        for fault in &self.faults {
+            if !kinds.contains(&fault.kind) {
+                kinds.push(fault.kind);
+            }
+        }
+        kinds
+    }
+}
+
+/// Formats a value as text. A string loses its quotes.
+pub fn value_text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn verdict_survives_the_file() {
+        use Verdict::{Crashed, Done, Inconclusive, NotRecovered, TooSlow, Unsafe};
+        for exit in [Done, TooSlow, Inconclusive, NotRecovered, Crashed, Unsafe] {
+            let mut results = Results::default();
+            results.set_verdict(exit, String::new());
+            assert_eq!(Results::parse(results.json().as_bytes()).unwrap().exit, exit);
+        }
+    }
+
+    #[test]
+    fn missing_or_unknown_verdict_is_no_pass() {
+        for json in ["{}", r#"{"verdict":"FINE","code":0}"#] {
+            assert_eq!(Results::parse(json.as_bytes()).unwrap().exit, Verdict::Inconclusive);
+        }
+    }
+}
