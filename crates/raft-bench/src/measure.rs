@@ -2,8 +2,8 @@
 
 pub(crate) mod failover;
 pub(crate) mod intervals;
-pub(crate) mod json;
 pub(crate) mod latency;
 pub(crate) mod outages;
+pub(crate) mod recent;
 pub(crate) mod recorder;
 pub(crate) mod stall;

@@ -8,6 +8,7 @@ pub(crate) mod compare;
 pub(crate) mod example;
 pub(crate) mod expect;
 pub(crate) mod files;
+mod json;
 pub(crate) mod summary;
 #[cfg(test)]
 mod tests;
@@ -16,14 +17,13 @@ pub(crate) mod verdict;
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
+use chaos_run::load_report::{Cluster, GapSummary, Latency, Service, Verification, VerifyResult};
 use raft_console::fold::fold;
 
 use self::expect::carries;
-use self::summary::{Cluster, GapSummary, Load, OpSummary, Service, Summary, Verification};
+use self::summary::{Load, OpSummary, Summary};
 use self::verdict::show_lost_entries;
-use crate::check::verify::VerifyResult;
 use crate::measure::failover::Failover;
-use crate::measure::latency::Latency;
 use crate::target::cpu::NodeCpu;
 use raft_console::numbers::{
     as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
@@ -374,10 +374,8 @@ fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> 
 /// The gaps that no failover explains: outages, and gaps that lasted until the end of the run.
 fn unexplained(gaps: &[GapSummary], service: Option<Service>) -> Vec<&GapSummary> {
     let min = service.map_or(Duration::ZERO, |service| service.outage_min);
-    let same = |gap: &GapSummary| {
-        gap.leader_after == gap.leader_before && gap.term_after == gap.term_before
-    };
-    let wanted = |gap: &&GapSummary| gap.leader_after == 0 || same(gap) && min <= gap.length;
+    let wanted =
+        |gap: &&GapSummary| gap.leader_after == 0 || !gap.is_failover() && min <= gap.length;
     gaps.iter().filter(wanted).collect()
 }
 

@@ -1,7 +1,9 @@
 //! A run of the benchmark, from its preparation to its summary.
 
-pub(crate) mod live_report;
+mod live_report;
 pub(crate) mod progress;
+pub(crate) mod stop;
+mod summarise;
 
 use std::convert::Infallible;
 use std::io;
@@ -9,6 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use chaos_run::load_report::{Cluster, Verification};
 use futures_util::stream::{self, StreamExt as _};
 use hdrhistogram::Histogram;
 use tokio::task::JoinSet;
@@ -16,23 +19,24 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use self::progress::Progress;
+use self::stop::StopHandle;
 use crate::check::history::{CallSpan, HistoryRecord, Journal};
 use crate::check::verify;
 use crate::check::verify::Doubt;
 use crate::check::worker::{Task, Worker};
-use crate::load::operation::{Kind, OpResult};
+use crate::load::operation::{Kind, OpError, OpResult};
 use crate::load::queue::{Due, Queue, Taken};
 use crate::load::workload::{Sharing, Workload};
 use crate::measure::failover::{FaultEvent, FaultLog};
 use crate::measure::outages::LeaderTerm;
-use crate::measure::recorder::{Frame, OpError, Recorder, Success};
+use crate::measure::recorder::{Frame, Recorder, Success};
 use crate::measure::stall;
-use crate::report::summary::{Cluster, Summary, Verification};
+use crate::report::summary::Summary;
 use crate::target::calibration::calibrate;
 use crate::target::cpu::Meter;
 use crate::target::etcd::Etcd;
+use crate::target::plan::{GRACE, Plan, System};
 use crate::target::{Answered, Raft, Reads, Target};
-use crate::{GRACE, Plan, StopHandle, System};
 use raft_console::numbers::micros;
 use raft_sdk::{
     Client, ClientCertificate, ClientError, Consistency, Counters, Observer, Options, ReadFrom,
@@ -276,8 +280,8 @@ impl Bench {
     /// acknowledged write that have ended since its last call, as a line of JSON.
     #[doc(hidden)]
     pub fn watch_gaps(&self) -> impl FnMut() -> String + Send + use<> {
-        let (shared, mut told) = (Arc::clone(&self.shared), 0);
-        move || shared.new_gaps(&mut told)
+        let (shared, mut reported) = (Arc::clone(&self.shared), 0);
+        move || shared.new_gaps(&mut reported)
     }
 
     /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns

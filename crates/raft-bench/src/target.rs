@@ -3,19 +3,22 @@
 pub(crate) mod calibration;
 pub(crate) mod cpu;
 pub(crate) mod etcd;
+pub(crate) mod plan;
 
 use std::fmt::Display;
 use std::time::Duration;
 
+use chaos_run::load_report::Cluster;
+use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
 use tokio_util::sync::CancellationToken;
 
 use self::etcd::Etcd;
-use crate::load::operation::{OpResult, Operation};
+use crate::load::operation::{OpError, OpResult, Operation};
 use crate::measure::outages::LeaderTerm;
-use crate::measure::recorder::OpError;
-use crate::report::summary::Cluster;
-use raft_sdk::{Applied, Client, ClientError, Consistency, Counters, Found, ReadFrom, Receipt};
+use raft_sdk::{
+    Applied, Client, ClientError, Consistency, Counters, Found, LeaderInfo, ReadFrom, Receipt,
+};
 
 /// Settings for gets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -60,7 +63,7 @@ impl Target {
         match self {
             Self::Raft(Raft { client, .. }) => {
                 let leader = client.ready(within).await?;
-                Ok(Cluster::look(client, &leader).await)
+                Ok(describe_cluster(client, &leader).await)
             }
             Self::Etcd(etcd) => etcd.ready(within).await,
         }
@@ -203,4 +206,18 @@ fn op_error(error: &ClientError) -> OpError {
 
 fn senseless(why: &dyn Display) -> String {
     format!("invalid answer from the store: {why}")
+}
+
+async fn describe_cluster(client: &Client, leader: &LeaderInfo) -> Cluster {
+    let nodes = client.status_all().await;
+    let reports: Vec<&pb::StatusResponse> =
+        nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
+    Cluster {
+        name: reports.first().map(|report| report.cluster.clone()).unwrap_or_default(),
+        nodes: nodes.len(),
+        up: reports.len(),
+        leader: leader.node,
+        term: leader.term,
+        debug_build: reports.iter().any(|report| report.debug_build),
+    }
 }

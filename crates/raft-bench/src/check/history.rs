@@ -8,11 +8,10 @@ use std::sync::{Mutex, PoisonError};
 use bytes::Bytes;
 use lin_check::{Input, Operation as Entry, Outcome as Ending, Output, Process};
 
+use super::lock;
 use super::worker::Task;
-use crate::load::operation::{OpResult, Operation};
+use crate::load::operation::{OpError, OpResult, Operation};
 use crate::load::workload::Workload;
-use crate::measure::recorder::OpError;
-use crate::report::files::lock;
 use crate::target::Answered;
 
 /// A history file with JSON lines, in the format of `lin-check`.

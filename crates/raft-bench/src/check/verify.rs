@@ -9,8 +9,8 @@
 use std::collections::BTreeMap;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
+use chaos_run::load_report::VerifyResult;
 use futures_util::stream::{self, StreamExt as _};
-use serde::Serialize;
 
 use super::registers::ReadCheck;
 use super::worker::Worker;
@@ -20,9 +20,6 @@ use raft_sdk::{Client, ClientError, Consistency};
 
 /// Number of workers whose writes are read back in parallel.
 const READERS: usize = 8;
-
-/// Maximum number of errors that are described.
-const FINDINGS_MAX: usize = 5;
 
 /// The appends of a worker.
 #[derive(Clone, Debug, Default)]
@@ -41,60 +38,6 @@ pub(crate) enum Doubt {
     Unknown,
 }
 
-/// The results of reading back, and of the checked reads during the run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct VerifyResult {
-    /// Number of acknowledged writes that were checked: all appends, and the last write to each
-    /// key.
-    pub checked: u64,
-    /// Number of acknowledged writes that are missing.
-    pub lost: u64,
-    /// Number of times that a write was applied again.
-    pub applied_twice: u64,
-    /// Number of other errors: failed writes that took effect, damaged or foreign content, and
-    /// acknowledged writes in a wrong order.
-    pub unexpected: u64,
-    /// Number of writes with unknown outcome that took effect.
-    pub unknown_applied: u64,
-    /// Number of reads during the run that were checked.
-    pub reads: u64,
-    /// Number of checked reads that returned old or wrong data.
-    pub wrong_reads: u64,
-    /// Descriptions of the first errors.
-    pub findings: Vec<String>,
-}
-
-impl VerifyResult {
-    /// Whether no errors were found.
-    pub fn is_clean(&self) -> bool {
-        self.lost + self.applied_twice + self.unexpected + self.wrong_reads == 0
-    }
-
-    fn find(&mut self, what: impl FnOnce() -> String) {
-        if self.findings.len() < FINDINGS_MAX {
-            self.findings.push(what());
-        }
-    }
-
-    pub(crate) fn note(&mut self, findings: impl IntoIterator<Item = String>) {
-        self.findings.extend(findings);
-        self.findings.truncate(FINDINGS_MAX);
-    }
-
-    fn add(mut self, other: Self) -> Self {
-        self.checked += other.checked;
-        self.lost += other.lost;
-        self.applied_twice += other.applied_twice;
-        self.unexpected += other.unexpected;
-        self.unknown_applied += other.unknown_applied;
-        self.reads += other.reads;
-        self.wrong_reads += other.wrong_reads;
-        self.note(other.findings);
-        self
-    }
-}
-
 /// Reads back the writes of all workers. Returns an error if the cluster could not be read.
 pub(crate) async fn verify(
     client: &Client,
@@ -106,9 +49,20 @@ pub(crate) async fn verify(
         .buffered(READERS);
     let mut all = VerifyResult::default();
     while let Some(verdict) = verdicts.next().await {
-        all = all.add(verdict?);
+        add(&mut all, verdict?);
     }
     Ok(all)
+}
+
+fn add(sum: &mut VerifyResult, other: VerifyResult) {
+    sum.checked += other.checked;
+    sum.lost += other.lost;
+    sum.applied_twice += other.applied_twice;
+    sum.unexpected += other.unexpected;
+    sum.unknown_applied += other.unknown_applied;
+    sum.reads += other.reads;
+    sum.wrong_reads += other.wrong_reads;
+    sum.note(other.findings);
 }
 
 async fn verify_worker(

@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+use chaos_run::load_report::VerifyResult;
+
 use super::registers::{ReadCheck, Registers};
-use super::verify::{AppendRecord, Doubt, Judge, VerifyResult};
+use super::verify::{AppendRecord, Doubt, Judge};
 use crate::load::operation::{Kind, OpResult, Operation};
 use crate::load::workload::Workload;
 

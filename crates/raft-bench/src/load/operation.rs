@@ -161,6 +161,17 @@ impl FromStr for Mix {
     }
 }
 
+/// The result of an operation that did not succeed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum OpError {
+    /// The cluster examined the operation and refused it.
+    Refused(String),
+    /// The operation did not take effect.
+    Failed(String),
+    /// The operation may have taken effect.
+    Unknown(String),
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

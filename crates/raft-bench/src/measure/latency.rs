@@ -1,59 +1,23 @@
 //! Latencies as percentiles and as histogram bins.
 
+use chaos_run::load_report::Latency;
 use hdrhistogram::Histogram;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-/// Percentiles of latencies in microseconds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Latency {
-    /// Number of values.
-    pub count: u64,
-    /// The median.
-    pub p50: u64,
-    /// The 90th percentile.
-    pub p90: u64,
-    /// The 99th percentile.
-    pub p99: u64,
-    /// The 99.9th percentile.
-    pub p99_9: u64,
-    /// The 99.99th percentile.
-    pub p99_99: u64,
-    /// The largest value.
-    pub max: u64,
-    /// The arithmetic mean.
-    pub mean: u64,
-}
-
-/// A percentile in a report: its name, its value, and the fraction of all values above it.
-pub(crate) type Quantile = (&'static str, u64, f64);
-
-impl Latency {
-    pub(crate) fn of(nanos: &Histogram<u64>) -> Self {
-        if nanos.is_empty() {
-            return Self::default();
-        }
-        let at = |quantile| nanos.value_at_quantile(quantile) / 1000;
-        Self {
-            count: nanos.len(),
-            p50: at(0.5),
-            p90: at(0.9),
-            p99: at(0.99),
-            p99_9: at(0.999),
-            p99_99: at(0.9999),
-            max: nanos.max() / 1000,
-            mean: mean_micros(nanos),
-        }
+pub(crate) fn percentiles(nanos: &Histogram<u64>) -> Latency {
+    if nanos.is_empty() {
+        return Latency::default();
     }
-
-    pub(crate) fn quantiles(&self) -> [Quantile; 5] {
-        [
-            ("p50", self.p50, 0.5),
-            ("p90", self.p90, 0.1),
-            ("p99", self.p99, 0.01),
-            ("p99.9", self.p99_9, 0.001),
-            ("p99.99", self.p99_99, 0.0001),
-        ]
+    let at = |quantile| nanos.value_at_quantile(quantile) / 1000;
+    Latency {
+        count: nanos.len(),
+        p50: at(0.5),
+        p90: at(0.9),
+        p99: at(0.99),
+        p99_9: at(0.999),
+        p99_99: at(0.9999),
+        max: nanos.max() / 1000,
+        mean: mean_micros(nanos),
     }
 }
 

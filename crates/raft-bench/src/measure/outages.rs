@@ -3,7 +3,10 @@
 
 use std::time::Duration;
 
+use chaos_run::load_report::{GapSummary, Service};
+use chaos_run::outage::outage_min_us;
 use hdrhistogram::Histogram;
+use raft_console::numbers::micros;
 use tokio::time::Instant;
 
 /// Maximum number of recorded gaps. The longest gap is always known.
@@ -28,6 +31,18 @@ pub(crate) struct Gap {
     pub(crate) first_new_term: Option<Duration>,
     /// Number of failed attempts in the gap.
     pub(crate) faults: u64,
+}
+
+impl From<Gap> for GapSummary {
+    fn from(gap: Gap) -> Self {
+        let split = |leader_term: Option<LeaderTerm>| {
+            leader_term.map_or((0, 0), |leader_term| (leader_term.leader, leader_term.term))
+        };
+        let (leader_before, term_before) = split(gap.before);
+        let (leader_after, term_after) = split(gap.after);
+        let Gap { at, length, .. } = gap;
+        Self { at, length, leader_before, term_before, leader_after, term_after }
+    }
 }
 
 /// A leader and its term.
@@ -239,8 +254,12 @@ impl OutageTracker {
     /// Minimum length of an outage. It is longer than the usual pauses between the operations of
     /// this load.
     pub(crate) fn outage_min(&self) -> Duration {
-        let usual = Duration::from_nanos(self.between.value_at_quantile(0.5));
-        (usual * OUTAGE_TIMES).max(self.gap_min)
+        self.unusual_from(self.between.value_at_quantile(0.5))
+    }
+
+    /// Minimum length of an unusual time among times with this median.
+    fn unusual_from(&self, median_ns: u64) -> Duration {
+        Duration::from_micros(outage_min_us(median_ns / 1000, micros(self.gap_min)))
     }
 
     /// The gaps that are outages.
@@ -249,17 +268,35 @@ impl OutageTracker {
         self.gaps.iter().filter(move |gap| min <= gap.length)
     }
 
-    /// Whether any operation was sent.
-    pub(crate) fn was_asked(&self) -> bool {
-        self.was_asked
+    /// The availability. `watched` is the duration of the run without the pauses of this program.
+    pub(crate) fn service(&self, watched: Duration) -> Service {
+        let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
+        let total: Duration = lengths.iter().sum();
+        let (mut unasked, mut longest_unasked) = (Duration::ZERO, Duration::ZERO);
+        for length in self.unasked() {
+            unasked += length;
+            longest_unasked = longest_unasked.max(length);
+        }
+        let asked = watched.saturating_sub(unasked);
+        let down = total.as_secs_f64() / asked.as_secs_f64();
+        let known = self.was_asked && !asked.is_zero();
+        Service {
+            available: known.then(|| (1.0 - down).clamp(0.0, 1.0)),
+            outages: lengths.len() as u64,
+            outage_min: self.outage_min(),
+            longest: lengths.into_iter().max().unwrap_or_default(),
+            total,
+            longest_gap: self.longest,
+            unasked,
+            longest_unasked,
+        }
     }
 
     /// The idle times that are longer than the usual pauses of this load. Whether the cluster was
     /// available in them is unknown.
-    pub(crate) fn unasked(&self) -> impl Iterator<Item = Duration> {
-        let usual = Duration::from_nanos(self.idle.value_at_quantile(0.5));
-        let usual = if self.idle.len() >= IDLES_MIN { usual } else { Duration::ZERO };
-        let min = (usual * OUTAGE_TIMES).max(self.gap_min);
+    fn unasked(&self) -> impl Iterator<Item = Duration> {
+        let is_known = self.idle.len() >= IDLES_MIN;
+        let min = self.unusual_from(if is_known { self.idle.value_at_quantile(0.5) } else { 0 });
         self.idles.iter().map(|(_, length)| *length).filter(move |length| min <= *length)
     }
 
@@ -268,10 +305,6 @@ impl OutageTracker {
         self.since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
     }
 }
-
-/// An outage is at least this many times longer than the median time between two successful
-/// operations.
-const OUTAGE_TIMES: u32 = 20;
 
 /// Minimum number of idle times from which the usual pause is calculated.
 const IDLES_MIN: u64 = 4;

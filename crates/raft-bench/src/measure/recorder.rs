@@ -11,26 +11,15 @@ use tokio::time::Instant;
 
 use super::intervals::{Intervals, histogram};
 use super::outages::{LeaderTerm, OutageTracker};
+use super::recent::RecentLoad;
 use super::stall::{StallDetector, machine_slept};
-use crate::load::operation::{Kind, Mix};
-use crate::run::live_report::RecentLoad;
+use crate::load::operation::{Kind, Mix, OpError};
 
 /// Maximum number of different error messages that are kept.
 const MESSAGES_MAX: usize = 3;
 
 /// Time resolution of the availability map.
 pub(crate) const SLOT: Duration = Duration::from_millis(100);
-
-/// The result of an operation that did not succeed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum OpError {
-    /// The cluster examined the operation and refused it.
-    Refused(String),
-    /// The operation did not take effect.
-    Failed(String),
-    /// The operation may have taken effect.
-    Unknown(String),
-}
 
 /// The measurements of a successful operation.
 #[derive(Clone, Copy, Debug)]
@@ -210,10 +199,14 @@ impl Recorder {
         let again = u64::from(attempts.saturating_sub(1));
         self.intervals.row(kind).retries += again;
         self.retries += again;
-        if let Some(recent) = &mut self.recent {
-            recent.done(now, kind, since_wanted, self.writes.lasts(now));
-        }
+        let (gap, failovers) = (self.writes.lasts(now), self.writes.changes.len());
         self.class(kind).done(now, leader_term);
+        if let Some(recent) = &mut self.recent {
+            recent.done(now, kind, since_wanted, gap);
+            if self.writes.changes.len() > failovers {
+                recent.failover(now, gap);
+            }
+        }
         let tally = self.tally(kind);
         tally.ok += 1;
         tally.misses += u64::from(is_miss);

@@ -7,11 +7,9 @@
 
 use std::time::Duration;
 
+use chaos_run::load_report::Stall;
 use nix::time::{ClockId, clock_gettime};
-use serde::Serialize;
 use tokio::time::Instant;
-
-use super::json::Micros;
 
 /// Interval between two readings of the clock.
 pub(crate) const LOOK: Duration = Duration::from_millis(50);
@@ -21,21 +19,6 @@ const STALL_MIN: Duration = Duration::from_millis(250);
 
 /// Maximum number of recorded pauses.
 const STALLS_MAX: usize = 1000;
-
-/// A pause of this program.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Stall {
-    /// Start of the pause, since the start of the run.
-    #[serde(rename = "at_us", with = "Micros")]
-    pub at: Duration,
-    /// Length of the pause.
-    #[serde(rename = "length_us", with = "Micros")]
-    pub length: Duration,
-    /// Whether the machine was suspended. Its monotonic clock, which measures all other times,
-    /// stops then, too.
-    pub asleep: bool,
-}
 
 /// Detects pauses of this program.
 #[derive(Debug)]

@@ -2,8 +2,10 @@
 
 use std::fmt::{self, Write as _};
 
+use chaos_run::load_report::Service;
+
 use super::expect::carries;
-use super::summary::{Service, Summary};
+use super::summary::Summary;
 use super::{VALUES_ABOVE_MIN, outages_in_words};
 use raft_console::numbers::{as_float, grouped, milliseconds, rounded, three_digits};
 

@@ -48,11 +48,11 @@ fn rows(text: &str) -> usize {
 mod tests {
     use std::time::Duration;
 
-    use super::super::super::{Stall, VerifyResult};
+    use chaos_run::load_report::{Stall, Verification, VerifyResult};
+
     use super::super::example::{self, MS};
     use super::*;
     use crate::measure::failover::FaultEvent;
-    use crate::report::summary::Verification;
 
     /// A verified run with a kill in each second, in which nothing went wrong.
     fn chaos() -> Summary {

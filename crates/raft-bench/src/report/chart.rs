@@ -3,9 +3,11 @@
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
-use super::summary::{GapSummary, Service, Slices, Summary};
+use chaos_run::load_report::{GapSummary, Latency, Service};
+
+use super::summary::{Slices, Summary};
 use crate::measure::failover::FaultEvent;
-use crate::measure::latency::{Bin, Latency};
+use crate::measure::latency::Bin;
 use crate::measure::recorder::SLOT;
 use raft_console::numbers::{as_float, grouped, rounded, seconds};
 

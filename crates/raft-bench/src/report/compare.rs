@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 
 use super::summary::Load;
 use super::verdict::show_lost_entries;
-use crate::Plan;
-use crate::measure::latency::Latency;
+use crate::target::plan::Plan;
+use chaos_run::load_report::Latency;
 use raft_console::numbers::{as_float, grouped, rounded, three_digits};
 
 use row::{ComparisonRow, OPERATIONS_MIN, Trend, Unit};

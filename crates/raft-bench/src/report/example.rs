@@ -7,12 +7,13 @@ use super::*;
 use crate::measure::failover::FaultEvent;
 use crate::measure::latency::Bin;
 use crate::target::cpu::{Cpu, NodeCpu};
+use crate::target::plan::System;
 
 pub(in super::super) const MS: fn(u64) -> Duration = Duration::from_millis;
 
 fn load() -> Load {
     Load {
-        system: crate::System::Raft,
+        system: System::Raft,
         mix: "put=80,get=20".into(),
         concurrency: 10,
         pipeline: 1,

@@ -8,9 +8,10 @@ use std::time::Duration;
 use raft_console::units::HumanDuration;
 use serde::Serialize;
 
-use super::summary::{Service, Summary, Verification};
+use chaos_run::load_report::{Latency, Service, Verification};
+
+use super::summary::Summary;
 use crate::load::operation::Kind;
-use crate::measure::latency::Latency;
 use raft_console::numbers::{as_float, grouped, micros, span};
 
 /// Minimum number of values above a percentile. With fewer values the percentile is not reliable.
@@ -345,9 +346,9 @@ fn metric(name: &str) -> Option<Metric> {
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::load_report::{Stall, VerifyResult};
+
     use super::*;
-    use crate::check::verify::VerifyResult;
-    use crate::measure::stall::Stall;
     use crate::report::example;
     use crate::report::example::MS;
 

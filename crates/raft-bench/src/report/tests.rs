@@ -1,6 +1,7 @@
 //! Tests of the whole report.
 
-use super::super::Stall;
+use chaos_run::load_report::Stall;
+
 use super::example::{MS, latency, summary};
 use super::*;
 

@@ -1,8 +1,9 @@
 //! The verdict on a run of the bench, in the order of severity that all programs share.
 
+use chaos_run::load_report::Verification;
 use raft_console::exit::Verdict;
 
-use super::summary::{Summary, Verification};
+use super::summary::Summary;
 
 /// The sign that the cluster does not know the run's session any more. It may have ended the session to make room.
 pub(crate) const SESSION_GONE: &str = "the cluster did not know the session of this run any more";
@@ -45,8 +46,8 @@ pub(crate) fn show_lost_entries(signs: &[String]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::check::verify::VerifyResult as Found;
     use crate::report::example;
+    use chaos_run::load_report::VerifyResult as Found;
 
     /// A run in which nothing went wrong.
     fn fine() -> Summary {

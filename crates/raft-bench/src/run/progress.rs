@@ -3,10 +3,11 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use chaos_run::load_report::GapSummary;
+use chaos_run::progress::GapLine;
 use tokio::time::Instant;
 
 use crate::measure::recorder::SLOT;
-use crate::report::summary::GapSummary;
 use crate::run::RunState;
 use raft_console::numbers::micros;
 
@@ -45,21 +46,20 @@ pub struct Progress {
 }
 
 impl RunState {
-    /// The gaps after the first `told` ones, as a line of JSON. Every gap that began before
-    /// `complete_us` has then been reported.
-    pub(crate) fn new_gaps(&self, told: &mut usize) -> String {
+    /// The gaps after the first `reported` ones, as a line of JSON.
+    pub(crate) fn new_gaps(&self, reported: &mut usize) -> String {
         let (recorder, now) = (self.recorder(), Instant::now());
         let writes = &recorder.writes;
-        let gaps: Vec<GapSummary> = writes.gaps.iter().skip(*told).map(|it| (*it).into()).collect();
-        *told += gaps.len();
-        let line = serde_json::json!({
-            "level": "gaps",
-            "started_mono_us": self.started_mono_us,
-            "complete_us": micros(recorder.elapsed_until(now).saturating_sub(writes.lasts(now))),
-            "outage_min_us": micros(writes.outage_min()),
-            "gaps": gaps,
-        });
-        line.to_string()
+        let gaps: Vec<GapSummary> =
+            writes.gaps.iter().skip(*reported).map(|it| (*it).into()).collect();
+        *reported += gaps.len();
+        let line = GapLine {
+            started_mono_us: self.started_mono_us,
+            complete_us: micros(recorder.elapsed_until(now).saturating_sub(writes.lasts(now))),
+            outage_min_us: micros(writes.outage_min()),
+            gaps,
+        };
+        serde_json::to_string(&line).expect("plain data becomes JSON")
     }
 
     pub(crate) fn progress(&self) -> Progress {

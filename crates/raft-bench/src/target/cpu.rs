@@ -4,10 +4,10 @@ use std::fs;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use chaos_run::load_report::Micros;
 use nix::sys::resource::{UsageWho, getrusage};
 use serde::Serialize;
 
-use crate::measure::json::Micros;
 use crate::measure::outages::LeaderTerm;
 use crate::target::{Raft, Target};
 

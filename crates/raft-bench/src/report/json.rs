@@ -1,34 +1,8 @@
-//! Forms of values in `bench.json` that differ from their types. A test derives the published schema
+//! Fields of `bench.json` that have two names. A test derives the published schema
 //! of this file from the types.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
-
+use chaos_run::load_report::Latency;
 use serde::{Serialize, Serializer};
-
-use super::latency::Latency;
-use raft_console::numbers::micros;
-
-/// A duration in whole microseconds.
-pub(crate) enum Micros {}
-
-impl Micros {
-    pub(crate) fn serialize<S: Serializer>(
-        duration: &Duration,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        serializer.serialize_u64(micros(*duration))
-    }
-}
-
-/// An error message in an object of its own.
-pub(crate) enum ErrorObject {}
-
-impl ErrorObject {
-    pub(crate) fn serialize<S: Serializer>(why: &str, serializer: S) -> Result<S::Ok, S::Error> {
-        BTreeMap::from([("error", why)]).serialize(serializer)
-    }
-}
 
 /// The round-trip times of empty requests.
 #[derive(Serialize)]
@@ -71,47 +45,40 @@ impl Misses {
 
 #[cfg(test)]
 mod tests {
-    use std::borrow::Cow;
+    use std::time::Duration;
 
+    use chaos_run::load_report::LoadReport;
     use raft_console::schema::assert_published;
     use schemars::generate::Contract;
-    use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+    use serde_json::Value;
 
-    use super::*;
-    use crate::Summary;
+    use super::super::example::summary;
+    use super::super::summary::Summary;
+    use chaos_run::load_report::Stall;
 
-    impl JsonSchema for Micros {
-        fn schema_name() -> Cow<'static, str> {
-            "Micros".into()
+    /// Readers accept missing fields, so a field with another name would silently be empty.
+    #[test]
+    fn readers_see_every_field_as_it_was_written() {
+        let mut run = summary();
+        run.stalls = vec![Stall { length: Duration::from_secs(1), ..Stall::default() }];
+        (run.schedule_lag_us, run.history_error) = (Some(run.latency_us), Some("full".into()));
+        let written = serde_json::to_value(&run).unwrap();
+        let read = LoadReport::parse(&written.to_string()).unwrap();
+        let Value::Object(fields) = serde_json::to_value(&read).unwrap() else { unreachable!() };
+        for (name, value) in fields {
+            assert_eq!(written.get(&name), Some(&value), "{name}");
         }
-
-        fn inline_schema() -> bool {
-            true
-        }
-
-        fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-            u64::json_schema(generator)
-        }
-    }
-
-    impl JsonSchema for ErrorObject {
-        fn schema_name() -> Cow<'static, str> {
-            "ErrorObject".into()
-        }
-
-        fn json_schema(_: &mut SchemaGenerator) -> Schema {
-            json_schema!({
-                "type": "object",
-                "properties": { "error": { "type": "string" } },
-                "required": ["error"],
-            })
-        }
+        assert_eq!((&read.cluster, &read.stalls), (&run.cluster, &run.stalls));
+        assert_eq!((&read.gaps, &read.read_gaps), (&run.gaps, &run.read_gaps));
+        assert_eq!(Some(&read.load), written["load"].as_object());
+        assert_eq!(read.answered(run.ops[0].op), run.ops[0].ok);
+        assert_eq!(read.ops[0].latency_us, run.ops[0].latency_us);
     }
 
     /// Programs may know either name.
     #[test]
     fn renamed_fields_have_both_names() {
-        let json = serde_json::to_value(crate::report::example::summary()).unwrap();
+        let json = serde_json::to_value(summary()).unwrap();
         assert!(json["rtt_us"]["p50"].is_u64());
         assert_eq!(json["rtt_us"], json["empty_trip_us"]);
         let op = &json["ops"][0];
@@ -119,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn the_published_schema_is_that_of_the_summary() {
+    fn schema_of_the_summary_is_published() {
         assert_published::<Summary>("bench.schema.json", Contract::Serialize);
     }
 }

@@ -1,0 +1,138 @@
+//! `bench.json`, the report of a bench.
+//!
+//! The load generator writes the file from its `Summary`, which consists of the same parts as
+//! [`LoadReport`]. One of its tests compares both field by field.
+
+mod json;
+mod parts;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use raft_console::numbers::micros;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+pub use self::json::Micros;
+pub use self::parts::{
+    Cluster, GapSummary, Latency, Quantile, Service, Stall, Verification, VerifyResult,
+};
+use crate::outage::Window;
+
+/// The name of the format.
+pub const SCHEMA: &str = "raft-bench/1";
+
+/// If half of the operations were sent this much too late, the clients could not keep their rate.
+/// Shorter delays also follow from outages.
+pub const LAG_US_MIN: u64 = 100_000;
+
+/// The report of a bench, as all readers see it. `docs/bench.schema.json` describes the fields, and
+/// older versions lack some of them. `results.json` contains the report without its long lists.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[expect(missing_docs, reason = "the published schema describes the fields")]
+pub struct LoadReport {
+    #[serde(skip_serializing)]
+    pub schema: String,
+    #[serde(skip_serializing)]
+    pub load: Map<String, Value>,
+    #[serde(skip_serializing)]
+    pub cluster: Cluster,
+    pub client_debug_build: bool,
+    pub interrupted: bool,
+    pub gave_up: bool,
+    pub ok: u64,
+    pub failed: u64,
+    pub unknown: u64,
+    pub dropped: u64,
+    pub retries: u64,
+    pub started_mono_us: u64,
+    pub ops_per_s: f64,
+    pub latency_us: Latency,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schedule_lag_us: Option<Latency>,
+    #[serde(skip_serializing)]
+    pub ops: Vec<OpReport>,
+    pub writes: Option<Service>,
+    pub reads: Option<Service>,
+    pub longest_gap_us: u64,
+    pub gap_min_us: u64,
+    #[serde(skip_serializing)]
+    pub gaps: Vec<GapSummary>,
+    pub gaps_left_out: u64,
+    #[serde(skip_serializing)]
+    pub read_gaps: Vec<GapSummary>,
+    #[serde(skip_serializing)]
+    pub stalls: Vec<Stall>,
+    pub errors: BTreeMap<String, u64>,
+    pub forgotten: Vec<String>,
+    pub verify: Option<Verification>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub history_error: Option<String>,
+}
+
+/// The results of a kind of operation.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct OpReport {
+    /// The name of the kind.
+    pub op: String,
+    /// The number of successful operations.
+    pub ok: u64,
+    /// Their latencies.
+    pub latency_us: Latency,
+}
+
+impl LoadReport {
+    /// Parses a whole `bench.json`. The error is a sentence.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let report: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        if report.schema == SCHEMA {
+            Ok(report)
+        } else {
+            Err(format!("its schema is `{}`, not `{SCHEMA}`", report.schema))
+        }
+    }
+
+    /// The number of answered operations of this kind.
+    pub fn answered(&self, kind: &str) -> u64 {
+        self.ops.iter().filter(|it| it.op == kind).map(|it| it.ok).sum()
+    }
+
+    /// The median wait before an operation was sent, if the clients could not keep their rate.
+    pub fn notable_lag_us(&self) -> Option<u64> {
+        self.schedule_lag_us.map(|lag| lag.p50).filter(|lag_us| *lag_us >= LAG_US_MIN)
+    }
+
+    /// The number of acknowledged writes that are missing. `None` if the writes were not read back.
+    pub fn writes_lost(&self) -> Option<u64> {
+        match self.verify.as_ref()? {
+            Verification::Done(found) => Some(found.lost),
+            Verification::Undone(_) => None,
+        }
+    }
+
+    /// An interval of the run, on the monotonic clock.
+    pub fn window(&self, at: Duration, length: Duration) -> Window {
+        let from_us = self.started_mono_us.saturating_add(micros(at));
+        Window { from_us, to_us: from_us.saturating_add(micros(length)) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A missing count must not look like a check that found nothing.
+    #[test]
+    fn report_needs_its_schema_and_the_counts_of_a_check() {
+        let lost = |verify: &str| {
+            let text = format!(r#"{{"schema":"{SCHEMA}","new":1,"verify":{verify}}}"#);
+            LoadReport::parse(&text).map(|report| report.writes_lost())
+        };
+        assert_eq!(lost(r#"{"checked":9,"lost":2,"applied_twice":0,"unexpected":0}"#), Ok(Some(2)));
+        assert_eq!(lost(r#"{"error":"no leader"}"#), Ok(None));
+        assert!(lost(r#"{"checked":9}"#).is_err());
+        assert!(LoadReport::parse("{}").is_err());
+    }
+}

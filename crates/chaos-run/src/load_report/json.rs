@@ -1,0 +1,42 @@
+//! Forms of values in `bench.json` that differ from their types.
+
+use std::time::Duration;
+
+use raft_console::numbers::micros;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// A duration in whole microseconds.
+#[cfg_attr(
+    feature = "schema",
+    derive(schemars::JsonSchema),
+    schemars(inline, with = "u64", description = "")
+)]
+pub struct Micros;
+
+impl Micros {
+    /// Writes a duration.
+    pub fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u64(micros(*duration))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(reader: D) -> Result<Duration, D::Error> {
+        u64::deserialize(reader).map(Duration::from_micros)
+    }
+}
+
+/// An error message in an object of its own.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(description = ""))]
+pub(super) struct ErrorObject {
+    error: String,
+}
+
+impl ErrorObject {
+    pub(super) fn serialize<S: Serializer>(why: &str, serializer: S) -> Result<S::Ok, S::Error> {
+        Serialize::serialize(&Self { error: why.to_owned() }, serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(reader: D) -> Result<String, D::Error> {
+        <Self as Deserialize>::deserialize(reader).map(|object| object.error)
+    }
+}

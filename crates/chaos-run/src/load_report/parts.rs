@@ -1,0 +1,214 @@
+//! The parts of `bench.json` that the library of the load generator also offers.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::json::{ErrorObject, Micros};
+
+/// Maximum number of errors that are described.
+const FINDINGS_MAX: usize = 5;
+
+/// The cluster as it was before the run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Cluster {
+    /// The cluster's name.
+    pub name: String,
+    /// Number of known nodes.
+    pub nodes: usize,
+    /// Number of nodes that answered.
+    pub up: usize,
+    /// The leader's id.
+    pub leader: u64,
+    /// The leader's term.
+    pub term: u64,
+    /// Whether any node is a debug build.
+    pub debug_build: bool,
+}
+
+/// Percentiles of latencies in microseconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Latency {
+    /// Number of values.
+    pub count: u64,
+    /// The median.
+    pub p50: u64,
+    /// The 90th percentile.
+    pub p90: u64,
+    /// The 99th percentile.
+    pub p99: u64,
+    /// The 99.9th percentile.
+    pub p99_9: u64,
+    /// The 99.99th percentile.
+    pub p99_99: u64,
+    /// The largest value.
+    pub max: u64,
+    /// The arithmetic mean.
+    pub mean: u64,
+}
+
+/// A percentile in a report: its name, its value, and the fraction of all values above it.
+pub type Quantile = (&'static str, u64, f64);
+
+impl Latency {
+    /// Internal. The percentiles in ascending order.
+    #[doc(hidden)]
+    pub fn quantiles(&self) -> [Quantile; 5] {
+        [
+            ("p50", self.p50, 0.5),
+            ("p90", self.p90, 0.1),
+            ("p99", self.p99, 0.01),
+            ("p99.9", self.p99_9, 0.001),
+            ("p99.99", self.p99_99, 0.0001),
+        ]
+    }
+}
+
+/// Availability of the cluster for writes or for reads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Service {
+    /// Fraction of the time without outages. Times in which no operation was sent do not count.
+    /// `None` if no operation was sent.
+    #[cfg_attr(feature = "schema", schemars(range(min = 0, max = 1)))]
+    pub available: Option<f64>,
+    /// Number of outages. In an outage, operations were pending and none succeeded for longer than
+    /// is usual for this load.
+    pub outages: u64,
+    /// Minimum length of an outage.
+    #[serde(rename = "outage_min_us", with = "Micros")]
+    pub outage_min: Duration,
+    /// Length of the longest outage, or zero.
+    #[serde(rename = "longest_us", with = "Micros")]
+    pub longest: Duration,
+    /// Total length of all outages.
+    #[serde(rename = "total_us", with = "Micros")]
+    pub total: Duration,
+    /// The longest time in which operations were pending and none succeeded, even if it was no
+    /// outage.
+    #[serde(rename = "longest_gap_us", with = "Micros")]
+    pub longest_gap: Duration,
+    /// Total time in which no operation was sent, except the usual pauses of the load. Whether the
+    /// cluster was available then is unknown.
+    #[serde(rename = "unasked_us", with = "Micros")]
+    pub unasked: Duration,
+    /// The longest time in which no operation was sent.
+    #[serde(rename = "longest_unasked_us", with = "Micros")]
+    pub longest_unasked: Duration,
+}
+
+/// A time in which operations were pending and none succeeded.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct GapSummary {
+    /// Start of the gap, since the start of the run.
+    #[serde(rename = "at_us", with = "Micros")]
+    pub at: Duration,
+    /// Length of the gap.
+    #[serde(rename = "length_us", with = "Micros")]
+    pub length: Duration,
+    /// The leader before the gap, or 0 if unknown.
+    pub leader_before: u64,
+    /// Term of this leader.
+    pub term_before: u64,
+    /// The leader that served the operation at the end of the gap, or 0 if the run ended first.
+    pub leader_after: u64,
+    /// Term of this leader.
+    pub term_after: u64,
+}
+
+impl GapSummary {
+    /// Internal. Whether the gap ended with another leader or term.
+    #[doc(hidden)]
+    pub fn is_failover(&self) -> bool {
+        self.leader_after != 0
+            && (self.leader_after, self.term_after) != (self.leader_before, self.term_before)
+    }
+}
+
+/// A pause of this program.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
+#[serde(default)]
+pub struct Stall {
+    /// Start of the pause, since the start of the run.
+    #[serde(rename = "at_us", with = "Micros")]
+    pub at: Duration,
+    /// Length of the pause.
+    #[serde(rename = "length_us", with = "Micros")]
+    pub length: Duration,
+    /// Whether the machine was suspended. Its monotonic clock, which measures all other times,
+    /// stops then, too.
+    pub asleep: bool,
+}
+
+/// The result of reading back.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(untagged)]
+pub enum Verification {
+    /// The writes were read back.
+    Done(VerifyResult),
+    /// The writes could not be read back. Contains the reason.
+    Undone(#[serde(with = "ErrorObject")] String),
+}
+
+/// The results of reading back, and of the checked reads during the run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct VerifyResult {
+    /// Number of acknowledged writes that were checked: all appends, and the last write to each
+    /// key.
+    pub checked: u64,
+    /// Number of acknowledged writes that are missing.
+    pub lost: u64,
+    /// Number of times that a write was applied again.
+    pub applied_twice: u64,
+    /// Number of other errors: failed writes that took effect, damaged or foreign content, and
+    /// acknowledged writes in a wrong order.
+    pub unexpected: u64,
+    /// Number of writes with unknown outcome that took effect.
+    #[serde(default)]
+    #[cfg_attr(feature = "schema", schemars(!default))]
+    pub unknown_applied: u64,
+    /// Number of reads during the run that were checked.
+    #[serde(default)]
+    #[cfg_attr(feature = "schema", schemars(!default))]
+    pub reads: u64,
+    /// Number of checked reads that returned old or wrong data.
+    #[serde(default)]
+    #[cfg_attr(feature = "schema", schemars(!default))]
+    pub wrong_reads: u64,
+    /// Descriptions of the first errors.
+    #[serde(default)]
+    #[cfg_attr(feature = "schema", schemars(!default))]
+    pub findings: Vec<String>,
+}
+
+impl VerifyResult {
+    /// Whether no errors were found.
+    pub fn is_clean(&self) -> bool {
+        self.lost + self.applied_twice + self.unexpected + self.wrong_reads == 0
+    }
+
+    /// Internal. Describes an error, if it is among the first.
+    #[doc(hidden)]
+    pub fn find(&mut self, what: impl FnOnce() -> String) {
+        if self.findings.len() < FINDINGS_MAX {
+            self.findings.push(what());
+        }
+    }
+
+    /// Internal. Adds descriptions of errors, and keeps the first.
+    #[doc(hidden)]
+    pub fn note(&mut self, findings: impl IntoIterator<Item = String>) {
+        self.findings.extend(findings);
+        self.findings.truncate(FINDINGS_MAX);
+    }
+}

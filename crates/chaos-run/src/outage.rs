@@ -1,0 +1,219 @@
+//! The rule that decides what a fault cost. `docs/bench.md` explains it to users.
+//!
+//! A *pause* is a time in which writes were pending and none was acknowledged. It is an *outage* if it
+//! is unusually long for its load. A *failover* is a pause that ends with another leader or term.
+
+mod live;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::live::{LivePauses, WriteEffect};
+use crate::load_report::{GapSummary, LoadReport};
+use raft_console::numbers::micros;
+
+/// A pause can be the direct effect of a fault only if it begins within this time after the fault.
+pub const EFFECT_MAX_US: u64 = 300_000;
+
+/// The clients of a scenario do not report shorter pauses. This value stands for them.
+pub const SHORT_PAUSE_US: u64 = 2000;
+
+/// The minimum length of an outage for a load with this median interval between two writes. No outage
+/// is shorter than `floor_us`.
+pub fn outage_min_us(median_us: u64, floor_us: u64) -> u64 {
+    median_us.saturating_mul(20).max(floor_us)
+}
+
+/// An interval on the monotonic clock, in microseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Window {
+    /// The start.
+    pub from_us: u64,
+    /// The end.
+    pub to_us: u64,
+}
+
+impl Window {
+    /// The interval of this length that ends at `to_us`.
+    pub fn ending_at(to_us: u64, length_us: u64) -> Self {
+        Self { from_us: to_us.saturating_sub(length_us), to_us }
+    }
+
+    /// The length.
+    pub fn length_us(self) -> u64 {
+        self.to_us.saturating_sub(self.from_us)
+    }
+
+    /// Whether this pause can be the direct effect of a fault at this time.
+    pub fn is_effect_of(self, fault_us: u64) -> bool {
+        fault_us < self.to_us && self.from_us <= fault_us.saturating_add(EFFECT_MAX_US)
+    }
+
+    /// Whether this pause began together with a fault at this time, or later. The last write before a
+    /// fault is acknowledged a moment earlier, so the pause begins a little before the fault.
+    fn begins_with(self, fault_us: u64) -> bool {
+        let moment = SHORT_PAUSE_US.max(self.length_us() / 8);
+        fault_us < self.to_us && fault_us <= self.from_us + moment
+    }
+
+    fn overlaps(self, other: Self) -> bool {
+        self.from_us < other.to_us && other.from_us < self.to_us
+    }
+}
+
+/// A fault, as far as the rule needs to know it.
+#[derive(Clone, Copy, Debug)]
+pub struct FaultSpan {
+    /// The start, on the monotonic clock.
+    pub at_us: u64,
+    /// The end. `None` if the fault has not ended.
+    pub until_us: Option<u64>,
+    /// Whether the fault took down the leader.
+    pub hit_leader: bool,
+    /// Whether the fault took effect. Otherwise it takes no outage away from another fault.
+    pub took_effect: bool,
+}
+
+/// The pauses that belong to a fault. A fault counts as over when the next fault begins.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FaultCost {
+    /// The outage that began with the fault. Every view shows it as the cost of the fault.
+    pub first: Option<Window>,
+    /// The longest outage during the fault.
+    pub outage: Option<Window>,
+    /// The place of an earlier fault in the list, if it has the same `outage`.
+    pub same_outage_as: Option<usize>,
+    /// The longest pause during the fault, even if it is no outage.
+    pub pause: Option<Window>,
+    /// The longest other pause from the end of the fault to the next fault, if it is an outage.
+    pub later_outage: Option<Window>,
+    /// The length of that pause, even if it is no outage. `None` if the next fault began at once.
+    pub later_pause_us: Option<u64>,
+}
+
+/// The pauses of one load.
+#[derive(Clone, Debug, Default)]
+pub struct Pauses {
+    all: Vec<Window>,
+    /// Those of `all` that ended with another leader or term.
+    failovers: BTreeSet<Window>,
+    /// Shorter pauses are usual for the load.
+    outage_min_us: u64,
+}
+
+impl Pauses {
+    /// The pauses of the writes in the report of a bench.
+    pub fn of(load: &LoadReport) -> Self {
+        let outage_min_us = load.writes.map_or(0, |writes| micros(writes.outage_min));
+        let window = |gap: &GapSummary| load.window(gap.at, gap.length);
+        Self {
+            all: load.gaps.iter().map(window).collect(),
+            failovers: load.gaps.iter().filter(|gap| gap.is_failover()).map(window).collect(),
+            outage_min_us,
+        }
+    }
+
+    /// Attributes the pauses to faults, which must be in the order in which they began. A whole pause
+    /// counts even if it overlaps a fault only in part, because an effect may outlast its fault.
+    pub fn attribute(&self, faults: &[FaultSpan]) -> Vec<FaultCost> {
+        let Some(first) = faults.first() else { return Vec::new() };
+        let outage_min_us = self.outage_min_us.max(recurring_us(&self.all, first.at_us));
+        let mut costs = Vec::with_capacity(faults.len());
+        for _ in faults {
+            costs.push(self.next_cost(faults, &costs, outage_min_us));
+        }
+        costs
+    }
+
+    /// The cost of the first fault that has no cost in `earlier` yet.
+    fn next_cost(&self, faults: &[FaultSpan], earlier: &[FaultCost], min_us: u64) -> FaultCost {
+        let fault = faults[earlier.len()];
+        let later = faults[earlier.len()..].iter().filter(|other| fault.at_us < other.at_us);
+        let next_us = later.clone().next().map_or(u64::MAX, |other| other.at_us);
+        let until_us = fault.until_us.unwrap_or(u64::MAX).min(next_us);
+        let during = Window { from_us: fault.at_us, to_us: until_us };
+        let is_own = |pause: &Window| {
+            pause.overlaps(during)
+                && !later.clone().any(|other| other.took_effect && pause.begins_with(other.at_us))
+        };
+        let own: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
+        let earlier = earlier.iter().enumerate().filter(|(place, _)| faults[*place].took_effect);
+        let shared = |pause| earlier.clone().find(|(_, cost)| cost.outage == Some(pause));
+        let is_outage = |pause: &Window| min_us <= pause.length_us() || shared(*pause).is_some();
+
+        // A failover counts however short it is. If the source of the pauses names none, the longest
+        // pause after the loss of a leader stands for it.
+        let effects = own.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
+        let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
+            .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))));
+        let outage = longest(own.iter().copied().filter(is_outage).chain(first));
+        let pause = longest(own.iter().copied());
+
+        let is_new = |other: &Window| {
+            let other = Some(*other);
+            ![first, outage, pause].contains(&other)
+                && !earlier.clone().any(|(_, cost)| [cost.outage, cost.pause].contains(&other))
+        };
+        // A pause that outlasts the start of the next fault belongs to that fault.
+        let after =
+            self.all.iter().copied().filter(|it| until_us < it.to_us && it.to_us <= next_us);
+        let after = longest(after.filter(is_new));
+        FaultCost {
+            first,
+            outage,
+            same_outage_as: outage.and_then(shared).map(|(place, _)| place),
+            pause,
+            later_outage: after.filter(|pause| min_us <= pause.length_us()),
+            later_pause_us: (until_us < next_us)
+                .then(|| after.map_or(SHORT_PAUSE_US, Window::length_us)),
+        }
+    }
+}
+
+/// Pauses below this length are usual, because similar ones recurred before the first fault. A virtual
+/// machine with a CPU quota stands still several times a second.
+fn recurring_us(pauses: &[Window], first_fault_us: u64) -> u64 {
+    let before = pauses.iter().filter(|pause| pause.to_us <= first_fault_us);
+    let mut lengths: Vec<u64> = before.map(|pause| pause.length_us()).collect();
+    lengths.sort_unstable();
+    lengths.iter().rev().nth(2).map_or(0, |third_longest| third_longest.saturating_mul(2))
+}
+
+fn longest(pauses: impl Iterator<Item = Window>) -> Option<Window> {
+    pauses.max_by_key(|pause| pause.length_us())
+}
+
+/// The distribution of many durations.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Spread {
+    /// The number of values.
+    pub count: usize,
+    /// The smallest value.
+    pub min_us: u64,
+    /// The median. If two values are in the middle, it is the higher value.
+    pub median_us: u64,
+    /// The smallest value that is not below 90 % of all values.
+    pub p90_us: u64,
+    /// The largest value.
+    pub max_us: u64,
+}
+
+impl Spread {
+    /// Computes the distribution. `None` if there are no values.
+    pub fn of(values: impl IntoIterator<Item = u64>) -> Option<Self> {
+        let mut sorted: Vec<u64> = values.into_iter().collect();
+        sorted.sort_unstable();
+        let count = sorted.len();
+        Some(Self {
+            count,
+            min_us: *sorted.first()?,
+            median_us: sorted[count / 2],
+            p90_us: sorted[(count * 9).div_ceil(10) - 1],
+            max_us: sorted[count - 1],
+        })
+    }
+}

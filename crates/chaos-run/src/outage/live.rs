@@ -1,0 +1,136 @@
+//! Applies the rule to a load that still runs, and describes the result.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::fmt;
+
+use raft_console::numbers::Shown;
+
+use super::{EFFECT_MAX_US, FaultSpan, Pauses, Window, outage_min_us, recurring_us};
+use crate::progress::BenchProgress;
+
+/// Pauses are kept for this time after their end, and up to this number.
+const KEPT_US: u64 = 5_000_000;
+const KEPT_MAX: usize = 4096;
+/// The default of `bench --outages-from`. It applies to a source that names no minimum.
+const FLOOR_US: u64 = 100_000;
+
+/// The effect of a fault on the writes. It is displayed as a part of a sentence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WriteEffect {
+    /// No load was measured.
+    Unknown,
+    /// The measurement is not complete yet.
+    Pending,
+    /// There was no outage.
+    None,
+    /// There was an outage of this many microseconds.
+    Stopped(u64),
+    /// The outage has lasted so long, and goes on.
+    StillStopped(u64),
+    /// The outage had lasted so long when the measurement ended.
+    StoppedAtEnd(u64),
+}
+
+impl WriteEffect {
+    /// The effect of a fault with this outage.
+    pub fn of(outage_us: Option<u64>) -> Self {
+        outage_us.map_or(Self::None, Self::Stopped)
+    }
+
+    /// Whether the effect will not change any more.
+    pub fn is_final(self) -> bool {
+        !matches!(self, Self::Pending | Self::StillStopped(_))
+    }
+
+    /// The length of the outage so far.
+    pub fn outage_us(self) -> Option<u64> {
+        match self {
+            Self::Stopped(us) | Self::StillStopped(us) | Self::StoppedAtEnd(us) => Some(us),
+            Self::Unknown | Self::Pending | Self::None => None,
+        }
+    }
+}
+
+impl fmt::Display for WriteEffect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::Unknown => f.write_str("no load ran, so the cost is unknown"),
+            Self::Pending => f.write_str("the cost is not known yet"),
+            Self::None => f.write_str("writes had no outage"),
+            Self::Stopped(us) => write!(f, "writes stopped for {}", Shown(us)),
+            Self::StillStopped(us) => {
+                write!(f, "writes have been stopped for {}", Shown(us).rounded())
+            }
+            Self::StoppedAtEnd(us) => write!(f, "writes stopped for {} or longer", Shown(us)),
+        }
+    }
+}
+
+/// The recent pauses of a load that still runs.
+#[derive(Debug, Default)]
+pub struct LivePauses {
+    ended: VecDeque<Window>,
+    failovers: BTreeSet<Window>,
+    latest: BenchProgress,
+    /// The minimum length of an outage according to the pauses before the first fault.
+    usual_us: Option<u64>,
+}
+
+impl LivePauses {
+    /// Adds the progress of the load.
+    pub fn record(&mut self, progress: &BenchProgress) {
+        let longest = Window::ending_at(progress.gap_end_us, progress.gap_us);
+        self.ended.extend(Some(longest).filter(|it| it.length_us() > 0));
+        self.ended.extend(progress.failover.filter(|it| *it != longest));
+        self.failovers.extend(progress.failover);
+        let kept_from_us = progress.mono_us.saturating_sub(KEPT_US);
+        while let Some(&oldest) = self.ended.front()
+            && (oldest.to_us < kept_from_us || self.ended.len() > KEPT_MAX)
+        {
+            self.ended.pop_front();
+            self.failovers.remove(&oldest);
+        }
+        self.latest = *progress;
+    }
+
+    /// The latest progress.
+    pub fn latest(&self) -> &BenchProgress {
+        &self.latest
+    }
+
+    /// The effect of a fault so far. `has_ended` tells whether the load has ended. The first fault that
+    /// this is called for decides which pauses are usual.
+    pub fn effect(&mut self, fault: FaultSpan, has_ended: bool) -> WriteEffect {
+        let usual_us = self.usual_us.unwrap_or_else(|| self.usual_before(fault.at_us));
+        self.usual_us = Some(usual_us);
+        let current = Window::ending_at(self.latest.mono_us, self.latest.waiting_us);
+        let all = self.ended.iter().copied().chain(Some(current).filter(|it| it.length_us() > 0));
+        let pauses = Pauses {
+            all: all.filter(|pause| fault.at_us < pause.to_us).collect(),
+            failovers: self.failovers.clone(),
+            outage_min_us: usual_us.max(self.latest.outage_min_us.unwrap_or(0)),
+        };
+        // Every pause that can be an effect of the fault has ended.
+        let is_complete = current.from_us > fault.at_us + EFFECT_MAX_US;
+        match pauses.attribute(&[fault])[0].first {
+            Some(it) if it == current && has_ended => WriteEffect::StoppedAtEnd(it.length_us()),
+            Some(it) if it == current => WriteEffect::StillStopped(it.length_us()),
+            Some(it) if is_complete || has_ended || self.failovers.contains(&it) => {
+                WriteEffect::Stopped(it.length_us())
+            }
+            None if is_complete => WriteEffect::None,
+            None if has_ended => WriteEffect::Unknown,
+            _ => WriteEffect::Pending,
+        }
+    }
+
+    fn usual_before(&self, fault_us: u64) -> u64 {
+        let mut before: Vec<Window> =
+            self.ended.iter().copied().filter(|pause| pause.to_us <= fault_us).collect();
+        before.sort_unstable_by_key(|pause| pause.length_us());
+        let median_us = before.get(before.len() / 2).map_or(0, |pause| pause.length_us());
+        let names_minimum = self.latest.outage_min_us.is_some();
+        let estimate_us = if names_minimum { 0 } else { outage_min_us(median_us, FLOOR_US) };
+        estimate_us.max(recurring_us(&before, fault_us))
+    }
+}

@@ -1,0 +1,62 @@
+//! The lines of JSON in which a bench reports to `chaos-ctl` while it runs.
+
+use serde::{Deserialize, Serialize};
+
+use crate::load_report::GapSummary;
+use crate::outage::Window;
+
+/// The name of the socket for [`BenchProgress`], in the directory of the event log.
+pub const SOCKET: &str = "load.sock";
+
+/// The variable with the path of the event log, for a bench that has no cluster file.
+pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
+
+/// A bench with this variable writes each [`GapLine`] to its standard error.
+pub const GAPS_VARIABLE: &str = "RAFT_BENCH_LIVE_GAPS";
+
+/// The results of a bench in a short interval. Times are on the monotonic clock.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BenchProgress {
+    /// The end of the interval.
+    pub mono_us: u64,
+    /// The length of the interval.
+    pub length_us: u64,
+    /// Acknowledged writes.
+    pub writes: u64,
+    /// Answered reads.
+    pub reads: u64,
+    /// Operations that did not take effect.
+    pub failed: u64,
+    /// Writes with unknown outcome.
+    pub unknown: u64,
+    /// The median latency. `None` if no operation succeeded.
+    pub p50_us: Option<u64>,
+    /// The 99th percentile of the latency.
+    pub p99_us: Option<u64>,
+    /// The highest latency.
+    pub max_us: Option<u64>,
+    /// The longest pause of the writes that ended in this interval, or 0.
+    pub gap_us: u64,
+    /// The end of this pause.
+    pub gap_end_us: u64,
+    /// How long writes have been pending since the last acknowledged write.
+    pub waiting_us: u64,
+    /// The longest failover that ended in this interval.
+    pub failover: Option<Window>,
+    /// The minimum length of an outage for this load. Older versions do not send it.
+    pub outage_min_us: Option<u64>,
+}
+
+/// All pauses of the writes since the previous line. Times count from the start of the load.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "level", rename = "gaps")]
+pub struct GapLine {
+    /// The start of the load, on the monotonic clock.
+    pub started_mono_us: u64,
+    /// Every pause that began before this time has been reported.
+    pub complete_us: u64,
+    /// The minimum length of an outage for this load.
+    pub outage_min_us: u64,
+    /// The pauses.
+    pub gaps: Vec<GapSummary>,
+}

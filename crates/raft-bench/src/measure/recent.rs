@@ -1,0 +1,126 @@
+//! The results that the runner of the cluster has not received yet.
+
+use std::time::Duration;
+
+use chaos_run::outage::Window;
+use chaos_run::progress::BenchProgress;
+use hdrhistogram::Histogram;
+use raft_console::numbers::micros;
+use tokio::time::Instant;
+
+use super::intervals::LATENCY_MAX;
+use super::outages::OutageTracker;
+use crate::load::operation::Kind;
+
+/// The results since the last line.
+#[derive(Debug)]
+pub(crate) struct RecentLoad {
+    since: Instant,
+    writes: u64,
+    reads: u64,
+    failed: u64,
+    unknown: u64,
+    /// Latencies in nanoseconds.
+    latencies: Histogram<u64>,
+    /// Longest time in which writes were pending and none was acknowledged, and its end.
+    longest_gap: Option<(Duration, Instant)>,
+    /// The longest such time that ended with another leader or term.
+    failover: Option<(Duration, Instant)>,
+}
+
+impl RecentLoad {
+    pub(crate) fn new(since: Instant) -> Self {
+        let latencies = Histogram::new_with_max(LATENCY_MAX, 2);
+        Self {
+            since,
+            writes: 0,
+            reads: 0,
+            failed: 0,
+            unknown: 0,
+            latencies: latencies.expect("bounds and digits are allowed"),
+            longest_gap: None,
+            failover: None,
+        }
+    }
+
+    /// Records a successful operation. `gap` is the time without an acknowledged write until now.
+    pub(crate) fn done(&mut self, now: Instant, kind: Kind, latency_ns: u64, gap: Duration) {
+        self.latencies.saturating_record(latency_ns);
+        if kind.is_read() {
+            self.reads += 1;
+            return;
+        }
+        self.writes += 1;
+        self.longest_gap = self.longest_gap.max(Some((gap, now)));
+    }
+
+    /// Records that a time without an acknowledged write has ended with another leader or term.
+    pub(crate) fn failover(&mut self, now: Instant, gap: Duration) {
+        self.failover = self.failover.max(Some((gap, now)));
+    }
+
+    /// Records an operation that did not succeed.
+    pub(crate) fn missed(&mut self, is_unknown: bool) {
+        *(if is_unknown { &mut self.unknown } else { &mut self.failed }) += 1;
+    }
+
+    /// The results until now. `mono_us` converts a time to the monotonic clock of the machine.
+    pub(crate) fn progress(
+        &self,
+        now: Instant,
+        writes: &OutageTracker,
+        mono_us: impl Fn(Instant) -> u64,
+    ) -> BenchProgress {
+        let latency = |quantile| {
+            let nanos = self.latencies.value_at_quantile(quantile);
+            (!self.latencies.is_empty()).then_some(nanos / 1000)
+        };
+        BenchProgress {
+            mono_us: mono_us(now),
+            length_us: micros(now.saturating_duration_since(self.since)),
+            writes: self.writes,
+            reads: self.reads,
+            failed: self.failed,
+            unknown: self.unknown,
+            p50_us: latency(0.5),
+            p99_us: latency(0.99),
+            max_us: latency(1.0),
+            gap_us: self.longest_gap.map_or(0, |(length, _)| micros(length)),
+            gap_end_us: self.longest_gap.map_or(0, |(_, end)| mono_us(end)),
+            waiting_us: micros(writes.lasts(now)),
+            failover: self.failover.map(|(gap, end)| Window::ending_at(mono_us(end), micros(gap))),
+            outage_min_us: Some(micros(writes.outage_min())),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_has_the_longest_gap_and_the_failover() {
+        let start = Instant::now();
+        let ms = Duration::from_millis;
+        let mut recent = RecentLoad::new(start);
+        recent.done(start + ms(10), Kind::Put, 2_000_000, ms(3));
+        recent.done(start + ms(58), Kind::Put, 48_000_000, ms(48));
+        recent.done(start + ms(60), Kind::Put, 2_000_000, ms(2));
+        recent.done(start + ms(90), Kind::Get, 2_000_000, ms(500));
+        recent.missed(true);
+        recent.missed(false);
+        let mono_us = |at: Instant| 7_000_000 + micros(at - start);
+        recent.failover(start + ms(10), ms(3));
+        let mut writes = OutageTracker::new(start, None, ms(100));
+        writes.begin(start + ms(60));
+        let line = recent.progress(start + ms(100), &writes, mono_us);
+        assert_eq!(line.failover, Some(Window { from_us: 7_007_000, to_us: 7_010_000 }));
+        assert_eq!(line.outage_min_us, Some(100_000));
+        assert_eq!((line.mono_us, line.length_us), (7_100_000, 100_000));
+        assert_eq!((line.writes, line.reads, line.failed, line.unknown), (3, 1, 1, 1));
+        assert_eq!((line.gap_us, line.gap_end_us, line.waiting_us), (48_000, 7_058_000, 40_000));
+        assert!(line.p50_us.unwrap().abs_diff(2000) < 50 && Some(48_000) <= line.max_us);
+        let nothing = RecentLoad::new(start).progress(start, &writes, mono_us);
+        assert_eq!((nothing.p50_us, nothing.gap_us, nothing.gap_end_us), (None, 0, 0));
+    }
+}

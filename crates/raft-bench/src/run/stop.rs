@@ -1,0 +1,39 @@
+//! Lets another task end a run.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use tokio_util::sync::CancellationToken;
+
+/// Ends a run early.
+#[derive(Clone, Debug)]
+pub struct StopHandle {
+    pub(super) stop: CancellationToken,
+    pub(super) abort: CancellationToken,
+    pub(super) leave: CancellationToken,
+    pub(super) reading_back: Arc<AtomicBool>,
+}
+
+impl StopHandle {
+    /// Starts no new operation, and waits for the operations in flight.
+    pub fn stop(&self) {
+        self.stop.cancel();
+    }
+
+    /// Whether all operations have ended and the run reads its writes back. `stop` then has no
+    /// effect.
+    pub fn is_reading_back(&self) -> bool {
+        self.reading_back.load(Ordering::Relaxed)
+    }
+
+    /// Stops reading back.
+    pub fn leave(&self) {
+        self.leave.cancel();
+    }
+
+    /// Also cancels the operations in flight. The outcome of pending writes is then unknown.
+    pub fn abort(&self) {
+        self.stop.cancel();
+        self.abort.cancel();
+    }
+}

@@ -1,0 +1,206 @@
+//! Turns the measurements of a run into its summary.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use chaos_run::load_report::{GapSummary, SCHEMA};
+use hdrhistogram::Histogram;
+use raft_sdk::{Counters, FaultKind};
+
+use super::Bench;
+use crate::measure::failover::{FaultEvent, failovers};
+use crate::measure::intervals::{Interval, Intervals, histogram};
+use crate::measure::latency::{bins, percentiles};
+use crate::measure::recorder::{KindTally, Recorder};
+use crate::report::summary::{Load, OpSummary, Slices, Summary};
+use crate::report::verdict::SESSION_GONE;
+use crate::target::cpu::Cpu;
+
+impl Bench {
+    pub(super) fn summarise(&self, events: Vec<FaultEvent>, cpu: Cpu) -> Summary {
+        let shared = &*self.shared;
+        let Counters { retries, duplicates, faults } = shared.target.counters();
+        let before = &self.counters_before;
+        let mut recorder = shared.recorder();
+        let earlier = |kind| before.faults.iter().find(|(k, _)| *k == kind).map_or(0, |(_, n)| *n);
+        let errors = faults.into_iter().map(|(kind, count)| (kind.name(), count - earlier(kind)));
+        let errors: BTreeMap<_, _> = errors.filter(|(_, count)| *count > 0).collect();
+        let elapsed = recorder.elapsed();
+        let primary = recorder.primary();
+        let unsteady = unsteady(&recorder, &events);
+        let all = whole(&recorder);
+        let ok = recorder.sum(|tally| tally.ok);
+        let has = |read: bool| recorder.tallies.iter().any(|it| it.kind.is_read() == read);
+        let ended_early = shared.stop.is_cancelled();
+        let wanted = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
+        let mut summary = Summary {
+            schema: SCHEMA,
+            load: self.load(),
+            cluster: self.cluster.clone(),
+            client_debug_build: cfg!(debug_assertions),
+            interrupted: ended_early && !wanted,
+            gave_up: recorder.gave_up,
+            ok,
+            failed: recorder.sum(|tally| tally.failed),
+            unknown: recorder.sum(|tally| tally.unknown),
+            dropped: recorder.dropped,
+            retries: retries - before.retries,
+            duplicates: duplicates - before.duplicates,
+            started_mono_us: shared.started_mono_us,
+            elapsed,
+            ops_per_s: if elapsed.is_zero() { 0.0 } else { per_second(ok, elapsed) },
+            latency_us: percentiles(&all),
+            ops: recorder.tallies.iter().map(|it| op(it, &recorder, &unsteady)).collect(),
+            histogram: bins(&all),
+            empty_trip_us: shared.round_trips.as_ref().map(percentiles),
+            cpu: cpu.with_leader(recorder.leader_term()),
+            schedule_lag_us: recorder.lag.as_ref().map(percentiles),
+            writes: has(false).then(|| recorder.writes.service(recorder.awake())),
+            reads: has(true).then(|| recorder.reads.service(recorder.awake())),
+            longest_gap: primary.longest,
+            gap_min: shared.plan.gap_min,
+            gaps: primary.gaps.iter().copied().map(GapSummary::from).collect(),
+            gaps_left_out: primary.gaps_left_out,
+            read_gaps: recorder.reads.gaps.iter().copied().map(GapSummary::from).collect(),
+            read_gaps_left_out: recorder.reads.gaps_left_out,
+            leader_changes: primary.leader_changes(),
+            failovers: failovers(&primary.changes, &events),
+            stalls: recorder.stall_detector.stalls.clone(),
+            events,
+            forgotten: forgotten(&recorder, &errors),
+            errors,
+            messages: recorder.messages.clone(),
+            verify: None,
+            warmup_writes: 0,
+            history_error: None,
+            expectations: Vec::new(),
+            slices: Arc::default(),
+        };
+        let Intervals { kinds, done, .. } = &mut recorder.intervals;
+        let (kinds, intervals) = (kinds.clone(), std::mem::take(done));
+        // The live views still show the operations while the run reads its writes back.
+        let slots = recorder.slots.clone();
+        let read_slots = std::mem::take(&mut recorder.read_slots);
+        summary.slices = Arc::new(Slices { kinds, intervals, slots, read_slots });
+        summary
+    }
+
+    fn load(&self) -> Load {
+        Load::of(&self.shared.plan, self.shared.target.connections())
+    }
+}
+
+/// Lists the signs that the cluster lost data.
+fn forgotten(recorder: &Recorder, errors: &BTreeMap<&'static str, u64>) -> Vec<String> {
+    let mut signs = recorder.forgotten.clone();
+    if errors.contains_key(FaultKind::SessionUnknown.name()) {
+        signs.push(SESSION_GONE.to_owned());
+    }
+    signs
+}
+
+/// The latencies of all kinds.
+fn whole(recorder: &Recorder) -> Histogram<u64> {
+    let mut all = histogram();
+    for kind in &recorder.intervals.kinds {
+        let one = recorder.intervals.sum(*kind, |_| true);
+        all.add(one).expect("all have the same bounds");
+    }
+    all
+}
+
+/// Time before and after an outage or a fault in which the run is not steady.
+const UNSTEADY: Duration = Duration::from_secs(2);
+
+/// The times in which the run is not steady.
+fn unsteady(recorder: &Recorder, events: &[FaultEvent]) -> Vec<(Duration, Duration)> {
+    let outages = recorder.writes.outages().chain(recorder.reads.outages());
+    let outages = outages.map(|gap| (gap.at, gap.at + gap.length));
+    let faults = events.iter().map(|event| (event.at, event.at));
+    let spread = |(from, to): (Duration, Duration)| (from.saturating_sub(UNSTEADY), to + UNSTEADY);
+    outages.chain(faults).map(spread).collect()
+}
+
+fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)]) -> OpSummary {
+    let raw = recorder.intervals.sum(tally.kind, |_| true);
+    let latency_us = percentiles(&raw);
+    let usual = raw.value_at_quantile(0.5);
+    let closed = tally.service.is_none() && usual > 0;
+    let is_steady = |slice: &Interval| {
+        let (from, to) = (slice.at, slice.at + slice.length);
+        unsteady.iter().all(|(begins, ends)| to <= *begins || *ends <= from)
+    };
+    let steady = || percentiles(&recorder.intervals.sum(tally.kind, is_steady));
+    OpSummary {
+        op: tally.kind.name(),
+        ok: tally.ok,
+        failed: tally.failed,
+        unknown: tally.unknown,
+        in_vain: tally.misses,
+        latency_us,
+        corrected_us: closed.then(|| percentiles(&corrected(&raw, tally, usual))),
+        steady_us: (!unsteady.is_empty()).then(steady),
+        service_us: tally.service.as_ref().map(percentiles),
+    }
+}
+
+/// Estimates the latencies for users who do not wait for each other. Unanswered operations count
+/// with their waiting times, although they would have waited even longer.
+fn corrected(done: &Histogram<u64>, tally: &KindTally, usual: u64) -> Histogram<u64> {
+    let mut all = done.clone();
+    if let Some(unanswered) = &tally.unanswered {
+        all.add(unanswered).expect("both have the same bounds");
+    }
+    all.clone_correct(usual)
+}
+
+#[expect(clippy::cast_precision_loss, reason = "a rate is shown to a few digits")]
+fn per_second(count: u64, elapsed: Duration) -> f64 {
+    (count as f64 / elapsed.as_secs_f64() * 10.0).round() / 10.0
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::load::operation::{Kind, OpError};
+    use crate::measure::recorder::{Frame, Success};
+
+    /// A hundred writes take a millisecond each. The next write gets no answer and is given up
+    /// after five seconds. Users who continue to send requests would have waited for most of this
+    /// time.
+    #[test]
+    fn an_outage_that_does_not_end_is_in_the_corrected_row() {
+        let started = Instant::now();
+        let ms = Duration::from_millis;
+        let at = |millis| started + ms(millis);
+        let mix = "put".parse().unwrap();
+        let (gap_min, interval) = (ms(100), ms(1000));
+        let frame = Frame { started, leader_term: None, mix, gap_min, interval, open_loop: false };
+        let shown = |error: OpError| {
+            let mut recorder = Recorder::new(frame.clone());
+            for number in 0..100 {
+                let sent = at(number);
+                recorder.begin(Kind::Put, sent, sent);
+                let (wanted, leader_term) = (sent, None);
+                let success = Success { wanted, sent, attempts: 1, leader_term, is_miss: false };
+                recorder.done(at(number + 1), Kind::Put, &success);
+            }
+            recorder.begin(Kind::Put, at(100), at(100));
+            (1..100).for_each(|tick| recorder.beat(at(100 + 50 * tick)));
+            recorder.missed(at(5100), Kind::Put, at(100), error);
+            recorder.finish();
+            let put = op(&recorder.tallies[0], &recorder, &[]);
+            (put.latency_us.max, put.corrected_us.unwrap())
+        };
+        let (raw, corrected) = shown(OpError::Unknown("no answer".into()));
+        assert!(raw < 1_100, "{raw}");
+        let p50 = ms(corrected.p50 / 1000);
+        assert!((ms(2000)..ms(3000)).contains(&p50) && corrected.count > 5000, "{corrected:?}");
+        let (_, corrected) = shown(OpError::Refused("too large".into()));
+        assert_eq!(corrected.count, 100, "that was an answer");
+    }
+}

@@ -1,0 +1,149 @@
+//! The settings of a run.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::Reads;
+use crate::load::arrivals::ArrivalRate;
+use crate::load::operation::Kind;
+use crate::load::workload::Shape;
+
+/// Operations in flight at the end of a run get this much time, but never more than their own
+/// timeout.
+pub const GRACE: Duration = Duration::from_secs(2);
+
+/// The system under load.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum System {
+    /// A cluster of `raft-server` nodes.
+    #[default]
+    Raft,
+    /// etcd, version 3. Supports put, get and cas. It has no sessions, so a write without an answer is
+    /// unknown.
+    Etcd,
+}
+
+/// The settings of a run.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// The system under load.
+    pub system: System,
+    /// Number of workers.
+    pub concurrency: usize,
+    /// Number of operations that each worker has in flight. If there is more than a single
+    /// operation, writes use streams.
+    pub pipeline: usize,
+    /// Total number of operations. `None`: as many as fit into the duration.
+    pub requests: Option<u64>,
+    /// Time after which no new operation starts. Operations in flight then get [`GRACE`]. `None`:
+    /// the run ends after `requests` operations.
+    pub duration: Option<Duration>,
+    /// The kinds, keys and values of the operations.
+    pub shape: Shape,
+    /// Settings for gets.
+    pub reads: Reads,
+    /// Due times of the operations in an open loop. `None`: closed loop.
+    pub pace: Option<ArrivalRate>,
+    /// Duration of the load before the measurement starts.
+    pub warmup: Duration,
+    /// Duration of a test before the load, with requests that the leader answers at once. It
+    /// measures the round-trip time.
+    pub calibration: Duration,
+    /// Timeout of an operation, including all attempts.
+    pub operation_timeout: Duration,
+    /// The run ends if no operation has succeeded for this time, because the cluster will not come
+    /// back.
+    pub give_up: Duration,
+    /// The run ends a second after it has seen this many changes of the leader or of its term.
+    pub faults: Option<u64>,
+    /// Minimum length of a gap in the report. In a gap, no operation succeeded.
+    pub gap_min: Duration,
+    /// Length of the intervals in the report.
+    pub interval: Duration,
+    /// Whether acknowledged writes are read back after the run. The reads wait for an unavailable
+    /// cluster for this time. `None`: no reading back.
+    pub verify: Option<Duration>,
+    /// The file for the history of all operations.
+    pub history: Option<PathBuf>,
+    /// Whether each key is read again after the run, for the history.
+    pub final_reads: bool,
+    /// The event log of a chaos run that disturbs the cluster at the same time.
+    pub events: Option<PathBuf>,
+}
+
+/// The reason why a plan is invalid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum InvalidPlan {
+    /// A proposal leaves no data that could be read back.
+    #[error(
+        "--verify does not support propose, because the store keeps nothing that could be read back"
+    )]
+    ProposalsVerified,
+    /// Appends and other writes would use the same keys.
+    #[error("--verify supports either append, or put and cas, but not both in one run")]
+    ListsAndKeys,
+    /// Short values do not identify their writes.
+    #[error("--verify and --history need values of at least 16 bytes, to distinguish them")]
+    ValuesTooShort,
+    /// etcd does not support this operation or option.
+    #[error("etcd supports put, get and cas, but not {0}")]
+    NotOfEtcd(&'static str),
+    /// etcd has no sessions, so writes with unknown outcome cannot be resolved.
+    #[error("--verify does not support etcd, because etcd has no sessions")]
+    EtcdVerified,
+    /// A history contains only puts, gets and swaps.
+    #[error("--history supports only put, get and cas")]
+    NoHistory,
+    /// Reads in the history would return writes of the warm-up, which the history does not contain.
+    #[error("--history needs a run without --warmup, because it records every operation")]
+    HistoryAfterWarmup,
+}
+
+/// Minimum size of a value that identifies its write.
+const NAMED_VALUE: usize = 16;
+
+impl Plan {
+    /// Checks whether the settings fit together.
+    pub fn check(&self) -> Result<(), InvalidPlan> {
+        let Shape { mix, sizes, .. } = &self.shape;
+        let (lists, keys) = (mix.has(Kind::Append), mix.has(Kind::Put) || mix.has(Kind::Cas));
+        let verified = self.verify.is_some();
+        if self.system == System::Etcd {
+            self.check_for_etcd()?;
+        }
+        if verified && mix.has(Kind::Propose) {
+            return Err(InvalidPlan::ProposalsVerified);
+        }
+        if verified && lists && keys {
+            return Err(InvalidPlan::ListsAndKeys);
+        }
+        if self.history.is_some() && (lists || mix.has(Kind::Propose)) {
+            return Err(InvalidPlan::NoHistory);
+        }
+        if self.history.is_some() && !self.warmup.is_zero() {
+            return Err(InvalidPlan::HistoryAfterWarmup);
+        }
+        if sizes.min < NAMED_VALUE && (self.history.is_some() || verified && keys) {
+            return Err(InvalidPlan::ValuesTooShort);
+        }
+        Ok(())
+    }
+
+    fn check_for_etcd(&self) -> Result<(), InvalidPlan> {
+        let mix = &self.shape.mix;
+        let unknown = [Kind::Append, Kind::Propose].into_iter().find(|kind| mix.has(*kind));
+        let streams = (self.pipeline > 1).then_some("--pipeline");
+        if let Some(name) = unknown.map(Kind::name).or(streams) {
+            return Err(InvalidPlan::NotOfEtcd(name));
+        }
+        if self.verify.is_some() {
+            return Err(InvalidPlan::EtcdVerified);
+        }
+        Ok(())
+    }
+}
