@@ -1,7 +1,7 @@
 //! The commands that a user gives to a running cluster from another terminal, and the answers of
-//! the runner.
+//! the supervisor.
 //!
-//! The runner listens on a socket in the run directory of its cluster. A command is one line of
+//! The supervisor listens on a socket in the run directory of its cluster. A command is one line of
 //! JSON, and its answer is another line. A connection may carry several commands, one after the
 //! other.
 
@@ -151,9 +151,10 @@ impl fmt::Display for ControlCommand {
             Self::Resume { target } => write!(f, "resume {target}"),
             Self::Partition { cut, one_way, refuse, lasts } => {
                 write!(f, "partition {cut}")?;
-                let way =
-                    one_way.map(|way| if way == Direction::In { "in" } else { "out" }.to_owned());
-                option(f, "one-way", way)?;
+                let direction = one_way.map(|direction| {
+                    if direction == Direction::In { "in" } else { "out" }.to_owned()
+                });
+                option(f, "one-way", direction)?;
                 f.write_str(if *refuse { " --refuse" } else { "" })?;
                 option(f, "for", time(lasts))
             }
@@ -227,7 +228,7 @@ mod tests {
     /// The documentation describes this protocol.
     #[test]
     fn the_documented_lines_are_read() {
-        let page = include_str!("../../../docs/dev/runner.md");
+        let page = include_str!("../../../docs/dev/supervisor.md");
         let line = |begin: &str| page.lines().map(str::trim).find(|it| it.starts_with(begin));
         let order: ControlCommand = serde_json::from_str(line("{\"order\"").unwrap()).unwrap();
         assert_eq!(order.to_string(), "pause leader --for 5s");
@@ -236,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_is_shown_as_it_is_typed_and_survives_the_wire() {
+    fn command_display_and_json() {
         let time = |text: &str| Some(text.parse::<HumanDuration>().unwrap());
         let target = || "n1,n3".parse::<Target>().unwrap();
         let effect = LinkEffect {

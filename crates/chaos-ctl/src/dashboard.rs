@@ -1,13 +1,11 @@
 //! A web page that shows a run live, and accepts commands.
 //!
 //! The run sends its events to a [`Feed`], and never waits for a reader. Commands from the page go
-//! to the runner through the same socket as commands from other terminals.
+//! to the supervisor through the same socket as commands from other terminals.
 
-mod bench_listener;
 mod cluster_picture;
 mod fault_cost;
 mod feed;
-mod load;
 mod load_total;
 mod own_load;
 mod page_service;
@@ -70,7 +68,7 @@ pub(crate) struct Dashboard {
     feed: Feed,
     over: oneshot::Sender<()>,
     serving: JoinSet<()>,
-    /// The tasks that report the load. They end with the server.
+    /// The task that watches the load of the page. It ends with the server.
     _following: JoinSet<()>,
 }
 
@@ -101,11 +99,9 @@ impl Dashboard {
         let mut serving = JoinSet::new();
         serving.spawn(serve(listener, Arc::new(page), is_over));
         let mut following = JoinSet::new();
-        following.spawn(bench_listener::listen(feed.clone()));
-        match load {
-            Some(load) => following.spawn(load.watch()),
-            None => following.spawn(load::follow(feed.clone())),
-        };
+        if let Some(load) = load {
+            following.spawn(load.watch());
+        }
         Ok(Self { url, feed, over, serving, _following: following })
     }
 

@@ -4,6 +4,7 @@
 //! files below contain one family of faults each.
 
 mod active;
+mod bench_listener;
 mod bit_flip;
 pub(crate) mod capabilities;
 mod clocks;
@@ -31,10 +32,10 @@ use self::capabilities::Capabilities;
 use self::commands::ManualState;
 use self::record::FaultRecord;
 use self::removed_nodes::RemovedNode;
-use crate::events::Event;
+use crate::events::{Event, monotonic_us};
 use crate::exit::{Failure, Verdict};
 use crate::plan::{Draw, MaxDown};
-use crate::supervisor::{Ending, FaultTimer, Recovery, Supervisor, Turn};
+use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
 
 /// How long the cluster may take to become healthy after the last fault.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
@@ -76,7 +77,7 @@ impl FaultInjector {
     pub(crate) async fn drive(
         &mut self,
         done: impl Future<Output = ()>,
-    ) -> Result<Ending, Failure> {
+    ) -> Result<EndReason, Failure> {
         let mut done = pin!(done);
         loop {
             self.end_what_is_over().await?;
@@ -99,7 +100,7 @@ impl FaultInjector {
             };
             match self.supervisor.turn(due, happened).await? {
                 Turn::Happened(Some(command)) => self.serve(command).await,
-                Turn::Happened(None) => return Ok(Ending::Done),
+                Turn::Happened(None) => return Ok(EndReason::Done),
                 Turn::Ended(ending) => {
                     self.tell_costs(true).await;
                     return Ok(ending);
@@ -110,7 +111,10 @@ impl FaultInjector {
     }
 
     /// Runs the cluster for this long, or until a signal arrives.
-    pub(crate) async fn drive_for(&mut self, lasts: Option<Duration>) -> Result<Ending, Failure> {
+    pub(crate) async fn drive_for(
+        &mut self,
+        lasts: Option<Duration>,
+    ) -> Result<EndReason, Failure> {
         let ending = match lasts {
             Some(lasts) => self.drive(sleep(lasts)).await,
             None => self.drive(std::future::pending()).await,
@@ -138,6 +142,7 @@ impl FaultInjector {
             return Ok(());
         }
         let mut record = FaultRecord::new(None, draw.fault.kind(), nodes);
+        self.supervisor.journal().costs.begin(monotonic_us());
         let injected = self.inject(&draw, &mut record, &view).await;
         if injected.is_ok() {
             self.measure_random(before, draw.fault.kind());
@@ -160,7 +165,7 @@ impl FaultInjector {
     pub(crate) async fn drive_until_healthy(
         &mut self,
         within: Duration,
-    ) -> Result<Result<bool, Ending>, Failure> {
+    ) -> Result<Result<bool, EndReason>, Failure> {
         let deadline = Instant::now() + within;
         loop {
             self.supervisor.observe().await;
@@ -169,7 +174,7 @@ impl FaultInjector {
                 return Ok(Ok(is_healthy));
             }
             match self.drive(sleep(Duration::from_millis(50))).await? {
-                Ending::Done => (),
+                EndReason::Done => (),
                 ending => return Ok(Err(ending)),
             }
         }

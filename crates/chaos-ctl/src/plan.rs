@@ -17,8 +17,8 @@ mod target;
 pub(crate) use builtin::{BUILTINS, builtin};
 pub(crate) use draw::{Draw, Plan, RandomFaults};
 pub(crate) use fault::{
-    Clock, Fault, Kill, Links, LinksOf, MembershipChange, Mode, NodeFault, Partition, Pause,
-    Percent, Shape,
+    Clock, Fault, Kill, Links, LinksOf, MembershipChange, Mode, Partition, Pause, Percent,
+    Requirement, Shape,
 };
 pub(crate) use scenario::{Expect, LoadPlan, MaxDown, Scenario};
 pub(crate) use step::{Condition, Step};

@@ -31,7 +31,7 @@ use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster, check_dir};
 use crate::process::signals::Signals;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
-use crate::supervisor::{COMPARE_MAX, Ending, ReadyNodes, Recovery, Supervisor};
+use crate::supervisor::{COMPARE_MAX, EndReason, ReadyNodes, Recovery, Supervisor};
 use crate::system;
 use crate::system::etcd::Etcd;
 use crate::system::raft::contents;
@@ -39,7 +39,7 @@ use crate::system::raft::contents::Contents;
 use crate::system::{System, node_of};
 use crate::verdict::check_text::ResultDetail;
 use crate::verdict::fault_text;
-use crate::verdict::findings::{ClientResults, Findings, Identity};
+use crate::verdict::findings::{ClientResults, Findings, RunDescription};
 use crate::verdict::logs;
 use crate::verdict::results::{write, write_results};
 use crate::verdict::text::results_text;
@@ -253,11 +253,11 @@ impl Run {
         let others_percent = cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
         let until = engine.faults.supervisor.compared_at();
-        let (logs, placed) =
+        let (logs, entries) =
             if ours { read_logs(&engine.faults.supervisor) } else { Default::default() };
         let not_written = not_written.err().map(|it| Failure { code: Verdict::Internal, ..it });
         let halts = [acted.err(), unable, unreported, not_written].into_iter().flatten().collect();
-        let identity = Identity {
+        let run = RunDescription {
             scenario: self.scenario.clone(),
             seed: self.seed,
             repro: self.repro.clone(),
@@ -271,7 +271,7 @@ impl Run {
             config: engine.faults.supervisor.cluster().config().clone(),
         };
         let findings = Findings {
-            identity,
+            run,
             cluster,
             halts,
             hashes,
@@ -283,7 +283,7 @@ impl Run {
             contents,
             logs,
             until: until.filter(|_| ours && self.config.is_none()),
-            placed,
+            entries,
         };
         Ok(conclude(findings, engine, dir))
     }
@@ -306,7 +306,7 @@ impl Run {
         } else {
             results.json()
         };
-        supervisor.journal().tell(&text);
+        supervisor.journal().print(&text);
         results.exit
     }
 
@@ -433,9 +433,9 @@ async fn end_clients(engine: &mut Engine) -> (ClientResults, Option<Failure>) {
     clients.finish();
     let ended = tokio::time::timeout(READING_MAX, faults.drive(clients.ended())).await;
     let failure = match ended {
-        Ok(Ok(Ending::Done)) => return clients.results(),
-        Ok(Ok(Ending::GaveUp)) => Failure::new(Verdict::Crashed, "a node exits repeatedly"),
-        Ok(Ok(Ending::Stopped(_))) => {
+        Ok(Ok(EndReason::Done)) => return clients.results(),
+        Ok(Ok(EndReason::GaveUp)) => Failure::new(Verdict::Crashed, "a node exits repeatedly"),
+        Ok(Ok(EndReason::Stopped(_))) => {
             faults.supervisor.stopped_early("interrupted during the final reads")
         }
         Ok(Err(failure)) => failure,
@@ -494,7 +494,7 @@ fn check_run_dir(dir: &Path) -> Result<(), Failure> {
 }
 
 /// Reads the Raft logs of the members. All nodes must have exited.
-fn read_logs(supervisor: &Supervisor) -> (logs::Logs, logs::Placed) {
+fn read_logs(supervisor: &Supervisor) -> (logs::Logs, logs::LogEntries) {
     let config = supervisor.cluster().config();
     let members = supervisor.members().into_iter();
     let dirs = members.filter_map(|id| Some((id, node_of(config, id).ok()?.data_dir)));

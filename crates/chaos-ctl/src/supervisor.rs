@@ -69,13 +69,13 @@ pub(crate) struct Supervisor {
     polled: Instant,
     gave_up: bool,
     /// Whether a second signal has arrived. Then the supervisor does not wait any longer.
-    hurried: bool,
+    skip_grace: bool,
 }
 
 /// The state of a node.
 #[derive(Debug)]
 struct Node {
-    standing: MemberStatus,
+    membership: MemberStatus,
     phase: Phase,
     /// The applied index of the node when it last answered.
     applied: u64,
@@ -88,9 +88,9 @@ struct Node {
 }
 
 impl Node {
-    fn new(standing: MemberStatus, phase: Phase) -> Self {
+    fn new(membership: MemberStatus, phase: Phase) -> Self {
         Self {
-            standing,
+            membership,
             phase,
             applied: 0,
             crashes: VecDeque::new(),
@@ -143,7 +143,7 @@ pub(crate) enum ReadyNodes {
 
 /// Why the cluster does not run any longer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ending {
+pub(crate) enum EndReason {
     /// The awaited event has happened.
     Done,
     /// A signal arrived, or the output can no longer be written.
@@ -158,7 +158,7 @@ pub(crate) enum Turn<T> {
     /// The awaited event has happened.
     Happened(T),
     /// The run must end.
-    Ended(Ending),
+    Ended(EndReason),
     /// Something else has happened, or something is due.
     Again,
 }
@@ -194,7 +194,7 @@ impl Supervisor {
             sink: None,
             polled: Instant::now(),
             gave_up: false,
-            hurried: false,
+            skip_grace: false,
         })
     }
 
@@ -330,7 +330,7 @@ impl Supervisor {
         let removed = |id: &NodeId| view.is_removed(*id);
         let removed: Vec<NodeId> = self.nodes.keys().copied().filter(removed).collect();
         for id in &removed {
-            self.nodes.entry(*id).and_modify(|node| node.standing = MemberStatus::Former);
+            self.nodes.entry(*id).and_modify(|node| node.membership = MemberStatus::Former);
         }
         let what = "was removed from the cluster; remove it from the cluster file too";
         removed.into_iter().map(|id| format!("{id} {what}")).collect()
@@ -383,16 +383,16 @@ impl Supervisor {
         event: impl Future<Output = T>,
     ) -> Result<Turn<T>, Failure> {
         if let Some(reason) = self.journal.output_lost() {
-            return Ok(Turn::Ended(Ending::Stopped(reason)));
+            return Ok(Turn::Ended(EndReason::Stopped(reason)));
         }
         self.journal.report_missing_output();
         if self.gave_up {
-            return Ok(Turn::Ended(Ending::GaveUp));
+            return Ok(Turn::Ended(EndReason::GaveUp));
         }
         self.do_what_is_due().await?;
         let wake = due.into_iter().fold(self.next_wake(), Instant::min);
         tokio::select! { biased;
-            signal = self.signals.next() => Ok(Turn::Ended(Ending::Stopped(signal))),
+            signal = self.signals.next() => Ok(Turn::Ended(EndReason::Stopped(signal))),
             exit = self.cluster.next_exit() => {
                 self.on_exit(exit?);
                 Ok(Turn::Again)
@@ -463,7 +463,7 @@ impl Supervisor {
     pub(crate) fn is_healthy(&self) -> bool {
         let now = Instant::now();
         let mut members =
-            self.nodes.iter().filter(|(_, node)| node.standing == MemberStatus::Member);
+            self.nodes.iter().filter(|(_, node)| node.membership == MemberStatus::Member);
         let up = members.all(|(id, node)| {
             matches!(node.phase, Phase::Up)
                 && node.paused.is_none()

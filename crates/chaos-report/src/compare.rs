@@ -120,7 +120,7 @@ impl Comparison {
         let results = [&runs[0].results, &runs[1].results];
         let names = names::of(&summaries, results);
         let changes = runs.each_ref().map(|run| {
-            let whole = run.states.as_ref().ok().filter(|states| states.tally.is_intact());
+            let whole = run.states.as_ref().ok().filter(|states| states.line_counts.is_intact());
             whole.map(States::leader_changes)
         });
         let (figures, notes) = (figures(results, changes), notes(&runs, &names));

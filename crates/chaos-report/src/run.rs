@@ -61,11 +61,11 @@ impl Run {
             None => Err("results.json does not contain the start time of the clients".to_owned()),
         };
         if let (Ok(history), Some(judgement)) = (&mut history, &results.judgement) {
-            history.tally.expect(judgement.operations);
+            history.line_counts.expect(judgement.operations);
         }
         let mut states = States::read(&dir.join("states.jsonl"), span);
         if let (Ok(states), Some(lines)) = (&mut states, results.lines.get("states.jsonl")) {
-            states.tally.expect(*lines);
+            states.line_counts.expect(*lines);
         }
         let percentiles = percentiles::read(&dir.join("load").join("bench"));
         let events = events::read(&dir.join("events.jsonl"), span);
@@ -75,9 +75,11 @@ impl Run {
 
     /// Notes on the files of the charts that are missing or damaged.
     pub(crate) fn damage(&self) -> Vec<String> {
-        let note = |name: &str, tally: LineCounts| Some(format!("{name}: {}", damage_note(tally)?));
-        let history = self.history.as_ref().map(|it| note("history.jsonl", it.tally));
-        let states = self.states.as_ref().map(|it| note("states.jsonl", it.tally));
+        let note = |name: &str, line_counts: LineCounts| {
+            Some(format!("{name}: {}", damage_note(line_counts)?))
+        };
+        let history = self.history.as_ref().map(|it| note("history.jsonl", it.line_counts));
+        let states = self.states.as_ref().map(|it| note("states.jsonl", it.line_counts));
         let notes = [history, states].into_iter();
         notes.filter_map(|it| it.unwrap_or_else(|why| Some(why.clone()))).collect()
     }

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_from_a_file_is_markup() {
+    fn text_and_links_are_escaped() {
         let hostile = "<b a='1' c=\"2\">&\u{0}\u{202e}\t</b>";
         let safe = "&lt;b a=&#39;1&#39; c=&quot;2&quot;&gt;&amp;\u{fffd}\u{fffd}\t&lt;/b&gt;";
         assert_eq!(Escaped(hostile).to_string(), safe);
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_for_people() {
+    fn durations_and_counts_on_the_page() {
         let table = [
             (999, "999 µs"),
             (1_234, "1.23 ms"),

@@ -9,16 +9,16 @@ const FIRST: usize = 3;
 /// Splits a description into one line for each operation, followed by the conclusion. Leaves out
 /// the middle of a long description.
 pub fn account(words: &str) -> Vec<String> {
-    let (told, conclusion) = words.rsplit_once(": ").unwrap_or((words, ""));
-    let told: Vec<&str> = told.split("; ").collect();
+    let (operations, conclusion) = words.rsplit_once(": ").unwrap_or((words, ""));
+    let operations: Vec<&str> = operations.split("; ").collect();
     let mut lines: Vec<String> = Vec::new();
-    if told.len() <= SHOWN_MAX {
-        lines.extend(told.iter().map(ToString::to_string));
+    if operations.len() <= SHOWN_MAX {
+        lines.extend(operations.iter().map(ToString::to_string));
     } else {
-        let last = told.len() - (SHOWN_MAX - FIRST);
-        lines.extend(told[..FIRST].iter().map(ToString::to_string));
+        let last = operations.len() - (SHOWN_MAX - FIRST);
+        lines.extend(operations[..FIRST].iter().map(ToString::to_string));
         lines.push(format!("… {} more operations, in history.jsonl …", last - FIRST));
-        lines.extend(told[last..].iter().map(ToString::to_string));
+        lines.extend(operations[last..].iter().map(ToString::to_string));
     }
     if !conclusion.is_empty() {
         lines.push(conclusion.to_owned());
@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_account_is_told_by_lines_and_a_long_one_in_part() {
+    fn violation_is_split_and_shortened() {
         let two =
             "client 3 wrote k=8 (acknowledged at 1 s); client 5 read k=7: it does not show it";
         assert_eq!(

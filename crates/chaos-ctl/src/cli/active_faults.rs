@@ -1,4 +1,4 @@
-//! Reads the state of a cluster from the files of its runner: the running processes and the active
+//! Reads the state of a cluster from the files of its supervisor: the running processes and the active
 //! faults.
 
 use std::collections::BTreeMap;
@@ -11,10 +11,10 @@ use crate::NodeId;
 use crate::process::procfs::Stat;
 use crate::process::run_dir::RunDir;
 
-/// The state of a cluster. Empty if its runner does not run.
+/// The state of a cluster. Empty if its supervisor does not run.
 #[derive(Debug, Default)]
 pub(super) struct ActiveFaults {
-    pub(super) runner: Option<i32>,
+    pub(super) supervisor: Option<i32>,
     /// The pid of each running node, and whether the node is suspended.
     processes: BTreeMap<u64, (i32, bool)>,
     /// Descriptions of the active faults of links and disks.
@@ -26,7 +26,7 @@ pub(super) struct ActiveFaults {
 
 impl ActiveFaults {
     pub(super) fn of(run_dir: &RunDir) -> Self {
-        let Some(runner) = run_dir.supervisor() else { return Self::default() };
+        let Some(supervisor) = run_dir.supervisor() else { return Self::default() };
         let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
         let alive = nodes.into_iter().filter(|node| node.process.is_alive());
         let processes = alive.map(|node| {
@@ -36,17 +36,17 @@ impl ActiveFaults {
         });
         let processes = processes.collect();
         let (in_force, leader_lost_us) = last_run(&run_dir.events());
-        Self { runner: Some(runner.pid), processes, in_force, leader_lost_us }
+        Self { supervisor: Some(supervisor.pid), processes, in_force, leader_lost_us }
     }
 
-    /// The pid of a node, if the runner has started it.
+    /// The pid of a node, if the supervisor has started it.
     pub(super) fn pid(&self, id: NodeId) -> Option<u64> {
         self.processes.get(&id.0).and_then(|(pid, _)| u64::try_from(*pid).ok())
     }
 
-    /// The state of a node that does not answer. `None` if the cluster has no runner.
+    /// The state of a node that does not answer. `None` if the cluster has no supervisor.
     pub(super) fn standing(&self, id: NodeId) -> Option<String> {
-        self.runner?;
+        self.supervisor?;
         let word = match self.processes.get(&id.0) {
             Some((_, true)) => "stands still",
             Some((_, false)) => "no answer",
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_is_in_force_until_it_is_over_or_another_run_begins() {
+    fn fault_is_active_until_over_or_next_run() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("events.jsonl");
         let begin = "{\"kind\":\"begin\",\"cluster\":\"x\"}\n";
@@ -135,11 +135,11 @@ mod tests {
     }
 
     #[test]
-    fn nobody_knows_of_a_cluster_without_a_runner() {
+    fn active_faults_without_a_supervisor() {
         let dir = tempfile::tempdir().unwrap();
         let known = ActiveFaults::of(&RunDir::at(dir.path()));
         assert_eq!(
-            (known.runner, known.standing(NodeId(1)), known.pid(NodeId(1))),
+            (known.supervisor, known.standing(NodeId(1)), known.pid(NodeId(1))),
             (None, None, None)
         );
     }

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_run_that_failed_is_put_aside() {
+    fn only_a_failed_run_is_archived() {
         let above = tempfile::tempdir().unwrap();
         let dir = above.path().join("run-x");
         assert_eq!(archive(&dir).unwrap(), None);

@@ -49,7 +49,7 @@ enum DirState {
 struct FoundRun {
     name: String,
     path: PathBuf,
-    standing: DirState,
+    dir_state: DirState,
     bytes: u64,
     files: u64,
 }
@@ -82,7 +82,7 @@ impl CleanArgs {
         }
         let (mut total, width) = (0, TextWidth::of_stdout());
         for it in &found {
-            let what = match &it.standing {
+            let what = match &it.dir_state {
                 DirState::Dead => kind(&it.path).to_owned(),
                 DirState::Live(who) => format!("kept: {who}"),
                 DirState::Strange => "kept: not created by this project".to_owned(),
@@ -91,10 +91,10 @@ impl CleanArgs {
             let files = counted(it.files, "file");
             let line = format!("{size:>9} {files:>12}  {:<24} {what}", it.name);
             output.line(&width.fold(&line, 26));
-            total += if it.standing == DirState::Dead { it.bytes } else { 0 };
+            total += if it.dir_state == DirState::Dead { it.bytes } else { 0 };
         }
         let dead: Vec<&FoundRun> =
-            found.iter().filter(|it| it.standing == DirState::Dead).collect();
+            found.iter().filter(|it| it.dir_state == DirState::Dead).collect();
         if !self.yes {
             let size = binary_size(total);
             output.line(&format!("\nremovable {}, {size}; --yes removes them", dead.len()));
@@ -119,7 +119,7 @@ impl CleanArgs {
         let found = dirs.map(|entry| {
             let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
             let (bytes, files) = size(&path);
-            FoundRun { name, standing: standing(&path), path, bytes, files }
+            FoundRun { name, dir_state: dir_state(&path), path, bytes, files }
         });
         let mut found: Vec<FoundRun> = found.collect();
         found.sort_by(|one, other| one.name.cmp(&other.name));
@@ -130,12 +130,12 @@ impl CleanArgs {
 /// Files that show that a program of this project created a directory.
 const MARKS: [&str; 4] = ["lock", "events.jsonl", "results.json", "state.json"];
 
-fn standing(dir: &Path) -> DirState {
+fn dir_state(dir: &Path) -> DirState {
     let run_dir = RunDir::at(dir);
     if let Some(state) = run_dir.state() {
         let alive = |identity: &ProcessIdentity| identity.is_alive();
-        if alive(&state.runner) {
-            return DirState::Live(format!("process {} runs it", state.runner.pid));
+        if alive(&state.supervisor) {
+            return DirState::Live(format!("process {} runs it", state.supervisor.pid));
         }
         if let Some(node) = state.nodes.iter().find(|node| alive(&node.process)) {
             return DirState::Live(format!("n{} runs, process {}", node.id, node.process.pid));
@@ -151,7 +151,7 @@ fn standing(dir: &Path) -> DirState {
     if marked { DirState::Dead } else { DirState::Strange }
 }
 
-/// The lock file of the runner, and the lock files of nodes that were started without a runner.
+/// The lock file of the supervisor, and the lock files of nodes that were started without a supervisor.
 fn lock_files(dir: &Path) -> Vec<PathBuf> {
     let nodes = fs::read_dir(dir).into_iter().flatten().flatten();
     let nodes = nodes.map(|entry| entry.path().join("LOCK"));

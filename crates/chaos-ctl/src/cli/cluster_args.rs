@@ -5,9 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use raft_api::cluster::{ClusterConfig, TlsMode};
-use raft_api::discovery::{self, Found, MADE, ports};
-use raft_console::yaml::Source;
+use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_api::discovery::{self, Discovered, MADE, ports};
 use serde_yaml::{Mapping, Value};
 
 use crate::exit::{Failure, Verdict};
@@ -40,7 +39,7 @@ pub(super) struct Offset {
 
 impl ClusterArgs {
     /// The cluster of a command that needs an existing cluster.
-    pub(super) fn load(&self) -> Result<ClusterConfig, Failure> {
+    pub(super) fn load(&self) -> Result<ClusterSpec, Failure> {
         if let Some(offset) = self.offset.port_offset {
             let config = self.of_file()?;
             let file = offset_dir(&config, offset).join("cluster.yaml");
@@ -49,13 +48,13 @@ impl ClusterArgs {
                 return Err(Failure::new(Verdict::NotReady, what)
                     .hint(format!("`chaos-ctl up --port-offset {offset}` starts it")));
             }
-            return Ok(ClusterConfig::load(&file)?);
+            return Ok(ClusterSpec::load(&file)?);
         }
         self.announce_substitution();
         match discovery::find(self.config.as_deref())? {
-            Found::One(config) => Ok(*config),
-            Found::Nothing => created(USUAL_NAME)?.ok_or_else(no_file),
-            Found::Several(made) => {
+            Discovered::One(config) => Ok(*config),
+            Discovered::Nothing => created(USUAL_NAME)?.ok_or_else(no_file),
+            Discovered::Several(made) => {
                 let files: Vec<String> =
                     made.iter().map(|config| config.path.display().to_string()).collect();
                 let what = format!("{} clusters run in this directory", files.len());
@@ -67,7 +66,7 @@ impl ClusterArgs {
 
     /// The cluster of a command that starts it. Refuses paths of data and log directories that are
     /// written for a shell, such as `~/raft`.
-    pub(super) fn load_to_start(&self) -> Result<ClusterConfig, Failure> {
+    pub(super) fn load_to_start(&self) -> Result<ClusterSpec, Failure> {
         let config = self.of_file()?;
         config.check_data_dirs()?;
         config.check_logs_dir()?;
@@ -79,20 +78,20 @@ impl ClusterArgs {
 
     /// Whether the user has named no cluster file, and none is in the usual places.
     pub(super) fn has_no_file(&self) -> Result<bool, Failure> {
-        let located = ClusterConfig::locate(self.config.as_deref())?;
+        let located = ClusterSpec::locate(self.config.as_deref())?;
         Ok(located.is_none() && self.offset.port_offset.is_none())
     }
 
     fn announce_substitution(&self) {
-        if let Some(note) = ClusterConfig::substitution(self.config.as_deref()) {
+        if let Some(note) = ClusterSpec::substitution(self.config.as_deref()) {
             output::complain(&format!("note: {note}"));
         }
     }
 
-    fn of_file(&self) -> Result<ClusterConfig, Failure> {
+    fn of_file(&self) -> Result<ClusterSpec, Failure> {
         self.announce_substitution();
-        let path = ClusterConfig::locate(self.config.as_deref())?;
-        Ok(ClusterConfig::load(&path.ok_or_else(no_file)?)?)
+        let path = ClusterSpec::locate(self.config.as_deref())?;
+        Ok(ClusterSpec::load(&path.ok_or_else(no_file)?)?)
     }
 }
 
@@ -117,9 +116,9 @@ pub(super) fn cluster_name(text: &str) -> Result<String, String> {
 const USUAL_NAME: &str = "local";
 
 /// The cluster that `up` has created here under this name, whether it runs or not.
-fn created(name: &str) -> Result<Option<ClusterConfig>, Failure> {
+fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     let file = Path::new(".raft").join(name).join("cluster.yaml");
-    Ok(discovery::is_made(&file).then(|| ClusterConfig::load(&file)).transpose()?)
+    Ok(discovery::is_made(&file).then(|| ClusterSpec::load(&file)).transpose()?)
 }
 
 /// Creates a cluster for a user who has no cluster file, in `.raft/NAME`. If it exists already, it is
@@ -129,7 +128,7 @@ pub(super) fn create_cluster(
     nodes: Option<u16>,
     name: Option<&str>,
     fresh: bool,
-) -> Result<ClusterConfig, Failure> {
+) -> Result<ClusterSpec, Failure> {
     let is_usual = nodes.is_none() && name.is_none();
     let name = name.unwrap_or(USUAL_NAME);
     let dir = std::path::absolute(Path::new(".raft").join(name))
@@ -157,7 +156,7 @@ pub(super) fn create_cluster(
     ScratchCluster { dir: &dir, mark: MADE, hint, yaml: &yaml, name, ids: nodes }.write()
 }
 
-fn offset_dir(config: &ClusterConfig, offset: u16) -> PathBuf {
+fn offset_dir(config: &ClusterSpec, offset: u16) -> PathBuf {
     let run_dir = RunDir::of(config);
     let mut name = run_dir.dir().file_name().unwrap_or_default().to_owned();
     name.push(format!("-p{offset}"));
@@ -166,35 +165,35 @@ fn offset_dir(config: &ClusterConfig, offset: u16) -> PathBuf {
 
 /// Creates a copy of the cluster on higher ports. Its cluster file is written to the run directory,
 /// where every command finds it.
-fn moved(config: &ClusterConfig, offset: u16) -> Result<ClusterConfig, Failure> {
+fn moved(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Failure> {
     let failed = |path: &Path, error: &dyn std::fmt::Display| {
         Failure::usage(format!("could not write {}: {error}", path.display()))
     };
-    let mut yaml: Value = Source::read(&config.path)?.parse()?;
+    let mut yaml: Value = config.source().parse()?;
     move_ports(&mut yaml, config, offset).map_err(Failure::usage)?;
     let dir = offset_dir(config, offset);
     fs::create_dir_all(&dir).map_err(|error| failed(&dir, &error))?;
     let file = dir.join("cluster.yaml");
-    // A runner may use this directory. Its lock protects its cluster file.
+    // A supervisor may use this directory. Its lock protects its cluster file.
     drop(RunDir::at(&dir).lock()?);
     let yaml = serde_yaml::to_string(&yaml).map_err(anyhow::Error::from)?;
     let from = config.path.display();
     let text = format!("{MADE} --port-offset {offset}, and again each time, from {from}.\n{yaml}");
     fs::write(&file, text).map_err(|error| failed(&file, &error))?;
-    Ok(ClusterConfig::load(&file)?)
+    Ok(ClusterSpec::load(&file)?)
 }
 
-fn move_ports(yaml: &mut Value, config: &ClusterConfig, offset: u16) -> Result<(), String> {
+fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(), String> {
     let root = yaml.as_mapping_mut().ok_or("the file is not a mapping")?;
     let cluster = section(root, "cluster");
     cluster.insert("name".into(), format!("{}-p{offset}", config.name).into());
     let base = cluster.get("base_port").and_then(Value::as_u64).unwrap_or(7000);
     cluster.insert("base_port".into(), (base + u64::from(offset)).into());
-    if let TlsMode::On(files) = config.tls().map_err(|error| error.to_string())? {
+    if let TlsMode::On(files) = &config.tls {
         // The certificates contain the original name, and stay where they are.
         let tls = section(root, "tls");
         tls.insert("dir".into(), files.dir.display().to_string().into());
-        tls.insert("name".into(), files.name.into());
+        tls.insert("name".into(), files.name.as_str().into());
     }
     section(root, "storage").insert("dir".into(), "n{id}".into());
     let runner = section(root, "runner");
@@ -234,14 +233,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_ports_move_and_the_data_is_its_own() {
+    fn offset_moves_ports_and_data() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("cluster.yaml");
         let yaml = "cluster: {name: demo, base_port: 7300}\nnodes:\n  - {id: 1}\n  - {id: 2, \
                     addr: '127.0.0.1:7500'}\n  - {id: 3, peer: '127.0.0.1:7001', client: \
                     '127.0.0.1:7101', http: '127.0.0.1:7201'}\nraft: {heartbeat: 40ms}\nrunner:\n";
         fs::write(&file, yaml).unwrap();
-        let first = ClusterConfig::load(&file).unwrap();
+        let first = ClusterSpec::load(&file).unwrap();
         let second = moved(&first, 50).unwrap();
         assert_eq!(second.name, "demo-p50");
         for (one, other) in first.nodes.iter().zip(&second.nodes) {

@@ -11,7 +11,7 @@ use crate::output::{Output, TextWidth, with_own_name};
 use crate::plan::{Percent, Target};
 use crate::process::run_dir::RunDir;
 
-/// Sends a command to the runner of the cluster, and prints the answer.
+/// Sends a command to the supervisor of the cluster, and prints the answer.
 async fn send(which: ClusterArgs, order: ControlCommand) -> Result<Verdict, Failure> {
     let config = which.load()?;
     let answer = ask(&RunDir::of(&config), &config.name, &order).await?;

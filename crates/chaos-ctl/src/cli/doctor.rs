@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn the_deepest_mount_is_the_one() {
+    fn file_system_is_of_the_deepest_mount() {
         assert_eq!(file_system(Path::new("/proc/self")).as_deref(), Some("proc"));
         assert!(file_system(Path::new("/nowhere")).is_none());
     }

@@ -39,17 +39,17 @@ impl DownArgs {
             return Ok(if strangers.is_some() { Verdict::Degraded } else { Verdict::Done });
         };
         let begun = Instant::now();
-        // The runner ends its nodes itself, and does it cleanly.
+        // The supervisor ends its nodes itself, and does it cleanly.
         let mut last = state.clone();
-        if let Some(runner) = run_dir.supervisor() {
-            send(runner.pid, Signal::SIGTERM)?;
+        if let Some(supervisor) = run_dir.supervisor() {
+            send(supervisor.pid, Signal::SIGTERM)?;
             let deadline = begun + config.runner.stop_grace + Duration::from_secs(15);
-            while runner.is_alive() && Instant::now() < deadline {
+            while supervisor.is_alive() && Instant::now() < deadline {
                 last = run_dir.state().unwrap_or(last);
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
-            if runner.is_alive() {
-                send(runner.pid, Signal::SIGKILL)?;
+            if supervisor.is_alive() {
+                send(supervisor.pid, Signal::SIGKILL)?;
             }
         }
         let nodes = state.nodes.into_iter().chain(last.nodes);

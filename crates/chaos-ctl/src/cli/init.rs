@@ -122,7 +122,7 @@ mod tests {
 
     /// The values in the file must be the defaults.
     #[test]
-    fn the_file_says_what_the_defaults_are() {
+    fn init_file_has_the_defaults() {
         let dir = tempfile::tempdir().unwrap();
         let load = |yaml: &str| {
             let file = dir.path().join("cluster.yaml");

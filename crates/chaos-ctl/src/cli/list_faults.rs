@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::exit::{Failure, Verdict};
 use crate::faults::capabilities::faketime;
 use crate::output::{Output, TextWidth};
-use crate::plan::NodeFault;
+use crate::plan::Requirement;
 
 /// List all kinds of faults, and whether this machine supports them
 #[derive(Debug, Args)]
@@ -22,14 +22,14 @@ pub(super) struct ListFaultsArgs {
 struct FaultEntry {
     kind: Kind,
     what: &'static str,
-    needs: NodeFault,
+    needs: Requirement,
     order: &'static str,
 }
 
 const fn known(
     kind: Kind,
     what: &'static str,
-    needs: NodeFault,
+    needs: Requirement,
     order: &'static str,
 ) -> FaultEntry {
     FaultEntry { kind, what, needs, order }
@@ -38,22 +38,22 @@ const fn known(
 /// Each fault has its name in scenarios, a description, its requirement, and the command that
 /// injects it manually.
 const FAULTS: [FaultEntry; 16] = [
-    known(Kind::Kill, "the node is killed and started later", NodeFault::None, "kill"),
-    known(Kind::PowerLoss, "a kill that also drops unsynced data", NodeFault::Disk, "power-loss"),
-    known(Kind::Restart, "the node is stopped and started at once", NodeFault::None, "restart"),
-    known(Kind::Pause, "the node is paused for some time", NodeFault::None, "pause"),
-    known(Kind::Partition, "some nodes cannot reach other nodes", NodeFault::Net, "partition"),
-    known(Kind::Link, "links are slow, lossy or broken", NodeFault::Net, "link"),
-    known(Kind::Swizzle, "links are cut and repaired one by one", NodeFault::Net, ""),
-    known(Kind::SlowDisk, "every sync takes longer", NodeFault::Disk, "disk --slow-fsync"),
-    known(Kind::DiskError, "the next sync fails", NodeFault::Disk, "disk --io-error"),
-    known(Kind::DiskFull, "writes fail because the disk is full", NodeFault::Disk, "disk --full"),
-    known(Kind::BitFlip, "a bit flips in a stopped node's files", NodeFault::None, ""),
-    known(Kind::Clock, "the wall clock jumps or drifts", NodeFault::Clock, ""),
-    known(Kind::FileDescriptors, "the node cannot open more files", NodeFault::None, ""),
-    known(Kind::BlockLog, "the node's log output is not read", NodeFault::Log, ""),
-    known(Kind::Transfer, "leadership moves to another node", NodeFault::None, ""),
-    known(Kind::Membership, "a member is replaced, added or removed", NodeFault::None, ""),
+    known(Kind::Kill, "the node is killed and started later", Requirement::None, "kill"),
+    known(Kind::PowerLoss, "a kill that also drops unsynced data", Requirement::Disk, "power-loss"),
+    known(Kind::Restart, "the node is stopped and started at once", Requirement::None, "restart"),
+    known(Kind::Pause, "the node is paused for some time", Requirement::None, "pause"),
+    known(Kind::Partition, "some nodes cannot reach other nodes", Requirement::Net, "partition"),
+    known(Kind::Link, "links are slow, lossy or broken", Requirement::Net, "link"),
+    known(Kind::Swizzle, "links are cut and repaired one by one", Requirement::Net, ""),
+    known(Kind::SlowDisk, "every sync takes longer", Requirement::Disk, "disk --slow-fsync"),
+    known(Kind::DiskError, "the next sync fails", Requirement::Disk, "disk --io-error"),
+    known(Kind::DiskFull, "writes fail because the disk is full", Requirement::Disk, "disk --full"),
+    known(Kind::BitFlip, "a bit flips in a stopped node's files", Requirement::None, ""),
+    known(Kind::Clock, "the wall clock jumps or drifts", Requirement::Clock, ""),
+    known(Kind::FileDescriptors, "the node cannot open more files", Requirement::None, ""),
+    known(Kind::BlockLog, "the node's log output is not read", Requirement::Log, ""),
+    known(Kind::Transfer, "leadership moves to another node", Requirement::None, ""),
+    known(Kind::Membership, "a member is replaced, added or removed", Requirement::None, ""),
 ];
 
 #[derive(Debug, Serialize)]
@@ -104,12 +104,12 @@ const MECHANISM: usize = 4;
 fn row(fault: FaultEntry) -> FaultRow {
     let FaultEntry { kind, what, needs, order } = fault;
     let (possible, how) = match needs {
-        NodeFault::None => (true, "signals, requests and files"),
-        NodeFault::Net => (true, "proxies on all links (`run`, or `up --lab`)"),
-        NodeFault::Disk => (true, "simulated disks (`run`, or `up --lab`)"),
-        NodeFault::Log => (true, "a pipe for the node's log (`run`)"),
-        NodeFault::Clock if faketime().is_some() => (true, "libfaketime (`run`)"),
-        NodeFault::Clock => {
+        Requirement::None => (true, "signals, requests and files"),
+        Requirement::Net => (true, "proxies on all links (`run`, or `up --lab`)"),
+        Requirement::Disk => (true, "simulated disks (`run`, or `up --lab`)"),
+        Requirement::Log => (true, "a pipe for the node's log (`run`)"),
+        Requirement::Clock if faketime().is_some() => (true, "libfaketime (`run`)"),
+        Requirement::Clock => {
             (false, "libfaketime is not installed (Debian: apt-get install libfaketime)")
         }
     };
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_listed_with_what_it_needs() {
+    fn fault_list_matches_scenario_and_schema() {
         for known in FAULTS {
             let fault = example(known.kind);
             assert_eq!((fault.kind(), fault.needs()), (known.kind, known.needs));

@@ -20,7 +20,7 @@ pub(super) struct LogsArgs {
     config: Option<PathBuf>,
     #[command(flatten)]
     offset: Offset,
-    /// One node, such as n1, or `runner` [default: all nodes]
+    /// One node, such as n1, or `runner` for the supervisor [default: all nodes]
     node: Option<String>,
     /// The number of lines for each node
     #[arg(short = 'n', long, default_value_t = 100)]
@@ -72,7 +72,7 @@ impl LogsArgs {
         let config = ClusterArgs { config: self.config.clone(), offset: self.offset }.load()?;
         let source = |name: String, path| Source { name, path, shown: 0 };
         if wanted == Some("runner") {
-            return Ok(vec![source("runner".to_owned(), RunDir::of(&config).runner_log())]);
+            return Ok(vec![source("runner".to_owned(), RunDir::of(&config).supervisor_log())]);
         }
         let wanted = wanted.map(|name| name.trim_start_matches('n').to_owned());
         let nodes = config.nodes.iter().map(|node| node.id);

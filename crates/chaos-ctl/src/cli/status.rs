@@ -123,7 +123,7 @@ async fn poll(config: &ClusterSpec) -> Result<(StatusReport, Verdict), Failure> 
     let known = ActiveFaults::of(&RunDir::of(config));
     let report = report(config, &ids, &nodes, &earlier, known, leaderless);
     let code = match survey::reports(&nodes).len() {
-        // The cluster has a runner, but its nodes are down, suspended or still starting.
+        // The cluster has a supervisor, but its nodes are down, suspended or still starting.
         0 if report.runner.is_some() => Verdict::Degraded,
         0 => Verdict::NotReady,
         _ if report.healthy => Verdict::Done,
@@ -180,7 +180,7 @@ fn report(
     let is_agreed = matches!(leadership, Leadership::Leader { is_known_to_all: true, .. });
     StatusReport {
         cluster: config.name.clone(),
-        runner: known.runner,
+        runner: known.supervisor,
         leader: health::leader(&reports).map(|leader| leader.node_id),
         healthy: is_agreed && silent == 0 && problems.is_empty(),
         nodes: rows.collect(),

@@ -13,7 +13,7 @@ const HEADER: [&str; 7] = ["node", "pid", "role", "term", "commit", "applied", "
 pub(super) fn of(report: &StatusReport, width: TextWidth) -> String {
     let runner = match report.runner {
         Some(pid) => format!("run by process {pid}"),
-        None => "no runner".to_owned(),
+        None => "no supervisor".to_owned(),
     };
     let mut lines = vec![leader(report), format!("cluster {}, {runner}\n", report.cluster)];
     lines.extend(table_within(HEADER, report.nodes.iter().map(cells), width, &["pid", "commit"]));

@@ -28,7 +28,7 @@ use crate::process::run_dir::RunDir;
 use crate::process::spawner::leave_session;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::ClusterSetup;
-use crate::supervisor::{COMPARE_MAX, Ending, FaultTimer, ReadyNodes, Recovery, Supervisor};
+use crate::supervisor::{COMPARE_MAX, EndReason, FaultTimer, ReadyNodes, Recovery, Supervisor};
 
 /// The headings of the options.
 const RANDOM: &str = "Random faults";
@@ -346,7 +346,7 @@ impl UpArgs {
         let run_dir = RunDir::of(config);
         // If another process runs this cluster, the error appears here and not only in a log file.
         drop(run_dir.lock()?);
-        let log_path = run_dir.runner_log();
+        let log_path = run_dir.supervisor_log();
         let log = OpenOptions::new().create(true).truncate(true).write(true).open(&log_path);
         let log = log.with_context(|| format!("could not open {}", log_path.display()))?;
         let own = std::env::current_exe().context("could not find this program")?;
@@ -377,14 +377,14 @@ impl UpArgs {
                 }
                 () = tokio::time::sleep(Duration::from_millis(20)) => (),
             }
-            let state = run_dir.state().filter(|state| state.runner.pid == pid && state.ready);
+            let state = run_dir.state().filter(|state| state.supervisor.pid == pid && state.ready);
             if let Some(state) = state {
                 let pids = state.nodes.iter().map(|node| (NodeId(node.id), node.process.pid));
                 let ready = ReadyText {
                     config,
                     leader: state.first_leader,
                     took: begun.elapsed(),
-                    more: format!("runner {pid} in the background"),
+                    more: format!("supervisor {pid} in the background"),
                     pids: pids.collect(),
                     own: own_name(),
                 };
@@ -404,14 +404,14 @@ impl UpArgs {
 
 /// Ends a run. If the run has reached its end, the cluster must recover first. In all cases, the
 /// nodes are compared.
-async fn finish(faults: &mut FaultInjector, ending: Ending) -> Result<Verdict, Failure> {
+async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Verdict, Failure> {
     let lasted = faults.supervisor.journal().elapsed();
     // A user who stops the run does not want to wait.
     let brief = Duration::from_secs(1);
     let (reason, recovery, time_limit) = match ending {
-        Ending::Done => ("time is up", faults.recover().await?, COMPARE_MAX),
-        Ending::Stopped(signal) => (signal, Recovery::Unknown, brief),
-        Ending::GaveUp => ("a node exits repeatedly", Recovery::Unknown, brief),
+        EndReason::Done => ("time is up", faults.recover().await?, COMPARE_MAX),
+        EndReason::Stopped(signal) => (signal, Recovery::Unknown, brief),
+        EndReason::GaveUp => ("a node exits repeatedly", Recovery::Unknown, brief),
     };
     if recovery == Recovery::Late {
         faults.supervisor.journal().say("the cluster did not become healthy again");
@@ -448,7 +448,7 @@ fn print_problems(problems: &[String], output: &mut Output) -> Verdict {
     Verdict::Degraded
 }
 
-/// The error for a runner in the background that exited before the cluster was ready. The runner
+/// The error for a supervisor in the background that exited before the cluster was ready. The supervisor
 /// has logged the reason, unless it was killed or its log could not be written.
 fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
     let text = std::fs::read_to_string(log).unwrap_or_default();
@@ -478,7 +478,7 @@ fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
     }
 }
 
-/// The error at the end of a runner's log, without the earlier lines.
+/// The error at the end of a supervisor's log, without the earlier lines.
 fn last_error(log: &str) -> &str {
     const MARK: &str = "error: ";
     let text = log.trim();
@@ -494,7 +494,7 @@ mod tests {
     use super::last_error;
 
     #[test]
-    fn of_a_runners_log_its_error_is_told() {
+    fn last_error_of_the_supervisor_log() {
         let error = "n1 exited before it was ready\n  | error: damaged\n\nhint: look";
         assert_eq!(last_error(&format!("error: {error}\n")), error);
         assert_eq!(last_error(&format!("stopping n2  0ms\nerror: {error}\n")), error);

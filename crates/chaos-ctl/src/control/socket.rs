@@ -1,4 +1,4 @@
-//! The socket on which the runner accepts commands.
+//! The socket on which the supervisor accepts commands.
 
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -32,7 +32,7 @@ const CONNECTIONS_MAX: usize = 16;
 /// the cluster is ready.
 const ANSWER_MAX: Duration = Duration::from_mins(5);
 
-/// How long a client waits while the process of the runner is stopped.
+/// How long a client waits while the process of the supervisor is stopped.
 const STOPPED_MAX: Duration = Duration::from_secs(3);
 
 /// Accepts commands on the socket.
@@ -64,7 +64,7 @@ impl PendingCommand {
 
 impl CommandSocket {
     /// Listens in the run directory of a cluster. The caller must hold the lock of the directory. A
-    /// socket that an earlier runner left is removed.
+    /// socket that an earlier supervisor left is removed.
     pub(crate) fn listen(run_dir: &RunDir) -> io::Result<Self> {
         let path = run_dir.socket();
         let listener = listen_privately(&path)?;
@@ -169,8 +169,8 @@ fn at_short_path<T>(path: &Path, act: impl FnOnce(&Path) -> io::Result<T>) -> io
     act(&Path::new("/proc/self/fd").join(dir.as_raw_fd().to_string()).join(name))
 }
 
-/// Sends a command to the runner of a cluster, and waits for the answer. If the process of the
-/// runner is stopped, the command is given up: the connection closes, and the runner does not
+/// Sends a command to the supervisor of a cluster, and waits for the answer. If the process of the
+/// supervisor is stopped, the command is given up: the connection closes, and the supervisor does not
 /// execute the command later.
 pub(crate) async fn ask(
     run_dir: &RunDir,
@@ -181,7 +181,7 @@ pub(crate) async fn ask(
     let stream = connected.map_err(|_nobody| nobody(run_dir, cluster))?;
     let stream = stream.set_nonblocking(true).and_then(|()| UnixStream::from_std(stream));
     let stream = stream.map_err(anyhow::Error::from)?;
-    let runner = stream.peer_cred().ok().and_then(|runner| runner.pid());
+    let supervisor = stream.peer_cred().ok().and_then(|supervisor| supervisor.pid());
     let mut line = serde_json::to_string(order).map_err(anyhow::Error::from)?;
     line.push('\n');
     let stream = async {
@@ -190,10 +190,10 @@ pub(crate) async fn ask(
         let mut answer = String::new();
         connection.read_line(&mut answer).await.map(|_bytes| answer)
     };
-    let gone = |what: &str| Failure::new(Verdict::NotReady, format!("the runner {what}"));
+    let gone = |what: &str| Failure::new(Verdict::NotReady, format!("the supervisor {what}"));
     let answered = tokio::select! { biased;
         answered = timeout(ANSWER_MAX, stream) => answered,
-        pid = stands_still(runner) => {
+        pid = stands_still(supervisor) => {
             let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
             let hint = format!("continue it with `kill -CONT {pid}`, and repeat the command");
             return Err(Failure::new(Verdict::NotReady, what).hint(hint));
@@ -223,14 +223,14 @@ async fn stands_still(pid: Option<i32>) -> i32 {
 }
 
 fn nobody(run_dir: &RunDir, cluster: &str) -> Failure {
-    let runner = run_dir
+    let supervisor = run_dir
         .state()
-        .map(|state| state.runner)
+        .map(|state| state.supervisor)
         .filter(crate::process::procfs::ProcessIdentity::is_alive);
-    match runner {
-        Some(runner) => Failure::new(
+    match supervisor {
+        Some(supervisor) => Failure::new(
             Verdict::NotReady,
-            format!("process {} runs cluster {cluster}, but takes no commands", runner.pid),
+            format!("process {} runs cluster {cluster}, but takes no commands", supervisor.pid),
         )
         .hint("only clusters of `chaos-ctl up` take commands"),
         None => {
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn orders_come_by_however_long_the_path_is() {
+    fn socket_with_a_long_path() {
         let dir = tempfile::tempdir().unwrap();
         let deep = dir.path().join("d".repeat(120));
         fs::create_dir(&deep).unwrap();
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_hangs_up_gives_its_order_up() {
+    fn closed_connection_cancels_its_command() {
         let dir = tempfile::tempdir().unwrap();
         let run_dir = RunDir::at(dir.path());
         let heal = format!("{}\n", serde_json::to_string(&HEAL).unwrap());
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_order_is_told_and_the_next_one_is_heard() {
+    fn invalid_command_keeps_the_connection() {
         let dir = tempfile::tempdir().unwrap();
         let run_dir = RunDir::at(dir.path());
         in_runtime(async {

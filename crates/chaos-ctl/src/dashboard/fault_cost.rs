@@ -33,7 +33,7 @@ struct LatestFault {
     old_leader: Option<LeaderTerm>,
     /// The new leader, and when it was seen.
     new_leader: Option<(u64, u64)>,
-    /// The sentence of the runner, for a random fault that has no event.
+    /// The sentence of the supervisor, for a random fault that has no event.
     note: Option<String>,
 }
 

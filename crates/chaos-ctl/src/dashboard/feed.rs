@@ -48,7 +48,7 @@ pub(super) struct FeedLine {
 /// The run that the dashboard shows.
 #[derive(Debug)]
 pub(super) struct AttachedRun {
-    /// The run directory, where the runner accepts commands.
+    /// The run directory, where the supervisor accepts commands.
     pub(super) run_dir: RunDir,
     pub(super) config: ClusterSpec,
 }
@@ -58,7 +58,7 @@ pub(super) struct AttachedRun {
 pub(crate) struct Feed {
     kind: RunKind,
     runner: Arc<SetOnce<AttachedRun>>,
-    told: Arc<Mutex<FeedState>>,
+    shared: Arc<Mutex<FeedState>>,
 }
 
 #[derive(Debug)]
@@ -79,7 +79,7 @@ struct FeedState {
 }
 
 impl FeedState {
-    fn tell(&mut self, text: Arc<str>) -> FeedLine {
+    fn send(&mut self, text: Arc<str>) -> FeedLine {
         self.lines += 1;
         let line = FeedLine { number: self.lines, text };
         if let Some(readers) = &self.readers
@@ -90,22 +90,22 @@ impl FeedState {
         line
     }
 
-    fn tell_event(&mut self, text: &str) {
-        let line = self.tell(text.trim_end().into());
+    fn send_event(&mut self, text: &str) {
+        let line = self.send(text.trim_end().into());
         keep(&mut self.recent, line, RECENT_MAX);
     }
 
-    fn tell_sample(&mut self, sample: &LoadSample) {
-        let line = self.tell(line_of(sample).into());
+    fn send_sample(&mut self, sample: &LoadSample) {
+        let line = self.send(line_of(sample).into());
         keep(&mut self.samples, line, PICTURE_MAX);
     }
 
     /// Sends the texts of the board if they have changed.
-    fn tell_status(&mut self) {
+    fn send_status(&mut self) {
         let status = self.board.to_json();
         if self.status.as_ref().is_none_or(|(before, _)| *before != status) {
             let line = format!("{{\"mono_us\":{},\"status\":{status}}}", monotonic_us());
-            let line = self.tell(line.into());
+            let line = self.send(line.into());
             self.status = Some((status, line));
         }
     }
@@ -133,7 +133,7 @@ impl Feed {
     pub(super) fn new(kind: RunKind) -> Self {
         let (readers, nobody) = broadcast::channel(BEHIND_MAX);
         drop(nobody);
-        let told = FeedState {
+        let shared = FeedState {
             readers: Some(readers),
             lines: 0,
             recent: VecDeque::with_capacity(RECENT_MAX),
@@ -145,7 +145,7 @@ impl Feed {
             kept_us: 0,
             nodes: BTreeMap::new(),
         };
-        Self { kind, runner: Arc::default(), told: Arc::new(Mutex::new(told)) }
+        Self { kind, runner: Arc::default(), shared: Arc::new(Mutex::new(shared)) }
     }
 
     /// Connects a run. From now on it sends its events, and commands go to it.
@@ -155,8 +155,8 @@ impl Feed {
             AttachedRun { run_dir: cluster.run_dir().clone(), config: cluster.config().clone() };
         let first = self.runner.set(run).is_ok();
         debug_assert!(first, "one run tells one feed");
-        self.told().board.cluster.has_proxies = faults.capabilities.net.is_some();
-        self.told().board.fault.costs = faults.supervisor.journal().costs.clone();
+        self.shared().board.cluster.has_proxies = faults.capabilities.net.is_some();
+        self.shared().board.fault.costs = faults.supervisor.journal().costs.clone();
         faults.supervisor.send_to(Arc::new(self.clone()));
     }
 
@@ -165,21 +165,21 @@ impl Feed {
         self.runner.wait().await
     }
 
-    fn told(&self) -> MutexGuard<'_, FeedState> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
+    fn shared(&self) -> MutexGuard<'_, FeedState> {
+        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records whether the load of the page runs.
     pub(super) fn set_own_load(&self, runs: bool) {
-        let mut told = self.told();
-        told.board.own_load = Some(runs);
-        told.tell_status();
+        let mut shared = self.shared();
+        shared.board.own_load = Some(runs);
+        shared.send_status();
     }
 
     /// Sends the verdict of a scenario.
     pub(crate) fn verdict(&self, verdict: &str, why: &str) {
         let mono_ns = monotonic_us() * 1000;
-        self.told().tell_event(&line_of(&VerdictLine::Verdict { mono_ns, verdict, why }));
+        self.shared().send_event(&line_of(&VerdictLine::Verdict { mono_ns, verdict, why }));
     }
 
     /// Sends the report of a scenario to the open pages, because the server ends with the run.
@@ -188,7 +188,7 @@ impl Feed {
             Ok(html) => {
                 let mono_ns = monotonic_us() * 1000;
                 let line = line_of(&VerdictLine::Report { mono_ns, html: &html });
-                self.told().tell(line.into());
+                self.shared().send(line.into());
             }
             Err(error) => tracing::debug!(%error, "there is no report for the page"),
         }
@@ -196,7 +196,7 @@ impl Feed {
 
     /// Ends the connections to the pages. Later events are not sent.
     pub(super) fn close(&self) {
-        self.told().readers = None;
+        self.shared().readers = None;
     }
 
     /// The kept lines after this number, and a receiver for later lines. There is no receiver if
@@ -205,23 +205,23 @@ impl Feed {
         &self,
         after: u64,
     ) -> (Vec<FeedLine>, Option<broadcast::Receiver<FeedLine>>) {
-        let told = self.told();
-        let status = told.status.iter().map(|(_, line)| line);
-        let kept = told.recent.iter().chain(&told.picture).chain(&told.samples).chain(status);
+        let shared = self.shared();
+        let status = shared.status.iter().map(|(_, line)| line);
+        let kept = shared.recent.iter().chain(&shared.picture).chain(&shared.samples).chain(status);
         let mut missed: Vec<FeedLine> = kept.filter(|line| after < line.number).cloned().collect();
         missed.sort_by_key(|line| line.number);
-        (missed, told.readers.as_ref().map(broadcast::Sender::subscribe))
+        (missed, shared.readers.as_ref().map(broadcast::Sender::subscribe))
     }
 
     /// The last known state of each node.
     pub(super) fn nodes(&self) -> BTreeMap<u64, NodeState> {
-        self.told().nodes.clone()
+        self.shared().nodes.clone()
     }
 
-    /// Sends a command to the runner, and waits for the answer.
-    pub(super) async fn ask(&self, order: &ControlCommand) -> Result<Vec<String>, Failure> {
+    /// Sends a command to the supervisor, and waits for the answer.
+    pub(super) async fn ask(&self, command: &ControlCommand) -> Result<Vec<String>, Failure> {
         match self.runner.get() {
-            Some(run) => ask(&run.run_dir, &run.config.name, order).await.and_then(Answer::lines),
+            Some(run) => ask(&run.run_dir, &run.config.name, command).await.and_then(Answer::lines),
             None => Err(Failure::usage("the cluster has not been started yet")),
         }
     }
@@ -230,46 +230,46 @@ impl Feed {
 /// Sends the events and the states to the pages.
 impl EventSink for Feed {
     fn event(&self, event: &Event, line: &str) {
-        let mut told = self.told();
-        let words = told.board.note(monotonic_us(), event);
+        let mut shared = self.shared();
+        let words = shared.board.note(monotonic_us(), event);
         // The last event of a scenario must be its verdict.
         if self.kind == RunKind::Cluster || !matches!(event, Event::Stopped { .. }) {
-            told.tell_event(&with_words(line, words.as_deref()));
+            shared.send_event(&with_words(line, words.as_deref()));
         }
-        told.tell_status();
+        shared.send_status();
     }
 
     fn states(&self, states: &[StateLine]) {
         let nodes: BTreeMap<_, _> = states.iter().map(|it| (it.node, it.state)).collect();
         let now_us = monotonic_us();
-        let mut told = self.told();
-        let keeps = nodes != told.nodes || told.kept_us + PICTURE_EVERY_US < now_us;
+        let mut shared = self.shared();
+        let keeps = nodes != shared.nodes || shared.kept_us + PICTURE_EVERY_US < now_us;
         if keeps {
-            told.kept_us = now_us;
+            shared.kept_us = now_us;
         }
-        told.nodes = nodes;
+        shared.nodes = nodes;
         for state in states {
-            let line = told.tell(state.json().into());
+            let line = shared.send(state.json().into());
             if keeps {
-                keep(&mut told.picture, line, PICTURE_MAX);
+                keep(&mut shared.picture, line, PICTURE_MAX);
             }
         }
-        told.board.see(now_us, states);
-        told.tell_status();
+        shared.board.see(now_us, states);
+        shared.send_status();
     }
 
     fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
-        let mut told = self.told();
-        if let Some(sample) = told.total.add(bench, progress) {
-            told.tell_sample(&sample);
+        let mut shared = self.shared();
+        if let Some(sample) = shared.total.add(bench, progress) {
+            shared.send_sample(&sample);
         }
-        told.tell_status();
+        shared.send_status();
     }
 
     fn bench_ended(&self, bench: u64) {
-        let mut told = self.told();
-        told.total.remove(bench);
-        told.tell_status();
+        let mut shared = self.shared();
+        shared.total.remove(bench);
+        shared.send_status();
     }
 }
 
@@ -286,7 +286,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_run_waits_for_no_reader_and_keeps_no_more_than_it_may() {
+    fn feed_drops_lines_for_a_slow_reader() {
         let feed = Feed::new(RunKind::Cluster);
         let (missed, reader) = feed.read(0);
         assert!(missed.is_empty());
@@ -306,19 +306,20 @@ mod tests {
     }
 
     #[test]
-    fn of_a_scenario_the_verdict_is_the_last_word() {
+    fn feed_of_a_scenario_ends_with_its_verdict() {
         let feed = Feed::new(RunKind::Scenario);
         feed.event(&Event::Stopped { took_us: 1, leftovers: 0 }, "stopped");
         feed.verdict("PASS", "all is \"well\"");
-        let (told, _reader) = feed.read(0);
-        let verdict: serde_json::Value = serde_json::from_str(&told.last().unwrap().text).unwrap();
-        assert!(told.iter().all(|line| !line.text.contains("stopped")), "{told:?}");
+        let (shared, _reader) = feed.read(0);
+        let verdict: serde_json::Value =
+            serde_json::from_str(&shared.last().unwrap().text).unwrap();
+        assert!(shared.iter().all(|line| !line.text.contains("stopped")), "{shared:?}");
         assert_eq!((&verdict["kind"], &verdict["verdict"]), (&"verdict".into(), &"PASS".into()));
         assert_eq!(verdict["why"], "all is \"well\"");
     }
 
     #[test]
-    fn who_comes_later_sees_the_picture_so_far() {
+    fn new_reader_receives_the_kept_lines() {
         let feed = Feed::new(RunKind::Scenario);
         let line = |state| StateLine { node: 1, state, ..StateLine::default() };
         let states = |state| feed.states(&[line(state)]);
@@ -327,7 +328,7 @@ mod tests {
             states(NodeState::Up);
         }
         states(NodeState::Down);
-        feed.told().tell_sample(&LoadSample { ok: 5, ..LoadSample::default() });
+        feed.shared().send_sample(&LoadSample { ok: 5, ..LoadSample::default() });
         let (missed, _reader) = feed.read(0);
         let texts: Vec<&str> = missed.iter().map(|line| &*line.text).collect();
         assert_eq!(texts[..2], [line(NodeState::Up).json(), line(NodeState::Down).json()]);
@@ -335,7 +336,7 @@ mod tests {
         assert_eq!(texts.len(), 4, "only the latest status is kept");
         assert_eq!(feed.nodes(), BTreeMap::from([(1, NodeState::Down)]));
         for _ in 0..2 * PICTURE_MAX {
-            feed.told().tell_sample(&LoadSample::default());
+            feed.shared().send_sample(&LoadSample::default());
         }
         assert_eq!(feed.read(0).0.len(), 3 + PICTURE_MAX);
     }

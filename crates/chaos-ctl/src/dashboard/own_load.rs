@@ -1,4 +1,4 @@
-//! The load that the page starts: a `raft-client bench` that ends with the runner.
+//! The load that the page starts: a `raft-client bench` that ends with the supervisor.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -53,6 +53,7 @@ impl OwnLoad {
         let load = Load {
             client: find_program(Path::new("raft-client"), &runner.config)?,
             config: Some(runner.config.path.clone()),
+            events: None,
             concurrency: CLIENTS,
             value_bytes: None,
             gaps_from: None,

@@ -35,7 +35,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("the cluster is ready after {}; n{node} leads (term {term})", Shown(*took_us))
         }
         Event::Order { what } => format!("command: {what}"),
-        Event::Refused { what, why } => format!("the runner refused `{what}`: {why}"),
+        Event::Refused { what, why } => format!("the supervisor refused `{what}`: {why}"),
         Event::Kill { node, role, signal, .. } => format!("n{node} ({role}) killed with {signal}"),
         Event::Terminate { node, role, .. } => format!("n{node} ({role}) told to stop"),
         Event::Pause { node, role, .. } => format!("n{node} ({role}) paused"),

@@ -168,7 +168,7 @@ impl Journal {
     }
 
     /// Prints text in every format.
-    pub(crate) fn tell(&mut self, text: &str) {
+    pub(crate) fn print(&mut self, text: &str) {
         self.output.line(text);
     }
 

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_quiet_run_and_a_busy_one() {
+    fn summary_without_and_with_kills() {
         let mut summary = Summary::default();
         assert_eq!(summary.to_string(), "0 kills\n0 unexpected exits");
         for after in [900_000, 60_000, 80_000] {

@@ -218,7 +218,7 @@ mod tests {
 
     /// The events of the killed node say the same. A kill without an effect is news.
     #[test]
-    fn the_end_of_a_kill_is_shown_only_if_it_is_news() {
+    fn end_of_a_confirmed_kill_is_not_shown() {
         let shown = |event: &Event| text_line(Duration::ZERO, event, TextWidth::default());
         assert_eq!(
             shown(&over(FaultKind::Kill, FaultOutcome::Installed, "killed by SIGKILL 1")),

@@ -16,7 +16,7 @@ use crate::NodeId;
 use crate::events::{Shown, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::status::View;
-use crate::plan::{Condition, Draw, Fault, NodeFault};
+use crate::plan::{Condition, Draw, Fault, Requirement};
 
 /// The planned end of a membership change. A change normally ends earlier, because it has a time
 /// limit of its own.
@@ -106,7 +106,7 @@ impl FaultInjector {
                 let mut active = ActiveFault::new(draw, record, undo);
                 active.of_scenario = true;
                 if let Fault::Partition(partition) = &draw.fault {
-                    active.misses = self.cut_off(partition, &active.record.nodes, draw.lot);
+                    active.misses = self.cut_off(partition, &active.record.nodes, draw.random_bits);
                 }
                 self.active.push(active);
                 Ok(())
@@ -145,7 +145,7 @@ impl FaultInjector {
             }
             Fault::Clock(clock) => self.begin_clocks(record, clock, view)?,
             Fault::FileDescriptors(_) => self.begin_open_files(record, time, view),
-            Fault::BitFlip(_) => return self.flip_bit(record, draw.lot, view).await,
+            Fault::BitFlip(_) => return self.flip_bit(record, draw.random_bits, view).await,
             Fault::BlockLog(_) => self.begin_blocked_logs(record, time, view),
             Fault::Transfer(_) => self.begin_transfer(record, view)?,
             Fault::Membership(membership) => self.begin_change(record, membership.change).await?,
@@ -160,12 +160,12 @@ impl FaultInjector {
         }
         let missing = |part: &'static str| self.capabilities.missing.get(part).cloned();
         match fault.needs() {
-            NodeFault::Net => self.capabilities.net.is_none().then(|| "no proxies".to_owned()),
-            NodeFault::Disk if self.capabilities.disks.is_some() => None,
-            NodeFault::Disk => missing("disk").or_else(|| Some("no laboratory disks".to_owned())),
-            NodeFault::Clock => missing("clock"),
-            NodeFault::Log => missing("log"),
-            NodeFault::None => None,
+            Requirement::Net => self.capabilities.net.is_none().then(|| "no proxies".to_owned()),
+            Requirement::Disk if self.capabilities.disks.is_some() => None,
+            Requirement::Disk => missing("disk").or_else(|| Some("no laboratory disks".to_owned())),
+            Requirement::Clock => missing("clock"),
+            Requirement::Log => missing("log"),
+            Requirement::None => None,
         }
     }
 

@@ -29,7 +29,7 @@ impl FaultInjector {
     pub(super) async fn flip_bit(
         &mut self,
         record: &mut FaultRecord,
-        lot: u64,
+        random_bits: u64,
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
         let Some(&id) = record.nodes.first() else { return Ok(None) };
@@ -40,7 +40,7 @@ impl FaultInjector {
             return Err(Failure::new(Verdict::Crashed, format!("{id} had exited by itself")));
         }
         let dir = node_of(self.supervisor.cluster().config(), id)?.data_dir;
-        match flip_in(&dir, lot) {
+        match flip_in(&dir, random_bits) {
             Ok(Some(place)) => {
                 record.what = format!("{} ({place})", record.what);
                 record.count("bits flipped", 1);
@@ -81,7 +81,7 @@ impl FaultInjector {
 
 /// Flips a bit in the first half of the data in the oldest log file, and describes the place.
 /// `None` if there is no suitable file.
-fn flip_in(dir: &Path, lot: u64) -> io::Result<Option<String>> {
+fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     let mut files = Vec::new();
     collect(&dir.join("wal"), &mut files)?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "log"));
@@ -93,12 +93,12 @@ fn flip_in(dir: &Path, lot: u64) -> io::Result<Option<String>> {
     // always counts as corruption.
     let end = u64::try_from(used / 2).unwrap_or(0);
     let Some(span) = end.checked_sub(HEAD).filter(|span| *span > 0) else { return Ok(None) };
-    let chosen = usize::try_from(HEAD + lot % span).unwrap_or_default();
+    let chosen = usize::try_from(HEAD + random_bits % span).unwrap_or_default();
     // Zeros between frames only fill sectors. A flipped bit there would have no effect.
     let place =
         bytes.iter().skip(chosen).position(|byte| *byte != 0).map_or(chosen, |n| chosen + n);
     let offset = u64::try_from(place).unwrap_or_default();
-    let bit = u8::try_from(lot % 8).unwrap_or(0);
+    let bit = u8::try_from(random_bits % 8).unwrap_or(0);
     let flipped = [bytes[place] ^ (1 << bit)];
     let target = OpenOptions::new().write(true).open(file)?;
     target.write_all_at(&flipped, offset)?;

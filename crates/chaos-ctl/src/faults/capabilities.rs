@@ -13,8 +13,8 @@ use raft_api::cluster::ClusterSpec;
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::{NodeFault, Scenario};
-use crate::supervisor::cluster::Extra;
+use crate::plan::{Requirement, Scenario};
+use crate::supervisor::cluster::ExtraLaunchOptions;
 use crate::system::etcd::Etcd;
 use crate::system::{System, node_of};
 
@@ -30,7 +30,7 @@ pub(crate) struct Capabilities {
     /// Why some kinds of faults are not possible.
     pub(crate) missing: BTreeMap<&'static str, String>,
     /// The additional arguments and environment of each node.
-    pub(crate) extra: BTreeMap<NodeId, Extra>,
+    pub(crate) extra: BTreeMap<NodeId, ExtraLaunchOptions>,
     /// The system under test.
     pub(crate) system: System,
 }
@@ -50,21 +50,21 @@ impl Capabilities {
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
         if let System::Etcd(etcd) = &mut capabilities.system {
             capabilities.missing = missing_for_etcd(scenario);
-            if scenario.needs(NodeFault::Net) {
+            if scenario.needs(Requirement::Net) {
                 capabilities.net = Some(Arc::new(net_of_etcd(etcd, config, seed).await?));
             }
             return Ok(capabilities);
         }
-        if scenario.needs(NodeFault::Net) {
+        if scenario.needs(Requirement::Net) {
             capabilities.add_net(config, &ids, seed).await?;
         }
-        if scenario.needs(NodeFault::Disk) {
+        if scenario.needs(Requirement::Disk) {
             capabilities.add_disks(&dir.join("disks"), &ids, seed)?;
         }
-        if scenario.needs(NodeFault::Clock) {
+        if scenario.needs(Requirement::Clock) {
             capabilities.add_clocks(&dir.join("clocks"), &ids)?;
         }
-        if scenario.needs(NodeFault::Log) {
+        if scenario.needs(Requirement::Log) {
             for id in ids {
                 let extra = capabilities.extra(id);
                 extra.piped = true;
@@ -89,7 +89,7 @@ impl Capabilities {
         Ok(capabilities)
     }
 
-    fn extra(&mut self, id: u64) -> &mut Extra {
+    fn extra(&mut self, id: u64) -> &mut ExtraLaunchOptions {
         self.extra.entry(NodeId(id)).or_default()
     }
 
@@ -176,9 +176,9 @@ async fn net_of_etcd(etcd: &mut Etcd, config: &ClusterSpec, seed: u64) -> Result
 /// Why some faults of a scenario are not possible with etcd.
 fn missing_for_etcd(scenario: &Scenario) -> BTreeMap<&'static str, String> {
     let parts = [
-        (NodeFault::Disk, "disk", "the laboratory disk is part of our own server"),
-        (NodeFault::Clock, "clock", "etcd asks the kernel for the time, past libfaketime"),
-        (NodeFault::Log, "log", "etcd logs too little to fill a pipe"),
+        (Requirement::Disk, "disk", "the laboratory disk is part of our own server"),
+        (Requirement::Clock, "clock", "etcd asks the kernel for the time, past libfaketime"),
+        (Requirement::Log, "log", "etcd logs too little to fill a pipe"),
     ];
     let needed = parts.into_iter().filter(|(needs, ..)| scenario.needs(*needs));
     needed.map(|(_, part, why)| (part, why.to_owned())).collect()

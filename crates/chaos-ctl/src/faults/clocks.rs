@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_of_another_rate_begins_where_the_right_one_is() {
+    fn clock_rate_change_does_not_jump() {
         let two = Duration::from_secs(2);
         for (jump, rate, elapsed, offset) in [
             (0, 50, Duration::ZERO, "+0.000000"),

@@ -60,7 +60,7 @@ impl ManualState {
 }
 
 impl FaultInjector {
-    /// Begins to accept commands. If this is not possible, the runner reports it and continues
+    /// Begins to accept commands. If this is not possible, the supervisor reports it and continues
     /// without them.
     pub(crate) fn accept_commands(&mut self) {
         self.listen_to_benches();
@@ -174,8 +174,8 @@ impl FaultInjector {
         }
         let (leader, turn) = (view.leader().map(|(id, _)| id), u64::from(self.manual.selections));
         self.manual.selections = self.manual.selections.wrapping_add(1);
-        let lot = rand::random();
-        let chosen = target.resolve(&Choice { nodes: &nodes, leader, turn, lot });
+        let random_bits = rand::random();
+        let chosen = target.resolve(&Choice { nodes: &nodes, leader, turn, random_bits });
         if chosen.is_empty() {
             return Err(Failure::usage(format!("no node is `{target}` now")));
         }

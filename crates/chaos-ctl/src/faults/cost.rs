@@ -1,5 +1,5 @@
 //! Tells what a fault cost that a user ordered or that `up` drew at random. If no bench reports its
-//! pauses, the runner measures them with the commit index.
+//! pauses, the supervisor measures them with the commit index.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -31,7 +31,7 @@ const BEFORE_MORE: Duration = Duration::from_millis(400);
 const STEPS_MIN: u32 = 5;
 /// The maximum time to wait for the end of an outage, in microseconds.
 const OUTAGE_MAX_US: u64 = 3_000_000;
-/// How often the runner looks for the end of an outage.
+/// How often the supervisor looks for the end of an outage.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
 /// Reports the times in which the commit index does not grow as pauses, until it is dropped.
@@ -121,7 +121,7 @@ impl FaultInjector {
         let journal = self.supervisor.journal();
         match BenchListener::start(path, journal.costs.clone(), journal.sink.clone()) {
             Ok(listener) => self.manual.benches = Some(listener),
-            Err(error) => tracing::warn!(%error, "load generators cannot report to the runner"),
+            Err(error) => tracing::warn!(%error, "load generators cannot report to the supervisor"),
         }
     }
 

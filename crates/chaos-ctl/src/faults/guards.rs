@@ -17,7 +17,12 @@ impl FaultInjector {
         if !matches!(target, Target::All | Target::Nodes(_) | Target::Next) {
             nodes.retain(|id| !missing.contains(id));
         }
-        let choice = Choice { nodes: &nodes, leader, turn: u64::from(draw.number), lot: draw.lot };
+        let choice = Choice {
+            nodes: &nodes,
+            leader,
+            turn: u64::from(draw.number),
+            random_bits: draw.random_bits,
+        };
         let mut victims = target.resolve(&choice);
         if draw.fault.takes_down() {
             victims.retain(|id| self.supervisor.cluster().process(*id).is_running());

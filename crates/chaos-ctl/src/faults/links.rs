@@ -50,7 +50,7 @@ impl FaultInjector {
             Fault::Partition(partition) => {
                 let victim = record.nodes.first().map_or(0, |id| id.0);
                 let shape = partition.shape.first().copied().unwrap_or(plan::Shape::Isolate);
-                let (links, words) = links_cut_by(shape, &nodes, victim, draw.lot);
+                let (links, words) = links_cut_by(shape, &nodes, victim, draw.random_bits);
                 let (cut, how) = match partition.mode {
                     Mode::Hang => (Shape::hang(), ""),
                     Mode::Refuse => (Shape::refuse(), ", connections refused"),
@@ -60,7 +60,7 @@ impl FaultInjector {
             }
             Fault::Link(links) => {
                 let shape = shape_of(links);
-                let chosen = chosen_links(links, &nodes, &record.nodes, draw.lot);
+                let chosen = chosen_links(links, &nodes, &record.nodes, draw.random_bits);
                 let whose = match links.links {
                     LinksOf::All => "all links".to_owned(),
                     LinksOf::Target => format!("links of {}", with_roles(&record.nodes, view)),
@@ -73,7 +73,7 @@ impl FaultInjector {
                 (shapes, VecDeque::new(), what)
             }
             _ => {
-                let steps = swizzle(&nodes, draw.lot, lasts(&draw.fault));
+                let steps = swizzle(&nodes, draw.random_bits, lasts(&draw.fault));
                 (BTreeMap::new(), steps, format!("cut and repair links one by one within {time}"))
             }
         };
@@ -100,11 +100,12 @@ impl FaultInjector {
         &self,
         partition: &Partition,
         victims: &BTreeSet<NodeId>,
-        lot: u64,
+        random_bits: u64,
     ) -> BTreeSet<NodeId> {
         match partition.shape.first() {
             Some(plan::Shape::Halves) => {
-                let [few, _] = partition::halves(&self.member_numbers(), Place::Anywhere, lot);
+                let [few, _] =
+                    partition::halves(&self.member_numbers(), Place::Anywhere, random_bits);
                 few.into_iter().map(NodeId).collect()
             }
             // The members that are cut off are not known exactly. Assume that the largest tolerable
@@ -195,7 +196,7 @@ pub(super) fn links_cut_by(
     shape: plan::Shape,
     nodes: &BTreeSet<u64>,
     victim: u64,
-    lot: u64,
+    random_bits: u64,
 ) -> (BTreeSet<Link>, String) {
     match shape {
         plan::Shape::Isolate => {
@@ -207,12 +208,15 @@ pub(super) fn links_cut_by(
         plan::Shape::OneWayOut => {
             (partition::mute(nodes, victim), format!("n{victim} cannot send"))
         }
-        plan::Shape::Halves => between(nodes, &partition::halves(nodes, Place::Anywhere, lot)),
-        plan::Shape::Ring => {
-            (partition::ring(nodes, lot), "every node reaches a different majority".to_owned())
+        plan::Shape::Halves => {
+            between(nodes, &partition::halves(nodes, Place::Anywhere, random_bits))
         }
+        plan::Shape::Ring => (
+            partition::ring(nodes, random_bits),
+            "every node reaches a different majority".to_owned(),
+        ),
         plan::Shape::Bridge => (
-            partition::bridge(nodes, victim, lot),
+            partition::bridge(nodes, victim, random_bits),
             format!("two halves, connected only by n{victim}"),
         ),
     }
@@ -277,7 +281,7 @@ fn chosen_links(
     links: &Links,
     nodes: &BTreeSet<u64>,
     victims: &BTreeSet<NodeId>,
-    lot: u64,
+    random_bits: u64,
 ) -> BTreeSet<Link> {
     let of = |link: &Link| victims.iter().any(|id| id.0 == link.from || id.0 == link.to);
     let all = partition::all(nodes);
@@ -287,7 +291,7 @@ fn chosen_links(
         LinksOf::Pair => {
             let mine: Vec<Link> = all.into_iter().filter(of).collect();
             let count = u64::try_from(mine.len()).unwrap_or(1).max(1);
-            let place = usize::try_from(lot % count).unwrap_or_default();
+            let place = usize::try_from(random_bits % count).unwrap_or_default();
             let pair = mine.get(place).map(|link| [*link, Link::new(link.to, link.from)]);
             pair.into_iter().flatten().collect()
         }
@@ -296,12 +300,16 @@ fn chosen_links(
 
 /// Cuts the links of a node in turn in the first half of the time, and heals them in another order
 /// in the second half.
-fn swizzle(nodes: &BTreeSet<u64>, lot: u64, time: Duration) -> VecDeque<(Instant, Link, Shape)> {
+fn swizzle(
+    nodes: &BTreeSet<u64>,
+    random_bits: u64,
+    time: Duration,
+) -> VecDeque<(Instant, Link, Shape)> {
     // Only one node loses links, so the others keep a majority.
     let count = u64::try_from(nodes.len()).unwrap_or(1).max(1);
-    let place = usize::try_from(lot % count).unwrap_or_default();
+    let place = usize::try_from(random_bits % count).unwrap_or_default();
     let Some(victim) = nodes.iter().nth(place) else { return VecDeque::new() };
-    let order = partition::swizzle(&partition::isolate(nodes, *victim), lot);
+    let order = partition::swizzle(&partition::isolate(nodes, *victim), random_bits);
     let (begun, half) = (Instant::now(), time / 2);
     let spread = |links: Vec<Link>, from: Duration, shape: Shape| {
         let count = u32::try_from(links.len()).unwrap_or(1).max(1);

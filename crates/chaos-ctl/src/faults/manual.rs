@@ -336,7 +336,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_are_named_and_what_is_no_name_is_told() {
+    fn link_names_valid_and_invalid() {
         let nodes: BTreeSet<u64> = (1..=3).collect();
         let link = |from, to| Link::new(from, to);
         assert_eq!(links_in("1>2", &nodes), Ok([link(1, 2)].into()));
@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_told_what_to_do() {
+    fn link_effect_options_are_checked() {
         let effect = LinkEffect { jitter: Some("3ms".parse().unwrap()), ..LinkEffect::default() };
         assert!(shape_and_words(&LinkEffect::default()).unwrap_err().error.contains("--delay"));
         assert!(shape_and_words(&effect).unwrap_err().error.contains("needs --delay"));

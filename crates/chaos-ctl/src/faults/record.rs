@@ -36,14 +36,14 @@ pub(crate) struct FaultRecord {
     pub(crate) at_us: u64,
     pub(crate) until_us: Option<u64>,
     /// Whether the fault took down the leader.
-    pub(crate) led: bool,
+    pub(crate) leader_hit: bool,
     /// The leader and its term before the fault, and when the cluster had recovered or the next
     /// fault began, as far as they are known.
     pub(crate) before: Option<(NodeId, u64)>,
     pub(crate) after: Option<(NodeId, u64)>,
     /// The cause of the election after the fault. Empty if there was no election.
     pub(crate) election: String,
-    pub(crate) whole: RecoveryTime,
+    pub(crate) recovery: RecoveryTime,
     pub(crate) outcome: FaultOutcome,
     /// Why the fault was skipped, or why its result is uncertain.
     pub(crate) reason: String,
@@ -65,11 +65,11 @@ impl FaultRecord {
             nodes,
             at_us: monotonic_us(),
             until_us: None,
-            led: false,
+            leader_hit: false,
             before: None,
             after: None,
             election: String::new(),
-            whole: RecoveryTime::NotYet,
+            recovery: RecoveryTime::NotYet,
             outcome: FaultOutcome::Indeterminate,
             reason: String::new(),
             is_blocked: false,
@@ -118,8 +118,9 @@ impl FaultRecord {
     /// and the last recorded leader is another one. If the fault took down the leader, only a leader
     /// of a later term counts.
     pub(crate) fn expects(&self, leader: (NodeId, u64)) -> bool {
-        let open = self.whole == RecoveryTime::NotYet && (self.led || self.until_us.is_some());
-        open && self.after != Some(leader) && (self.is_later(leader) || !self.led)
+        let open =
+            self.recovery == RecoveryTime::NotYet && (self.leader_hit || self.until_us.is_some());
+        open && self.after != Some(leader) && (self.is_later(leader) || !self.leader_hit)
     }
 
     /// Records a leader after the fault, and the causes of all elections since the fault began. The
@@ -154,16 +155,16 @@ impl FaultRecord {
 /// Records that the cluster is healthy. This ends all faults before.
 pub(crate) fn note_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
     let now = monotonic_us();
-    for record in records.filter(|record| record.whole == RecoveryTime::NotYet) {
-        record.whole = RecoveryTime::At(now);
+    for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {
+        record.recovery = RecoveryTime::At(now);
         record.until_us.get_or_insert(now);
     }
 }
 
 /// Records that a new fault begins. The recovery from earlier faults can no longer be measured.
 pub(crate) fn note_next_fault<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
-    for record in records.filter(|record| record.whole == RecoveryTime::NotYet) {
-        record.whole = RecoveryTime::Overtaken;
+    for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {
+        record.recovery = RecoveryTime::Overtaken;
     }
 }
 
@@ -176,11 +177,11 @@ pub(crate) fn names(ids: &BTreeSet<NodeId>) -> String {
 mod tests {
     use super::*;
 
-    fn record(led: bool, until_us: Option<u64>) -> FaultRecord {
+    fn record(leader_hit: bool, until_us: Option<u64>) -> FaultRecord {
         let before = Some((NodeId(1), 5));
         FaultRecord {
             until_us,
-            led,
+            leader_hit,
             before,
             ..FaultRecord::new(Some(0), FaultKind::Kill, BTreeSet::new())
         }
@@ -201,7 +202,7 @@ mod tests {
             (spared.after, spared.election.as_str()),
             (Some((NodeId(1), 7)), "timeout (2 elections)")
         );
-        spared.whole = RecoveryTime::At(2);
+        spared.recovery = RecoveryTime::At(2);
         spared.follow((NodeId(3), 8), "timeout (3 elections)");
         assert_eq!(spared.after, Some((NodeId(1), 7)), "after the recovery");
     }

@@ -15,18 +15,18 @@ use crate::exit::{Failure, Verdict};
 pub(super) struct RemovedNode {
     node: NodeId,
     since: Instant,
-    told: Option<Told>,
+    informed: Option<Informed>,
 }
 
 /// Since when a node has known of its removal, and has started no election.
 #[derive(Clone, Copy, Debug)]
-struct Told {
+struct Informed {
     since: Instant,
     /// How many elections the node had started by then.
     elections: u64,
 }
 
-impl Told {
+impl Informed {
     fn by(status: &StatusResponse) -> Self {
         Self { since: Instant::now(), elections: elections_started(status) }
     }
@@ -49,7 +49,7 @@ const WATCHED: Duration = Duration::from_secs(2);
 impl FaultInjector {
     pub(super) fn watch_removed(&mut self, nodes: &[NodeId]) {
         let since = Instant::now();
-        let new = nodes.iter().map(|&node| RemovedNode { node, since, told: None });
+        let new = nodes.iter().map(|&node| RemovedNode { node, since, informed: None });
         self.removed.extend(new);
     }
 
@@ -78,12 +78,12 @@ impl FaultInjector {
                 continue;
             }
             let status = view.of(removed.node);
-            match (removed.told, status) {
+            match (removed.informed, status) {
                 (None, Some(status)) if self.knows(&removed, status).await => {
                     let after_us = micros(removed.since.elapsed());
                     let node = removed.node.0;
                     self.supervisor.journal().record(&Event::Told { node, after_us });
-                    self.removed[place].told = Some(Told::by(status));
+                    self.removed[place].informed = Some(Informed::by(status));
                 }
                 (None, _) if removed.since.elapsed() > TOLD_MAX => {
                     let what = format!(
@@ -92,20 +92,20 @@ impl FaultInjector {
                     );
                     return Err(Failure::new(Verdict::NotRecovered, what));
                 }
-                (Some(told), Some(status)) if told.is_refuted_by(status) => {
+                (Some(informed), Some(status)) if informed.is_refuted_by(status) => {
                     if removed.since.elapsed() > TOLD_MAX {
                         let what =
                             format!("{id} still starts elections {TOLD_MAX:?} after its removal");
                         return Err(Failure::new(Verdict::NotRecovered, what));
                     }
-                    self.removed[place].told = Some(Told::by(status));
+                    self.removed[place].informed = Some(Informed::by(status));
                 }
-                (Some(told), Some(_)) if told.since.elapsed() > WATCHED => {
+                (Some(informed), Some(_)) if informed.since.elapsed() > WATCHED => {
                     self.supervisor.retire(removed.node).await?;
                     self.removed.remove(place);
                     continue;
                 }
-                (Some(told), None) if told.since.elapsed() > TOLD_MAX => {
+                (Some(informed), None) if informed.since.elapsed() > TOLD_MAX => {
                     let what = format!("{} does not answer after it was removed", removed.node);
                     return Err(Failure::new(Verdict::Inconclusive, what));
                 }
@@ -144,7 +144,10 @@ mod tests {
     #[test]
     fn an_election_or_a_restart_begins_the_watch_again() {
         let status = |campaigns_timeout| StatusResponse { campaigns_timeout, ..Default::default() };
-        let told = Told::by(&status(3));
-        assert_eq!([3, 4, 0].map(|count| told.is_refuted_by(&status(count))), [false, true, true]);
+        let informed = Informed::by(&status(3));
+        assert_eq!(
+            [3, 4, 0].map(|count| informed.is_refuted_by(&status(count))),
+            [false, true, true]
+        );
     }
 }

@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn the_claim_of_the_highest_term_counts() {
+    fn leader_has_the_highest_term() {
         let stale = status(Role::Leader, 4, 1);
         let fresh = status(Role::Leader, 5, 2);
         let seen = view([stale, fresh, status(Role::Follower, 5, 2)]);
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn some_may_be_missing_from_what_serves() {
+    fn cluster_serves_with_missing_nodes() {
         let led = |role, term| StatusResponse { commit_index: 3, ..status(role, term, 1) };
         let removed = StatusResponse { removed: true, ..Default::default() };
         let pair = view([led(Role::Leader, 5), led(Role::Follower, 5), removed]);
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn load_makes_nobody_late_and_standing_still_does() {
+    fn catch_up_needs_progress_under_load() {
         let (mut pace, n2) = (CatchUp::default(), NodeId(2));
         pace.note(&pair(10, 8));
         assert!(!pace.keeps_up(n2, Instant::now()), "not yet");

@@ -49,7 +49,7 @@ mod tests {
     const PAGE: &str = include_str!("../../../../docs/scenarios.md");
 
     #[test]
-    fn all_of_them_can_be_read_and_say_what_they_show() {
+    fn builtin_scenarios_parse_and_have_a_purpose() {
         for (name, text) in BUILTINS {
             let scenario = Scenario::parse(text).unwrap_or_else(|error| panic!("{name}: {error}"));
             assert_eq!(scenario.name, name);

@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_makes_no_sense_is_said() {
+    fn scenario_invalid_values_are_refused() {
         let cases = [
             ("version: 1", "version: 2", "version 2 is not supported"),
             ("duration: 5m\n", "", "needs `rounds` or `duration`"),

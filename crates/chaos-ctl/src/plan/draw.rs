@@ -28,7 +28,7 @@ pub(crate) struct Draw {
     /// A condition that ends the fault early.
     pub(crate) until: Option<Condition>,
     /// Selects the node among the possible nodes.
-    pub(crate) lot: u64,
+    pub(crate) random_bits: u64,
 }
 
 /// The faults that follow from a seed. The random faults may be endless.
@@ -73,11 +73,11 @@ impl Plan {
     }
 
     fn settle(&mut self, delay: Duration, step: Step) -> Draw {
-        let (selector, lot) = (self.stream.next_u64(), self.stream.next_u64());
+        let (selector, random_bits) = (self.stream.next_u64(), self.stream.next_u64());
         let (time, shape) = (self.stream.next_u64(), self.stream.next_u64());
         let mut fault = step.fault;
         if let Some(target) = fault.target().map(|target| target.pick(selector)) {
-            fault = fault.aimed_at(target.into());
+            fault = fault.with_target(target.into());
         }
         if let Some(range) = fault.lasts() {
             fault = fault.lasting(within(range, time));
@@ -89,7 +89,7 @@ impl Plan {
         }
         let number = self.drawn;
         self.drawn += 1;
-        Draw { number, delay, fault, until: step.until, lot }
+        Draw { number, delay, fault, until: step.until, random_bits }
     }
 }
 
@@ -152,16 +152,16 @@ impl RandomFaults {
         }
         let delay = within(self.interval, self.stream.next_u64());
         let time = self.stream.next_u64();
-        let lot = self.stream.next_u64();
+        let random_bits = self.stream.next_u64();
         // The lower half of the number selects the node, the upper half the kind.
         let count = u64::try_from(self.faults.len()).ok()?;
-        let place = usize::try_from((lot >> 32).checked_rem(count)?).ok()?;
+        let place = usize::try_from((random_bits >> 32).checked_rem(count)?).ok()?;
         let fault = self.faults.get(place)?.clone();
         let lasts = fault.lasts().map_or(Duration::ZERO, |range| within(range, time));
         let delay = self.first.filter(|_| self.drawn == 0).unwrap_or(delay);
         let number = self.drawn;
         self.drawn += 1;
-        Some(Draw { number, delay, fault: fault.lasting(lasts), until: None, lot })
+        Some(Draw { number, delay, fault: fault.lasting(lasts), until: None, random_bits })
     }
 }
 
@@ -212,7 +212,7 @@ schedule:
         let draws = all(7);
         let seen: Vec<_> = draws[..4]
             .iter()
-            .map(|draw| (draw.delay.as_micros(), draw.fault.kind().name(), draw.lot % 3))
+            .map(|draw| (draw.delay.as_micros(), draw.fault.kind().name(), draw.random_bits % 3))
             .collect();
         assert_eq!(
             seen,
@@ -266,8 +266,10 @@ schedule:
     fn the_random_faults_of_a_seed_never_change() {
         let draws = first(up(7, "kill"), 2);
         let lasts = |draw: &Draw| draw.fault.lasts().unwrap().max().as_micros();
-        let seen: Vec<_> =
-            draws.iter().map(|draw| (draw.delay.as_micros(), lasts(draw), draw.lot % 3)).collect();
+        let seen: Vec<_> = draws
+            .iter()
+            .map(|draw| (draw.delay.as_micros(), lasts(draw), draw.random_bits % 3))
+            .collect();
         assert_eq!(seen, [(17_366_941, 1_671_957, 0), (25_901_120, 3_405_036, 2)]);
     }
 

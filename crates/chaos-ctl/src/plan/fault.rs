@@ -302,14 +302,14 @@ pub(crate) struct Membership {
 
 /// The requirement of a fault, returned by [`Fault::needs`]. It must be met before the nodes start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NodeFault {
+pub(crate) enum Requirement {
     /// Proxies on the links.
     Net,
     /// Simulated disks.
     Disk,
     /// The library libfaketime.
     Clock,
-    /// Log output through a pipe that the runner can block.
+    /// Log output through a pipe that the supervisor can block.
     Log,
     /// No requirement.
     None,
@@ -464,7 +464,7 @@ impl Fault {
     }
 
     /// The same fault with another target.
-    pub(crate) fn aimed_at(mut self, selector: TargetSelector) -> Self {
+    pub(crate) fn with_target(mut self, selector: TargetSelector) -> Self {
         if let (Some(target), _) = self.parameters_mut() {
             *target = selector;
         }
@@ -485,21 +485,21 @@ impl Fault {
     }
 
     /// The requirement of the fault.
-    pub(crate) fn needs(&self) -> NodeFault {
+    pub(crate) fn needs(&self) -> Requirement {
         match self {
-            Self::Partition(_) | Self::Link(_) | Self::Swizzle(_) => NodeFault::Net,
+            Self::Partition(_) | Self::Link(_) | Self::Swizzle(_) => Requirement::Net,
             Self::PowerLoss(_) | Self::SlowDisk(_) | Self::DiskError(_) | Self::DiskFull(_) => {
-                NodeFault::Disk
+                Requirement::Disk
             }
-            Self::Clock(_) => NodeFault::Clock,
-            Self::BlockLog(_) => NodeFault::Log,
+            Self::Clock(_) => Requirement::Clock,
+            Self::BlockLog(_) => Requirement::Log,
             Self::Kill(_)
             | Self::Restart(_)
             | Self::Pause(_)
             | Self::BitFlip(_)
             | Self::FileDescriptors(_)
             | Self::Transfer(_)
-            | Self::Membership(_) => NodeFault::None,
+            | Self::Membership(_) => Requirement::None,
         }
     }
 

@@ -9,7 +9,7 @@ use raft_console::yaml::{ConfigError, Source};
 use serde::{Deserialize, Serialize};
 
 use super::check::ScenarioError;
-use super::fault::{Fault, NodeFault};
+use super::fault::{Fault, Requirement};
 use super::step::Step;
 
 /// The faults of a run, its load, and the expected results.
@@ -261,7 +261,7 @@ impl Scenario {
     }
 
     /// Whether some fault has this requirement.
-    pub(crate) fn needs(&self, part: NodeFault) -> bool {
+    pub(crate) fn needs(&self, part: Requirement) -> bool {
         self.faults().any(|fault| fault.needs() == part)
     }
 }
@@ -303,20 +303,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_scenario_says_what_it_was_read_from() {
+    fn scenario_survives_yaml() {
         let scenario = Scenario::parse(STORM).unwrap();
         assert_eq!(Scenario::parse(&scenario.to_yaml()).unwrap(), scenario);
         assert_eq!(scenario.schedule.len(), 2);
         assert_eq!(scenario.schedule[1].until, Some(Condition::SnapshotNeeded));
         let Fault::PowerLoss(kill) = &scenario.schedule[0].fault else { panic!() };
         assert_eq!(kill.target, TargetSelector::One(Target::All));
-        assert!(scenario.needs(NodeFault::Net) && scenario.needs(NodeFault::Disk));
-        assert!(!scenario.needs(NodeFault::Clock));
+        assert!(scenario.needs(Requirement::Net) && scenario.needs(Requirement::Disk));
+        assert!(!scenario.needs(Requirement::Clock));
     }
 
     /// The errors must be clear to users who do not know the source code.
     #[test]
-    fn what_is_of_the_wrong_kind_is_told_in_plain_words() {
+    fn scenario_wrong_type_is_refused() {
         let cases = [
             (STORM, "- 1", "this is a list, expected a mapping with version, name"),
             (

@@ -116,7 +116,7 @@ pub(crate) struct Choice<'a> {
     /// The number of the fault, from 0.
     pub(crate) turn: u64,
     /// A random number that makes all random choices.
-    pub(crate) lot: u64,
+    pub(crate) random_bits: u64,
 }
 
 impl Target {
@@ -138,26 +138,26 @@ impl Target {
     /// The nodes of this target. Empty if no node is possible: without a leader, it is also unknown
     /// which nodes are followers.
     pub(crate) fn resolve(&self, choice: &Choice<'_>) -> BTreeSet<NodeId> {
-        let Choice { nodes, leader, turn, lot } = *choice;
+        let Choice { nodes, leader, turn, random_bits } = *choice;
         let one = |from: &[NodeId], number: u64| {
             let count = u64::try_from(from.len()).unwrap_or(u64::MAX);
             let place = number.checked_rem(count).and_then(|place| usize::try_from(place).ok());
             place.and_then(|place| from.get(place)).copied().into_iter().collect()
         };
         match self {
-            Self::Any => one(nodes, lot),
+            Self::Any => one(nodes, random_bits),
             Self::Next => one(nodes, turn),
             Self::Leader => leader.into_iter().filter(|leader| nodes.contains(leader)).collect(),
             Self::Follower => match leader {
                 Some(leader) => {
                     let rest: Vec<NodeId> =
                         nodes.iter().copied().filter(|node| *node != leader).collect();
-                    one(&rest, lot)
+                    one(&rest, random_bits)
                 }
                 None => BTreeSet::new(),
             },
-            Self::Minority => some(nodes, down_max(nodes.len()), lot),
-            Self::Majority => some(nodes, nodes.len() / 2 + 1, lot),
+            Self::Minority => some(nodes, down_max(nodes.len()), random_bits),
+            Self::Majority => some(nodes, nodes.len() / 2 + 1, random_bits),
             Self::All => nodes.iter().copied().collect(),
             Self::Nodes(named) => {
                 nodes.iter().copied().filter(|node| named.contains(node)).collect()
@@ -172,14 +172,14 @@ pub(crate) fn down_max(nodes: usize) -> usize {
 }
 
 /// Selects this many nodes with a random number.
-fn some(nodes: &[NodeId], count: usize, lot: u64) -> BTreeSet<NodeId> {
+fn some(nodes: &[NodeId], count: usize, random_bits: u64) -> BTreeSet<NodeId> {
     let mut left = nodes.to_vec();
-    let mut lot = lot;
+    let mut random_bits = random_bits;
     let mut chosen = BTreeSet::new();
     while chosen.len() < count && !left.is_empty() {
         let length = u64::try_from(left.len()).unwrap_or(u64::MAX);
-        let place = usize::try_from(lot % length).unwrap_or_default();
-        lot /= length;
+        let place = usize::try_from(random_bits % length).unwrap_or_default();
+        random_bits /= length;
         chosen.insert(left.remove(place));
     }
     chosen
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn targets_read_what_they_show() {
+    fn target_parses_its_display() {
         let all = ["any", "leader", "follower", "minority", "majority", "all", "next", "n1,n3"];
         for text in all {
             assert_eq!(text.parse::<Target>().unwrap().to_string(), text);
@@ -285,14 +285,14 @@ mod tests {
     }
 
     #[test]
-    fn targets_are_who_they_say() {
+    fn target_resolves_to_its_nodes() {
         let nodes: Vec<NodeId> = (1..=5).map(NodeId).collect();
-        for lot in 0..200 {
+        for random_bits in 0..200 {
             let choice = |leader: Option<u64>| Choice {
                 nodes: &nodes,
                 leader: leader.map(NodeId),
-                turn: lot,
-                lot,
+                turn: random_bits,
+                random_bits,
             };
             let led = choice(Some(2));
             assert_eq!(Target::Leader.resolve(&led), ids(&[2]));
@@ -303,11 +303,16 @@ mod tests {
             assert_eq!(Target::Minority.resolve(&led).len(), 2);
             assert_eq!(Target::Majority.resolve(&led).len(), 3);
             assert_eq!(Target::All.resolve(&led).len(), 5);
-            assert_eq!(Target::Next.resolve(&led), ids(&[lot % 5 + 1]));
+            assert_eq!(Target::Next.resolve(&led), ids(&[random_bits % 5 + 1]));
         }
         let minorities: BTreeSet<_> = (0..200)
-            .map(|lot| {
-                Target::Minority.resolve(&Choice { nodes: &nodes, leader: None, turn: 0, lot })
+            .map(|random_bits| {
+                Target::Minority.resolve(&Choice {
+                    nodes: &nodes,
+                    leader: None,
+                    turn: 0,
+                    random_bits,
+                })
             })
             .collect();
         assert_eq!(minorities.len(), 10, "every pair of five is drawn");

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_is_said_while_nobody_reads_is_kept() {
+    async fn blocked_pipe_keeps_its_output() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log");
         let (log, end) = BlockablePipe::into_file(File::create(&path).unwrap()).unwrap();

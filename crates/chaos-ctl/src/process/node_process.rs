@@ -44,7 +44,7 @@ pub struct LaunchSpec {
     pub env: Vec<(String, String)>,
     /// The log file. Standard output and standard error are appended to it.
     pub log: PathBuf,
-    /// Whether the output reaches the log file through a pipe that the runner can block.
+    /// Whether the output reaches the log file through a pipe that the supervisor can block.
     pub piped: bool,
     /// Whether the program ends itself with SIGTERM after a clean shutdown, instead of returning 0.
     pub ends_by_signal: bool,
@@ -87,7 +87,7 @@ pub struct Exit {
     pub identity: ProcessIdentity,
     /// The exit code, or the signal that killed the process.
     pub status: ExitStatus,
-    /// The signal that the runner had sent to end the process.
+    /// The signal that the supervisor had sent to end the process.
     pub ending: Option<Signal>,
     /// How long the process ran.
     pub uptime: Duration,
@@ -98,7 +98,7 @@ pub struct Exit {
 }
 
 impl Exit {
-    /// Whether the process exited because the runner ended it: by SIGKILL, or cleanly after
+    /// Whether the process exited because the supervisor ended it: by SIGKILL, or cleanly after
     /// SIGTERM. A process that had just started may also die of the SIGTERM, because it has no
     /// signal handler yet.
     pub fn is_expected(&self) -> bool {

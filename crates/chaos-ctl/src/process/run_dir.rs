@@ -42,17 +42,17 @@ impl RunDir {
         self.dir.join("events.jsonl")
     }
 
-    /// The path of the output of a runner in the background.
-    pub(crate) fn runner_log(&self) -> PathBuf {
+    /// The path of the output of a supervisor in the background.
+    pub(crate) fn supervisor_log(&self) -> PathBuf {
         self.dir.join("runner.log")
     }
 
-    /// The path of the socket on which the runner accepts commands.
+    /// The path of the socket on which the supervisor accepts commands.
     pub(crate) fn socket(&self) -> PathBuf {
         self.dir.join("control.sock")
     }
 
-    /// The path of the socket on which the runner receives the progress of load generators.
+    /// The path of the socket on which the supervisor receives the progress of load generators.
     pub(crate) fn load_socket(&self) -> PathBuf {
         self.dir.join(chaos_run::progress::SOCKET)
     }
@@ -80,7 +80,7 @@ impl RunDir {
         OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)
     }
 
-    /// The running processes, from the state file that the runner wrote. `None` if there is no
+    /// The running processes, from the state file that the supervisor wrote. `None` if there is no
     /// state file, or if it cannot be read.
     pub(crate) fn state(&self) -> Option<RunState> {
         serde_json::from_str(&fs::read_to_string(self.state_path()).ok()?).ok()
@@ -88,7 +88,7 @@ impl RunDir {
 
     /// The supervisor of this cluster, if it is running.
     pub(crate) fn supervisor(&self) -> Option<ProcessIdentity> {
-        self.state().map(|state| state.runner).filter(ProcessIdentity::is_alive)
+        self.state().map(|state| state.supervisor).filter(ProcessIdentity::is_alive)
     }
 
     /// Writes the state file atomically: a reader sees either the old or the new content.
@@ -130,11 +130,12 @@ pub(crate) struct Lock {
     _file: File,
 }
 
-/// The state file: the runner of the cluster, and the processes of its nodes.
+/// The state file: the supervisor of the cluster, and the processes of its nodes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct RunState {
-    /// The process of the runner.
-    pub(crate) runner: ProcessIdentity,
+    /// The process of the supervisor.
+    #[serde(rename = "runner")]
+    pub(crate) supervisor: ProcessIdentity,
     /// Whether the cluster has become ready at least once.
     pub(crate) ready: bool,
     /// The leader and its term at that moment.
@@ -149,12 +150,12 @@ pub(crate) struct RunState {
     /// The cluster file.
     pub(crate) config: PathBuf,
     /// The nodes with a running process.
-    pub(crate) nodes: Vec<NodeState>,
+    pub(crate) nodes: Vec<NodeProcess>,
 }
 
 /// The process of a node in the state file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct NodeState {
+pub(crate) struct NodeProcess {
     /// The id of the node.
     pub(crate) id: u64,
     /// The process of the node.

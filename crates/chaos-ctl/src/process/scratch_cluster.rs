@@ -42,7 +42,7 @@ impl ScratchCluster<'_> {
         check_dir(dir, mark, hint)?;
         let path = dir.join("cluster.yaml");
         let base = free_base(ids).ok_or_else(|| Failure::usage(NONE_FREE))?;
-        // Another runner may use this directory. Its lock protects its cluster file.
+        // Another supervisor may use this directory. Its lock protects its cluster file.
         drop(RunDir::at(dir).lock()?);
         let yaml = yaml.replace("BASE_PORT", &base.to_string()).replace("NAME", name);
         raft_console::files::write_whole(

@@ -43,17 +43,18 @@ pub(crate) const GAPS_FROM: Duration = Duration::from_millis(2);
 
 impl ClientSetup {
     /// Starts both clients.
-    pub(crate) async fn start(&self, runner: &Supervisor) -> Result<Clients, Failure> {
+    pub(crate) async fn start(&self, supervisor: &Supervisor) -> Result<Clients, Failure> {
         let dir = &self.dir;
         std::fs::create_dir_all(dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
         let half = (self.plan.concurrency / 2).max(1);
         let others = self.plan.concurrency.saturating_sub(half).max(1);
-        let spawner = runner.cluster().spawner();
+        let spawner = supervisor.cluster().spawner();
         let load = |concurrency: u16, more: Vec<OsString>| Load {
             client: self.program.clone(),
             config: self.etcd.is_none().then(|| self.config.clone()),
+            events: self.etcd.is_some().then(|| supervisor.cluster().run_dir().events()),
             concurrency: usize::from(concurrency),
             value_bytes: Some(self.plan.value.0),
             gaps_from: Some(GAPS_FROM),
@@ -121,9 +122,14 @@ impl ClientSetup {
 }
 
 impl Clients {
-    /// The log files, to which the clients write their progress.
-    pub(crate) fn logs(&self) -> [PathBuf; 2] {
-        self.benches.each_ref().map(|(_, files)| files.with_extension("log"))
+    /// The log of the list client, whose pauses decide what a fault cost.
+    pub(crate) fn list_log(&self) -> PathBuf {
+        self.benches[1].1.with_extension("log")
+    }
+
+    /// The pid of the list client.
+    pub(crate) fn list_pid(&self) -> Option<i32> {
+        self.benches[1].0.pid()
     }
 
     /// Whether a client has exited. Neither client exits by itself.

@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_new_counts() {
+    fn election_counts_ignore_earlier_elections() {
         let before = ElectionCounts::of(&view(&[(1, 10, [1, 0, 0]), (2, 20, [0, 4, 0])]));
         let since = |nodes: &[_]| ElectionCounts::of(&view(nodes)).since(&before);
         assert_eq!(since(&[(1, 10, [1, 0, 0]), (2, 20, [0, 5, 0])]), "leader lost");

@@ -14,7 +14,7 @@ use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_recovery};
 use crate::output::TextWidth;
 use crate::plan::{Draw, Plan, Scenario, Target};
-use crate::supervisor::Ending;
+use crate::supervisor::EndReason;
 use crate::verdict::fault_text;
 use crate::verdict::narrator::Narrator;
 
@@ -129,14 +129,14 @@ impl Engine {
         self.go_on(ending)
     }
 
-    fn go_on(&mut self, ending: Ending) -> Result<(), Failure> {
+    fn go_on(&mut self, ending: EndReason) -> Result<(), Failure> {
         match ending {
-            Ending::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
-            Ending::GaveUp => Err(Failure::new(Verdict::Crashed, "a node exits repeatedly")),
-            Ending::Done if self.clients.have_ended() => {
+            EndReason::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
+            EndReason::GaveUp => Err(Failure::new(Verdict::Crashed, "a node exits repeatedly")),
+            EndReason::Done if self.clients.have_ended() => {
                 Err(Failure::new(Verdict::Inconclusive, self.clients.why_ended()))
             }
-            Ending::Done => Ok(()),
+            EndReason::Done => Ok(()),
         }
     }
 
@@ -174,11 +174,11 @@ impl Engine {
         let known = leader(self);
         let recovered = self.has_recovered();
         let news = |record: &mut FaultRecord| {
-            recovered && record.whole == RecoveryTime::NotYet
+            recovered && record.recovery == RecoveryTime::NotYet
                 || known.is_some_and(|leader| record.expects(leader))
         };
         if self.faults.records().any(news) {
-            // The runner may have asked the nodes a second ago, and the leader may have changed.
+            // The supervisor may have asked the nodes a second ago, and the leader may have changed.
             let view = self.faults.supervisor.observe().await;
             let how = ElectionCounts::of(&view).since(&self.elections);
             if let Some(leader) = leader(self) {
@@ -273,7 +273,7 @@ impl Engine {
             && draw.fault.takes_down()
             && draw.fault.kind() != FaultKind::Partition;
         let record = FaultRecord {
-            led: takes_leader,
+            leader_hit: takes_leader,
             before: leader,
             ..FaultRecord::new(Some(self.begun), draw.fault.kind(), nodes.clone())
         };
@@ -284,7 +284,7 @@ impl Engine {
         }
         note_next_fault(self.faults.records());
         self.elections = ElectionCounts::of(&view);
-        let aimed = draw.fault.clone().aimed_at(Target::Nodes(nodes).into());
+        let aimed = draw.fault.clone().with_target(Target::Nodes(nodes).into());
         let executed = Draw { fault: aimed, ..draw.clone() };
         self.executed.push((self.zero.elapsed(), executed.clone()));
         self.faults.begin(&executed, record, &view).await?;

@@ -23,9 +23,9 @@ pub(crate) fn secure(
     }
     let output = command.output().context("could not run `raft-server certs`")?;
     if !output.status.success() {
-        let told = String::from_utf8_lossy(&output.stderr);
-        let told = told.trim().trim_start_matches("error: ").replace("\nhint: ", "; ");
-        return Err(Failure::usage(format!("could not create certificates: {told}")));
+        let message = String::from_utf8_lossy(&output.stderr);
+        let message = message.trim().trim_start_matches("error: ").replace("\nhint: ", "; ");
+        return Err(Failure::usage(format!("could not create certificates: {message}")));
     }
     Ok(ClusterSpec::load(&config.path)?)
 }

@@ -21,7 +21,7 @@ use crate::process::exit_report::{self, ExitReport};
 use crate::process::node_process::{Exit, LaunchSpec, Process, end_groups};
 use crate::process::procfs::{self, ProcessIdentity};
 use crate::process::programs;
-use crate::process::run_dir::{Lock, NodeState, RunDir, RunState};
+use crate::process::run_dir::{Lock, NodeProcess, RunDir, RunState};
 use crate::process::spawner::Spawner;
 use crate::system::System;
 
@@ -32,7 +32,7 @@ pub(crate) struct Cluster {
     run_dir: RunDir,
     program: PathBuf,
     system: System,
-    extra: BTreeMap<NodeId, Extra>,
+    extra: BTreeMap<NodeId, ExtraLaunchOptions>,
     processes: BTreeMap<NodeId, Process>,
     /// The latest process of each node. At the end, all their process groups must be empty.
     latest: BTreeMap<NodeId, ProcessIdentity>,
@@ -55,7 +55,7 @@ pub(crate) struct ClusterSetup {
     pub(crate) fresh: bool,
     /// Additional arguments and environment of some nodes. They also apply to nodes that are added
     /// later.
-    pub(crate) extra: BTreeMap<NodeId, Extra>,
+    pub(crate) extra: BTreeMap<NodeId, ExtraLaunchOptions>,
     /// The system under test: `raft-server` or etcd.
     pub(crate) system: System,
     /// The advice for the case that another process uses a port: how the user of this command can
@@ -67,12 +67,12 @@ pub(crate) struct ClusterSetup {
 
 /// Additional arguments and environment of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Extra {
+pub(crate) struct ExtraLaunchOptions {
     /// Arguments that are added to the command line.
     pub(crate) args: Vec<OsString>,
     /// Variables that are added to the environment.
     pub(crate) env: Vec<(String, String)>,
-    /// Whether the log goes through a pipe that the runner can block.
+    /// Whether the log goes through a pipe that the supervisor can block.
     pub(crate) piped: bool,
 }
 
@@ -273,10 +273,10 @@ impl Cluster {
     pub(crate) fn write_state(&self) -> Result<(), Failure> {
         let me = i32::try_from(std::process::id()).expect("pids are positive and small");
         let nodes = self.processes.iter().filter_map(|(id, process)| {
-            Some(NodeState { id: id.0, process: process.identity()?.clone() })
+            Some(NodeProcess { id: id.0, process: process.identity()?.clone() })
         });
         let state = RunState {
-            runner: ProcessIdentity::of(me).context("this system has no /proc")?,
+            supervisor: ProcessIdentity::of(me).context("this system has no /proc")?,
             ready: self.ready,
             first_leader: self.first_leader,
             problems: self.problems.clone(),
@@ -295,7 +295,7 @@ fn launch_spec(
     program: &Path,
     config: &ClusterSpec,
     node: &NodeConfig,
-    extra: Option<&Extra>,
+    extra: Option<&ExtraLaunchOptions>,
 ) -> LaunchSpec {
     let mut args = match system {
         System::Raft => {
@@ -321,7 +321,7 @@ fn launch_spec(
     LaunchSpec { program: program.to_owned(), args, env, log, piped, ends_by_signal }
 }
 
-/// Ends the nodes of an earlier runner. The kernel kills the nodes of a runner that dies, so
+/// Ends the nodes of an earlier supervisor. The kernel kills the nodes of a supervisor that dies, so
 /// usually none are left.
 async fn end_previous(run_dir: &RunDir) -> Result<(), Failure> {
     let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();

@@ -20,7 +20,7 @@ impl Supervisor {
 
     /// The members of the cluster.
     pub(crate) fn members(&self) -> Vec<NodeId> {
-        let members = self.nodes.iter().filter(|(_, node)| node.standing == MemberStatus::Member);
+        let members = self.nodes.iter().filter(|(_, node)| node.membership == MemberStatus::Member);
         members.map(|(id, _)| *id).collect()
     }
 
@@ -57,16 +57,16 @@ impl Supervisor {
         let before = numbers(&mut self.members().into_iter());
         let after = numbers(&mut members.iter().copied());
         for (id, node) in &mut self.nodes {
-            match (members.contains(id), node.standing) {
+            match (members.contains(id), node.membership) {
                 (true, MemberStatus::Newcomer | MemberStatus::Former) => {
-                    node.standing = MemberStatus::Member;
+                    node.membership = MemberStatus::Member;
                     if matches!(node.phase, Phase::Up) {
                         let (since, missed_from) = (Instant::now(), node.applied);
                         node.phase =
                             Phase::Joining { since, goal: None, missed_from, complained: false };
                     }
                 }
-                (false, MemberStatus::Member) => node.standing = MemberStatus::Former,
+                (false, MemberStatus::Member) => node.membership = MemberStatus::Former,
                 _ => (),
             }
         }
@@ -76,7 +76,7 @@ impl Supervisor {
     /// Asks the removed nodes for their status.
     pub(crate) async fn poll_removed_nodes(&self) -> View {
         let former = |id| {
-            self.nodes[&id].standing == MemberStatus::Former
+            self.nodes[&id].membership == MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
         self.watch.poll_nodes(former, TIME_LIMIT).await

@@ -224,7 +224,7 @@ impl Supervisor {
     /// Members that are down or suspended.
     pub(crate) fn absent(&self) -> BTreeSet<NodeId> {
         let absent = self.nodes.iter().filter(|(_, node)| {
-            node.standing == MemberStatus::Member
+            node.membership == MemberStatus::Member
                 && (matches!(node.phase, Phase::Down { .. }) || node.paused.is_some())
         });
         absent.map(|(id, _)| *id).collect()
@@ -324,10 +324,10 @@ impl Supervisor {
         Ok(())
     }
 
-    /// Asks the running nodes for their status, and updates the state of the runner.
+    /// Asks the running nodes for their status, and updates the state of the supervisor.
     pub(crate) async fn observe(&mut self) -> View {
         let running = |id| {
-            self.nodes[&id].standing != MemberStatus::Former
+            self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
         let view = self.watch.poll_nodes(running, TIME_LIMIT).await;
@@ -391,7 +391,7 @@ impl Supervisor {
         let commit = view.leader().map(|(_, claim)| claim.commit_index);
         for id in self.known() {
             let node = self.nodes.get_mut(&id).expect("ids come from the configuration");
-            let expected = node.standing == MemberStatus::Member;
+            let expected = node.membership == MemberStatus::Member;
             let Phase::Joining { since, goal, missed_from, complained } = &mut node.phase else {
                 continue;
             };
@@ -434,7 +434,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_ends_again_and_again_is_given_up_and_a_minute_forgives() {
+    fn crash_limit_counts_the_last_minute() {
         let (mut crashes, start) = (VecDeque::new(), Instant::now());
         let second = Duration::from_secs(1);
         let delays: Vec<_> = (0..6).map(|n| backoff(&mut crashes, start + second * n)).collect();

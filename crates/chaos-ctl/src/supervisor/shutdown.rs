@@ -155,7 +155,7 @@ impl Supervisor {
             }
             let views = tokio::select! { biased;
                 _signal = self.signals.next() => {
-                    self.hurried = true;
+                    self.skip_grace = true;
                     break;
                 }
                 views = self.watch.poll_repeatedly(among, BURST, TIME_LIMIT) => views,
@@ -205,7 +205,7 @@ impl Supervisor {
         let grace = begun + self.cluster.config().runner.stop_grace;
         let mut killed = false;
         while self.cluster.running() > 0 {
-            let must_kill = self.hurried
+            let must_kill = self.skip_grace
                 || tokio::select! { biased;
                     _signal = self.signals.next() => true,
                     exit = self.cluster.next_exit() => {
@@ -218,7 +218,7 @@ impl Supervisor {
                 for id in self.cluster.ids() {
                     self.record_hung(id, begun);
                 }
-                (killed, self.hurried) = (true, false);
+                (killed, self.skip_grace) = (true, false);
                 let left = self.nodes_with_process();
                 let text = format!("{left} killed after {}", Shown(micros(begun.elapsed())));
                 self.journal.record(&Event::note(text));
@@ -325,7 +325,7 @@ mod tests {
     const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
     #[test]
-    fn a_comparison_counts_from_what_was_committed_when_it_began() {
+    fn comparison_starts_at_the_commit_index() {
         let mut fresh = StateComparison::default();
         fresh.note(&view([20, 18, 19]), 3);
         assert!(!fresh.caught_up(&NODES));
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_stays_at_0_is_neither_compared_nor_caught_up() {
+    fn comparison_with_a_node_at_index_0() {
         let mut fresh = StateComparison::default();
         fresh.note(&view([0, 0, 0]), 3);
         for index in [1, 20, 20] {
@@ -348,7 +348,7 @@ mod tests {
 
     /// Each row has a finding, its verdict, and the exit code of `up`.
     #[test]
-    fn well_is_only_what_was_seen_to_be_well() {
+    fn cluster_verdict_for_each_finding() {
         let fine = ComparisonResult { index: Some(5), caught_up: true };
         let (apart, behind) =
             (ComparisonResult { index: None, ..fine }, ComparisonResult::default());

@@ -46,7 +46,7 @@ impl Supervisor {
             return;
         }
         let mono_us = monotonic_us();
-        let members = self.nodes.iter().filter(|(_, node)| node.standing != MemberStatus::Former);
+        let members = self.nodes.iter().filter(|(_, node)| node.membership != MemberStatus::Former);
         let states: Vec<StateLine> =
             members.map(|(id, node)| state_of(*id, node, view, mono_us)).collect();
         if let Some(sink) = &self.sink {

@@ -40,8 +40,8 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
     let how = "checks all operations on shared keys: the order of the servers' indexes must \
                explain every answer and its time; otherwise the checker searches for such an order";
     let (verdict, evidence) = match evidence.judged {
-        CheckedHistory::Nothing(why) => (CheckResult::Unknown, why.clone()),
-        CheckedHistory::Said(judgement, _) => (judgement.result(), judgement.sentence()),
+        CheckedHistory::Missing(why) => (CheckResult::Unknown, why.clone()),
+        CheckedHistory::Checked(judgement, _) => (judgement.result(), judgement.sentence()),
     };
     Check::new(id, verdict, how, evidence)
 }
@@ -253,7 +253,7 @@ pub(super) fn no_crash_of(crashes: u64, hung: u64) -> Check {
 fn recovered(evidence: &Evidence<'_>) -> Check {
     let late = evidence.findings.cluster == Verdict::NotRecovered;
     let times: Vec<u64> = evidence.lines.iter().filter_map(|line| line.whole_us).collect();
-    let bound = evidence.findings.identity.scenario.expect.recovered_within;
+    let bound = evidence.findings.run.scenario.expect.recovered_within;
     let check = recovered_of(late, &times, bound);
     if evidence.is_calm() && !late {
         return Check {
@@ -307,7 +307,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_that_were_not_seen_at_one_index_are_not_said_to_differ() {
+    fn equal_states_needs_a_common_index() {
         assert_eq!(alike(Verdict::Done, true, ContentComparison::Differ), CheckResult::Fail);
         assert_eq!(alike(Verdict::Done, true, ContentComparison::Alike), CheckResult::Pass);
         assert_eq!(
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_recovers_late_is_slow_and_one_that_never_does_has_failed() {
+    fn recovery_late_or_missing() {
         let bound = "2s".parse().ok();
         let judged = |late, times: &[u64], bound| recovered_of(late, times, bound).exit();
         assert_eq!(judged(false, &[900_000, 1_900_000], bound), Verdict::Done);

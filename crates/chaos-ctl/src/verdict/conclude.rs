@@ -10,7 +10,7 @@ use chaos_run::outage::{Pauses, Spread};
 use chaos_run::results::{Results, SCHEMA};
 use serde_json::Value;
 
-use super::findings::{Evidence, Findings, Identity};
+use super::findings::{Evidence, Findings, RunDescription};
 use super::history::{self, CheckedHistory};
 use super::{checks, coverage, fault_results};
 use crate::events::counted;
@@ -20,8 +20,8 @@ impl Findings {
     /// Computes the results.
     pub(crate) fn conclude(mut self, dir: &Path) -> Results {
         let judged = history::judge(dir, self.clients.missing());
-        if let CheckedHistory::Said(_, history) = &judged {
-            self.placed.look_up(history, &mut self.logs);
+        if let CheckedHistory::Checked(_, history) = &judged {
+            self.entries.look_up(history, &mut self.logs);
         }
         let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
         let lines = fault_results::of(&self.records, write_pauses.as_ref());
@@ -46,13 +46,13 @@ impl Findings {
         let coverage = coverage::of(&self);
         let logs = self.until.map(|until| self.logs.summary(until));
         let environment = self.environment();
-        let Identity { scenario, seed, repro, wall, begun_us, ended_us, .. } = self.identity;
-        let (program, debug_build) = (self.identity.program, self.identity.debug_build);
+        let RunDescription { scenario, seed, repro, wall, begun_us, ended_us, .. } = self.run;
+        let (program, debug_build) = (self.run.program, self.run.debug_build);
         let mut results = Results {
             schema: SCHEMA.to_owned(),
             scenario: scenario.name,
             shows: scenario.shows,
-            system: self.identity.system.kind(),
+            system: self.run.system.kind(),
             seed: Some(seed),
             command: repro,
             ended: wall,
@@ -88,7 +88,7 @@ impl Findings {
     /// Whether other programs may have slowed the cluster down.
     fn busy(&self) -> Option<BusyMachine> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        BusyMachine::of(self.identity.others_percent?, cores, self.nodes.len())
+        BusyMachine::of(self.run.others_percent?, cores, self.nodes.len())
     }
 
     fn is_only_slow(&self, checks: &[Check]) -> bool {
@@ -117,7 +117,7 @@ impl Findings {
 
     /// The reason for a pass, if this number of faults took effect.
     fn passed(&self, faults: usize) -> String {
-        if self.identity.scenario.is_calm() {
+        if self.run.scenario.is_calm() {
             return "the load ran without faults, and all checks passed".to_owned();
         }
         format!("{} took effect under load, and all checks passed", counted(faults, "fault"))
@@ -137,10 +137,10 @@ impl Findings {
             ("load", read("/proc/loadavg")),
             ("version", env!("CARGO_PKG_VERSION").to_owned()),
         ]);
-        if let Some(etcd) = self.identity.system.as_etcd() {
+        if let Some(etcd) = self.run.system.as_etcd() {
             environment.insert("etcd", etcd.members().version());
         }
-        if let Some(others) = self.identity.others_percent {
+        if let Some(others) = self.run.others_percent {
             environment.insert("other_programs", format!("{others} % of the processor time"));
         }
         environment.into_iter().map(|(name, text)| (name.to_owned(), text.into())).collect()
@@ -208,7 +208,7 @@ mod tests {
 
     /// Each row has a description, the findings, and the exit code of `run`.
     #[test]
-    fn what_happened_decides_the_exit_code() {
+    fn exit_code_for_each_finding() {
         let kept = || check(CheckResult::Pass, Verdict::Unsafe);
         let stale = || check(CheckResult::Fail, Verdict::Unsafe);
         let unread = || check(CheckResult::Unknown, Verdict::Unsafe);

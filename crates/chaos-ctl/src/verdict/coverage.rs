@@ -13,9 +13,9 @@ use crate::plan::Fault;
 
 /// The kinds of faults that the run exercised, and those that it did not.
 pub(super) fn of(findings: &Findings) -> Coverage {
-    let Findings { identity, records, missing, .. } = findings;
+    let Findings { run, records, missing, .. } = findings;
     let kinds = count(records);
-    let planned: BTreeSet<FaultKind> = identity.scenario.faults().map(Fault::kind).collect();
+    let planned: BTreeSet<FaultKind> = run.scenario.faults().map(Fault::kind).collect();
     let without_effect =
         planned.into_iter().filter(|kind| kinds.get(kind).is_none_or(|it| it.installed == 0));
     let reason = |kind: FaultKind| {
@@ -30,10 +30,7 @@ pub(super) fn of(findings: &Findings) -> Coverage {
         }
     }
     let lines = reasons.into_iter().map(|(what, why)| format!("{what}: {why}"));
-    Coverage {
-        kinds,
-        not_exercised: lines.chain(identity.system.unseen(&identity.scenario)).collect(),
-    }
+    Coverage { kinds, not_exercised: lines.chain(run.system.unseen(&run.scenario)).collect() }
 }
 
 fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {

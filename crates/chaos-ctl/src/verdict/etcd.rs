@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use chaos_run::check::{Check, CheckId, CheckResult};
 use chaos_run::outage::Spread;
-use lin_check::{Input, Operation, Outcome as Ending, Output};
+use lin_check::{Input, Operation, Outcome, Output};
 
 use super::findings::{Evidence, WRITES_MIN};
 use super::history::CheckedHistory;
@@ -16,21 +16,21 @@ use crate::system::etcd::leaders;
 /// The check for lost writes. At the end, every key was read back. A key must not show a value that
 /// an acknowledged write had certainly replaced.
 pub(super) fn nothing_lost(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.as_etcd()?;
+    evidence.findings.run.system.as_etcd()?;
     let id = CheckId::NoWriteLost;
     let how = "after the last fault, a linearizable read of each key must return its last \
                acknowledged write, or a concurrent one";
     let (verdict, evidence) = match evidence.judged {
-        CheckedHistory::Nothing(why) => (CheckResult::Unknown, why.clone()),
-        CheckedHistory::Said(_, history) => ReadBack::of(history.operations()).verdict(),
+        CheckedHistory::Missing(why) => (CheckResult::Unknown, why.clone()),
+        CheckedHistory::Checked(_, history) => ReadBack::of(history.operations()).verdict(),
     };
     Some(Check::new(id, verdict, how, evidence))
 }
 
 /// The number of lost writes that this check finds. `None` if it is unknown.
 pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
-    evidence.findings.identity.system.as_etcd()?;
-    let CheckedHistory::Said(_, history) = evidence.judged else { return None };
+    evidence.findings.run.system.as_etcd()?;
+    let CheckedHistory::Checked(_, history) = evidence.judged else { return None };
     let found = ReadBack::of(history.operations());
     (found.verdict().0 != CheckResult::Unknown).then_some(found.lost.len() as u64)
 }
@@ -38,7 +38,7 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
 /// etcd has no sessions. So a client must not repeat a write whose result is unknown, and no write
 /// can be applied twice by a retry.
 pub(super) fn nothing_twice(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.as_etcd()?;
+    evidence.findings.run.system.as_etcd()?;
     let id = CheckId::NoWriteTwice;
     let how = "not checked";
     let evidence = "not exercised: etcd has no sessions, so clients do not repeat writes with an \
@@ -49,10 +49,10 @@ pub(super) fn nothing_twice(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// The check for one leader per term, from the elections in the logs of the members.
 pub(super) fn one_leader(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.as_etcd()?;
+    evidence.findings.run.system.as_etcd()?;
     let id = CheckId::OneLeader;
     let how = "reads all won elections from the logs of the members";
-    let (verdict, evidence) = match leaders::read(&evidence.findings.identity.config) {
+    let (verdict, evidence) = match leaders::read(&evidence.findings.run.config) {
         Err(why) => (CheckResult::Unknown, why),
         Ok(leaders) if leaders.is_empty() => {
             (CheckResult::Unknown, "the logs contain no won election".to_owned())
@@ -79,7 +79,7 @@ pub(super) fn one_leader(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// The check for equal states, from the hashes that the members compute at one revision.
 pub(super) fn equal_states(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.as_etcd()?;
+    evidence.findings.run.system.as_etcd()?;
     let id = CheckId::EqualStates;
     let how = "compares the members' hashes (HashKV) of all changes up to the same revision at the \
                end";
@@ -94,7 +94,7 @@ pub(super) fn equal_states(evidence: &Evidence<'_>) -> Option<Check> {
 
 /// This program cannot read etcd's log.
 pub(super) fn logs_agree(evidence: &Evidence<'_>) -> Option<Check> {
-    evidence.findings.identity.system.as_etcd()?;
+    evidence.findings.run.system.as_etcd()?;
     let (id, how) = (CheckId::LogsAgree, "not checked");
     let evidence = "not exercised: the log of etcd is not read".to_owned();
     Some(Check::new(id, CheckResult::NotExercised, how, evidence))
@@ -107,7 +107,7 @@ pub(super) fn not_expected(
     id: CheckId,
     gaps: Option<Spread>,
 ) -> Option<Check> {
-    evidence.findings.identity.system.as_etcd()?;
+    evidence.findings.run.system.as_etcd()?;
     let how = "measured, but not checked: the limits apply only to this project's servers";
     let words = gaps.map_or_else(String::new, |gaps| {
         format!("; median {}, longest {}", Shown(gaps.median_us), Shown(gaps.max_us))
@@ -151,7 +151,7 @@ impl ReadBack {
             others.clone().all(|operation| operation.returned_ns.is_none_or(|it| it <= called_ns))
         };
         let shown = last.and_then(|last| match &last.outcome {
-            Ending::Ok(Output::Value(value)) if over(last.called_ns) => Some(value),
+            Outcome::Ok(Output::Value(value)) if over(last.called_ns) => Some(value),
             _ => None,
         });
         let Some(shown) = shown else {
@@ -167,8 +167,8 @@ impl ReadBack {
             Some(value) => {
                 let source = others.find(|operation| writes_value(operation, value));
                 source.map(|source| match source.outcome {
-                    Ending::Ok(_) => source.returned_ns.unwrap_or(u64::MAX),
-                    Ending::Fail | Ending::Unknown => u64::MAX,
+                    Outcome::Ok(_) => source.returned_ns.unwrap_or(u64::MAX),
+                    Outcome::Fail | Outcome::Unknown => u64::MAX,
                 })
             }
         };
@@ -203,13 +203,13 @@ impl ReadBack {
 
 fn acknowledged(operation: &Operation) -> bool {
     match &operation.outcome {
-        Ending::Ok(output) => matches!(output, Output::Done | Output::Swapped),
-        Ending::Fail | Ending::Unknown => false,
+        Outcome::Ok(output) => matches!(output, Output::Done | Output::Swapped),
+        Outcome::Fail | Outcome::Unknown => false,
     }
 }
 
 fn writes_value(operation: &Operation, wanted: &str) -> bool {
-    let refused = matches!(operation.outcome, Ending::Fail | Ending::Ok(Output::DiffersFrom(_)));
+    let refused = matches!(operation.outcome, Outcome::Fail | Outcome::Ok(Output::DiffersFrom(_)));
     match &operation.input {
         Input::Put { value } => value == wanted,
         Input::Cas { value, .. } => !refused && value.as_deref() == Some(wanted),
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_is_there_or_was_replaced() {
+    fn read_back_finds_lost_writes() {
         let clean = |last| shown(last).lost.is_empty();
         assert!(clean(Some("b")), "the last one");
         assert!(clean(Some("c")), "in doubt: it may have come last");
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_was_not_read_in_the_end_shows_nothing() {
+    fn read_back_without_a_final_read_is_unknown() {
         let mut history = History::new();
         let op = history.invoke(Process(1), "x", Input::put("a"), 1);
         history.ok(op, Output::Done, 2);

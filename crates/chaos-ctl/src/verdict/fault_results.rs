@@ -60,7 +60,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         nodes: record.nodes.iter().map(|id| id.0).collect(),
         at_mono_us: record.at_us,
         until_mono_us: record.until_us,
-        leader_hit: record.led,
+        leader_hit: record.leader_hit,
         leader_before: record.before.map(|(leader, _)| leader.0),
         term_before: record.before.map(|(_, term)| term),
         leader_after: record.after.map(|(leader, _)| leader.0),
@@ -75,11 +75,11 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         later_gap_us: None,
         later_pause_us: None,
         took_us: record.took_us,
-        whole_us: match record.whole {
-            RecoveryTime::At(whole) => Some(whole.saturating_sub(record.at_us)),
+        whole_us: match record.recovery {
+            RecoveryTime::At(recovery) => Some(recovery.saturating_sub(record.at_us)),
             RecoveryTime::NotYet | RecoveryTime::Overtaken => None,
         },
-        overtaken: record.whole == RecoveryTime::Overtaken,
+        overtaken: record.recovery == RecoveryTime::Overtaken,
         outcome: record.outcome,
         reason: record.reason.clone(),
         evidence: record
@@ -101,11 +101,11 @@ mod tests {
 
     const MS: u64 = 1000;
 
-    fn fault(number: u32, from_ms: u64, to_ms: u64, led: bool) -> FaultRecord {
+    fn fault(number: u32, from_ms: u64, to_ms: u64, leader_hit: bool) -> FaultRecord {
         FaultRecord {
             at_us: from_ms * MS,
             until_us: Some(to_ms * MS),
-            led,
+            leader_hit,
             outcome: FaultOutcome::Installed,
             ..FaultRecord::new(Some(number), FaultKind::Pause, BTreeSet::new())
         }

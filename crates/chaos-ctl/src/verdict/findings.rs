@@ -8,7 +8,7 @@ use chaos_run::load_report::LoadReport;
 use raft_api::cluster::ClusterSpec;
 
 use super::history::CheckedHistory;
-use super::logs::{Logs, Placed};
+use super::logs::{LogEntries, Logs};
 use crate::NodeId;
 use crate::events::Summary;
 use crate::exit::{Failure, Verdict};
@@ -41,7 +41,7 @@ impl ClientResults {
 
 /// The description of a run.
 #[derive(Clone, Debug)]
-pub(crate) struct Identity {
+pub(crate) struct RunDescription {
     pub(crate) scenario: Scenario,
     pub(crate) seed: u64,
     pub(crate) repro: String,
@@ -63,7 +63,7 @@ pub(crate) struct Identity {
 /// All evidence of a run.
 #[derive(Debug)]
 pub(crate) struct Findings {
-    pub(crate) identity: Identity,
+    pub(crate) run: RunDescription,
     /// The verdict that follows from the nodes alone.
     pub(crate) cluster: Verdict,
     /// Errors that ended the run early or made its evidence incomplete.
@@ -81,7 +81,7 @@ pub(crate) struct Findings {
     /// The highest index up to which the logs were read. `None` if the logs are not in the
     /// directory of the run.
     pub(crate) until: Option<u64>,
-    pub(crate) placed: Placed,
+    pub(crate) entries: LogEntries,
 }
 
 /// The evidence that the checks use.
@@ -95,7 +95,7 @@ pub(super) struct Evidence<'a> {
 impl Evidence<'_> {
     /// Whether the scenario plans no fault. A run whose planned faults never came is not calm.
     pub(super) fn is_calm(&self) -> bool {
-        self.findings.identity.scenario.is_calm()
+        self.findings.run.scenario.is_calm()
     }
 }
 

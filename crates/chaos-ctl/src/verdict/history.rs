@@ -16,9 +16,9 @@ use crate::exit::Verdict;
 #[derive(Debug)]
 pub(super) enum CheckedHistory {
     /// There is no history, or it cannot be read. The text contains the reason.
-    Nothing(String),
+    Missing(String),
     /// The result, and the history.
-    Said(Box<HistoryResult>, History),
+    Checked(Box<HistoryResult>, History),
 }
 
 /// The maximum number of steps for each key, if a search is necessary.
@@ -27,8 +27,8 @@ const STEPS: u64 = 20_000_000;
 impl CheckedHistory {
     pub(super) fn shown(&self) -> Option<HistoryResult> {
         match self {
-            Self::Nothing(_) => None,
-            Self::Said(judgement, _) => Some(HistoryResult::clone(judgement)),
+            Self::Missing(_) => None,
+            Self::Checked(judgement, _) => Some(HistoryResult::clone(judgement)),
         }
     }
 }
@@ -39,7 +39,7 @@ pub(super) fn judge(dir: &Path, missing: Option<String>) -> CheckedHistory {
     let (written, kept) = (dir.join("load/history.jsonl"), dir.join("history.jsonl"));
     if let Err(error) = fs::rename(&written, &kept) {
         let why = missing.map(|why| format!("{why}; ")).unwrap_or_default();
-        return CheckedHistory::Nothing(format!("{why}there is no {}: {error}", written.display()));
+        return CheckedHistory::Missing(format!("{why}there is no {}: {error}", written.display()));
     }
     let history = match missing {
         None => History::load(&kept).map_err(|error| error.to_string()),
@@ -56,10 +56,10 @@ fn judge_history(
 ) -> CheckedHistory {
     let history = match history {
         Ok(history) => history,
-        Err(error) => return CheckedHistory::Nothing(error),
+        Err(error) => return CheckedHistory::Missing(error),
     };
     if history.operations().is_empty() {
-        return CheckedHistory::Nothing("the history contains no operations".to_owned());
+        return CheckedHistory::Missing("the history contains no operations".to_owned());
     }
     let budget = Budget::steps(STEPS);
     let judged = match missing {
@@ -92,7 +92,7 @@ fn judge_history(
         wrong_hint: judged.wrong_hint().map(ToString::to_string),
         incomplete,
     };
-    CheckedHistory::Said(Box::new(judgement), history)
+    CheckedHistory::Checked(Box::new(judgement), history)
 }
 
 /// The result of checking a saved history again.
@@ -130,7 +130,7 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
             let judged = judge_history(Ok(history), None, None);
             let proof = match &judged {
                 // Only a history that passes has a proof.
-                CheckedHistory::Said(judgement, history)
+                CheckedHistory::Checked(judgement, history)
                     if judgement.result() == CheckResult::Pass =>
                 {
                     Some(check(&dir.join("certificate.json"), history))
@@ -166,8 +166,8 @@ fn check(proof: &Path, history: &History) -> (Verdict, String) {
 impl RecheckedHistory {
     fn of(judged: &CheckedHistory) -> Self {
         let (history, words) = match judged {
-            CheckedHistory::Nothing(words) => (Verdict::Inconclusive, words.clone()),
-            CheckedHistory::Said(judgement, _) => {
+            CheckedHistory::Missing(words) => (Verdict::Inconclusive, words.clone()),
+            CheckedHistory::Checked(judgement, _) => {
                 let verdict = match judgement.result() {
                     CheckResult::Fail => Verdict::Unsafe,
                     CheckResult::Pass => Verdict::Done,
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_is_no_broken_promise() {
+    fn damaged_history_is_no_violation() {
         use Verdict::{Damaged, Done, Inconclusive, Unsafe};
         let half = |bytes: &mut Vec<u8>| bytes.truncate(bytes.len() / 2);
         let line = |bytes: &mut Vec<u8>, place: usize| {
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_proven_of_nothing() {
+    fn empty_history_is_inconclusive() {
         let dir = tempfile::tempdir().unwrap();
         let history = dir.path().join("history.jsonl");
         fs::write(&history, "\n").unwrap();
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_found_wrong_is_told_although_no_proof_can_be_kept() {
+    fn unwritable_proof_keeps_the_violation() {
         let unwritable = |index: &str| {
             let (dir, _) = run("b");
             fs::create_dir(dir.path().join("certificate.json")).unwrap();

@@ -22,7 +22,8 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let findings = evidence.findings;
     let open = |evidence: String| Check::new(id, CheckResult::Unknown, how, evidence);
     let registers = findings.clients.registers.as_ref();
-    let (CheckedHistory::Said(_, history), Some(registers)) = (evidence.judged, registers) else {
+    let (CheckedHistory::Checked(_, history), Some(registers)) = (evidence.judged, registers)
+    else {
         return open("the clients did not finish".to_owned());
     };
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
@@ -33,7 +34,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
         _ => return open("there was no fault".to_owned()),
     };
     let answered = Answered::of(history.operations(), first_ns, last_ns);
-    let asked = findings.identity.scenario.load.mix.iter().filter(|(_, share)| 0 < **share);
+    let asked = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
     let mut never = asked.filter(|(kind, _)| registers.answered(kind) == 0);
     let (verdict, evidence) = match answered.verdict(never.next().map(|(kind, _)| kind.as_str())) {
         (CheckResult::Pass, _) if evidence.is_calm() => {
@@ -85,7 +86,7 @@ impl Answered {
 /// The check for the times without answers that the scenario expects. It does not apply to debug
 /// builds.
 pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Option<Check> {
-    let (findings, expect) = (evidence.findings, evidence.findings.identity.scenario.expect);
+    let (findings, expect) = (evidence.findings, evidence.findings.run.scenario.expect);
     if expect.median_gap.is_none() && expect.longest_gap.is_none() {
         return None;
     }
@@ -117,7 +118,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
     let reads = registers.read_gaps.iter().map(|it| registers.window(it.at, it.length));
     let (reads, blind) = (longest_since(from_us, reads), stalls(registers).max(stalls(lists)));
     let seen = Seen { median, longest, reads, blind };
-    let (verdict, evidence) = seen.verdict(&expect, findings.identity.debug_build);
+    let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
     Some(Check::new(id, verdict, how, evidence))
 }
 
@@ -206,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn times_that_nobody_measured_are_not_short() {
+    fn unmeasured_times_do_not_meet_an_expectation() {
         let expect = |median: &str, longest: &str| Expect {
             median_gap: median.parse().ok(),
             longest_gap: longest.parse().ok(),
@@ -228,12 +229,12 @@ mod tests {
         assert_eq!(verdict(calm), CheckResult::Pass);
         assert_eq!(verdict(Seen { longest: 1_100_000, ..calm }), CheckResult::Fail);
         let words = |seen: Seen| seen.verdict(&both, false).1;
-        let said = words(Seen { median: Some(246_000), ..seen });
-        assert!(said.starts_with("the median is 246 ms instead of at most 100 ms ("), "{said}");
-        let said = words(Seen { longest: 1_100_000, reads: 1_200_000, ..seen });
+        let text = words(Seen { median: Some(246_000), ..seen });
+        assert!(text.starts_with("the median is 246 ms instead of at most 100 ms ("), "{text}");
+        let text = words(Seen { longest: 1_100_000, reads: 1_200_000, ..seen });
         let expected =
             "the longest is 1.10 s instead of at most 1.00 s, the longest for reads is 1.20 s";
-        assert!(said.starts_with(expected), "{said}");
+        assert!(text.starts_with(expected), "{text}");
         let slow = Seen { median: Some(9_000_000), ..seen };
         assert_eq!(slow.verdict(&both, true).0, CheckResult::NotExercised, "a debug build");
     }

@@ -60,8 +60,8 @@ fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
     let dirs: Result<Vec<_>, _> =
         ids.map(|id| node_of(&config, id).map(|node| (id, node.data_dir))).collect();
     let dirs = dirs.map_err(|error| error.to_string())?;
-    let (mut logs, placed) = read(&program, &dirs, summary.until);
-    placed.look_up(&history, &mut logs);
+    let (mut logs, entries) = read(&program, &dirs, summary.until);
+    entries.look_up(&history, &mut logs);
     if (logs.agree < summary.agree || logs.found < summary.found) && logs.unread.is_none() {
         let [agree, found, before, found_before] =
             [logs.agree, logs.found, summary.agree, summary.found].map(grouped);
@@ -94,20 +94,20 @@ struct LoggedEntry {
 }
 
 /// Reads the logs of stopped nodes, up to an index that all nodes had applied.
-pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Logs, Placed) {
-    let (mut logs, mut placed) = (Logs::default(), BTreeMap::new());
+pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Logs, LogEntries) {
+    let (mut logs, mut entries) = (Logs::default(), BTreeMap::new());
     for (id, dir) in dirs {
-        if let Err(error) = read_one(program, *id, dir, until, &mut logs, &mut placed) {
+        if let Err(error) = read_one(program, *id, dir, until, &mut logs, &mut entries) {
             logs.unread.get_or_insert(format!("{id}: {error}"));
         }
     }
-    logs.agree = placed.values().map(|held| u64::from(held.copies > 1)).sum();
-    (logs, Placed(placed))
+    logs.agree = entries.values().map(|logged| u64::from(logged.copies > 1)).sum();
+    (logs, LogEntries(entries))
 }
 
 /// The entries of all logs, by index.
 #[derive(Debug, Default)]
-pub(crate) struct Placed(BTreeMap<u64, LoggedEntry>);
+pub(crate) struct LogEntries(BTreeMap<u64, LoggedEntry>);
 
 fn read_one(
     program: &Path,
@@ -115,7 +115,7 @@ fn read_one(
     dir: &Path,
     until: u64,
     logs: &mut Logs,
-    placed: &mut BTreeMap<u64, LoggedEntry>,
+    entries: &mut BTreeMap<u64, LoggedEntry>,
 ) -> Result<(), String> {
     let mut child = Command::new(program)
         .arg("inspect")
@@ -137,7 +137,7 @@ fn read_one(
         }
         let first = bounds.map_or(entry.index, |(first, _)| first);
         bounds = Some((first, entry.index));
-        note(id, entry, logs, placed);
+        note(id, entry, logs, entries);
     }
     let status = child.wait().map_err(|error| error.to_string())?;
     if !status.success() {
@@ -147,21 +147,21 @@ fn read_one(
     Ok(())
 }
 
-fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, placed: &mut BTreeMap<u64, LoggedEntry>) {
+fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, entries: &mut BTreeMap<u64, LoggedEntry>) {
     let LogEntry { index, term, hash, key } = entry;
-    let held = placed.entry(index).or_insert_with(|| {
+    let logged = entries.entry(index).or_insert_with(|| {
         let (by, copies) = (id, 0);
         LoggedEntry { term, hash: hash.clone(), key, by, copies }
     });
-    held.copies += 1;
-    if (held.term, &held.hash) != (term, &hash) {
-        let other = held.by;
+    logged.copies += 1;
+    if (logged.term, &logged.hash) != (term, &hash) {
+        let other = logged.by;
         let what = format!("{other} and {id} have different entries at index {index}");
         logs.wrong.get_or_insert(what);
     }
 }
 
-impl Placed {
+impl LogEntries {
     /// Searches for every acknowledged write of a history at the index that its answer named.
     pub(crate) fn look_up(&self, history: &History, logs: &mut Logs) {
         let (Some(first), Some(last)) = (self.0.keys().next(), self.0.keys().next_back()) else {
@@ -177,7 +177,7 @@ impl Placed {
             else {
                 continue;
             };
-            let key = self.0.get(&index).and_then(|held| held.key.as_deref());
+            let key = self.0.get(&index).and_then(|logged| logged.key.as_deref());
             if key == Some(operation.key.as_str()) {
                 logs.found += 1;
             } else {

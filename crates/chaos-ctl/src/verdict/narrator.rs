@@ -74,7 +74,7 @@ impl Narrator {
 
 /// When a fault that has ended was over. `None` while the cluster recovers from it.
 fn over_at(record: &FaultRecord) -> Option<u64> {
-    match record.whole {
+    match record.recovery {
         RecoveryTime::At(us) => Some(us),
         RecoveryTime::NotYet if record.outcome != FaultOutcome::Skipped => None,
         RecoveryTime::NotYet | RecoveryTime::Overtaken => record.until_us.or(Some(record.at_us)),
@@ -98,8 +98,8 @@ mod tests {
         FaultRecord {
             at_us,
             until_us: Some(at_us + 500 * MS),
-            whole: RecoveryTime::At(at_us + 600 * MS),
-            led: true,
+            recovery: RecoveryTime::At(at_us + 600 * MS),
+            leader_hit: true,
             after: Some((NodeId(2), 2)),
             outcome: FaultOutcome::Installed,
             ..FaultRecord::new(Some(number), FaultKind::Kill, [NodeId(1)].into())
@@ -137,7 +137,7 @@ mod tests {
         assert_eq!(told(&line(1950, &[]), &ended), "");
         for number in 1..30 {
             let (at, length) = (u64::from(number + 1) * 1000, u64::from(number) + 10);
-            ended.push(FaultRecord { whole: RecoveryTime::NotYet, ..kill(number) });
+            ended.push(FaultRecord { recovery: RecoveryTime::NotYet, ..kill(number) });
             assert_eq!(told(&line(at + 700, &[(at, length)]), &ended), "", "not healthy yet");
             *ended.last_mut().unwrap() = kill(number);
             let expected = format!("n1 killed; writes stopped for {length} ms; n2 leads");

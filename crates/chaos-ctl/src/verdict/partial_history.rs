@@ -11,13 +11,13 @@ use lin_check::{History, Input, Operation, Outcome, Output, Process};
 
 /// Reads the complete lines of a history. A truncated last line is ignored.
 pub(super) fn load(path: &Path) -> Result<History, String> {
-    let told = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
-    let bytes = std::fs::read(path).map_err(|error| told(&error))?;
+    let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
+    let bytes = std::fs::read(path).map_err(|error| with_path(&error))?;
     let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |place| place + 1);
     let last = &bytes[end..];
     // The last line counts if only its line break is missing.
     let end = if History::read(last).is_ok() { bytes.len() } else { end };
-    History::read(&bytes[..end]).map_err(|error| told(&error))
+    History::read(&bytes[..end]).map_err(|error| with_path(&error))
 }
 
 /// Adds a write for each value that a client saw, but that no write in the history wrote: the line
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_no_missing_write_explains_is_a_violation() {
+    fn partial_history_allows_missing_writes() {
         let passes = |read| {
             let completed = with_missing_writes(&history(read));
             judge(&completed, Budget::default()).verdict.is_pass()

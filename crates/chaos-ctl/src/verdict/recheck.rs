@@ -107,7 +107,7 @@ mod tests {
     const EVENTS: &str = "{\"kind\":\"begin\"}\n{\"kind\":\"stopped\"}\n";
 
     #[test]
-    fn what_the_files_show_is_found_again() {
+    fn recheck_finds_violations_and_crashes() {
         let fine = files(&lists(0, 0), STATES, EVENTS);
         assert_eq!(verdicts(fine.path()), [(CheckResult::Pass, Verdict::Done); 4]);
         let two = format!("{STATES}{}", STATES.replace("\"node\":1", "\"node\":2"));
@@ -122,7 +122,7 @@ mod tests {
 
     /// A missing or truncated file is no pass.
     #[test]
-    fn what_is_missing_shows_nothing() {
+    fn recheck_of_missing_files_is_unknown() {
         let empty = tempfile::tempdir().unwrap();
         assert_eq!(verdicts(empty.path()), [(CheckResult::Unknown, Verdict::Inconclusive); 4]);
         let (events, _) = EVENTS.split_once('\n').unwrap();

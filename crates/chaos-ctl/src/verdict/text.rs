@@ -218,6 +218,7 @@ pub(super) mod tests {
             leader_hit: kind == FaultKind::Kill,
             leader_after: Some(node % 3 + 1),
             gap_us: Some(outage.length_us()),
+            first_gap_us: Some(outage.length_us()),
             pause_us: Some(outage.length_us()),
             outage: Some(outage),
             whole_us: Some(859_000),
@@ -247,6 +248,7 @@ pub(super) mod tests {
         let late = FaultResult {
             outage: None,
             gap_us: None,
+            first_gap_us: None,
             pause_us: Some(2000),
             later_gap_us: Some(120_000),
             whole_us: None,
@@ -343,7 +345,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn a_violation_is_told_with_its_operations() {
+    fn violation_lists_its_operations() {
         let words = "client 4 wrote X=4:40 (acknowledged at 1.204 s, node 1, term 2, index 812); client 4 \
                      read X=3:21 from 1.310 to 1.311 s, node 3, term 2, index 790: the read began after \
                      the write of 4:40 was acknowledged, but does not show it";

@@ -113,7 +113,7 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 }
 
 #[test]
-fn ours_and_etcd_are_laid_side_by_side() {
+fn benchmark_compares_with_etcd() {
     if !is_here() {
         return;
     }
@@ -172,7 +172,7 @@ fn growth_is_a_table_and_a_picture_for_each_part() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_in_one_line() {
+fn benchmark_invalid_options_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let taken = dir.path().to_str().unwrap();
     for (name, args, says) in [

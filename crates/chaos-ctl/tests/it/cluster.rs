@@ -124,7 +124,7 @@ fn a_cluster_in_the_background_is_seen_and_stopped() {
 }
 
 #[test]
-fn nodes_that_were_started_by_hand_are_told_and_left_alone() {
+fn nodes_without_a_supervisor_are_left_alone() {
     let stage = Stage::new();
     let start = |id| {
         let mut node = server(&stage.path("cluster.yaml"), id);
@@ -151,7 +151,7 @@ fn nodes_that_were_started_by_hand_are_told_and_left_alone() {
 
 /// A run whose planned faults never came must not pass, even if everything else is fine.
 #[test]
-fn a_run_that_shows_nothing_says_so() {
+fn run_without_evidence_says_so() {
     built("raft-client");
     let stage = Stage::new();
     let scenario = stage.path("calm.yaml");

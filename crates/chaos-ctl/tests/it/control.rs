@@ -86,7 +86,7 @@ impl Drop for Served {
 }
 
 #[test]
-fn nodes_are_ended_started_and_paused_by_order() {
+fn commands_stop_start_and_pause_nodes() {
     let served = Served::start(&[]);
     let socket = served.stage.path(".raft/test/control.sock");
     assert_eq!(fs::metadata(&socket).unwrap().permissions().mode() & 0o777, 0o600);
@@ -154,7 +154,7 @@ fn nodes_are_ended_started_and_paused_by_order() {
 }
 
 #[test]
-fn links_and_disks_are_troubled_by_order_and_heal() {
+fn commands_break_and_heal_links_and_disks() {
     let served = Served::start(&["--lab"]);
     let leader = served.leader();
     let said = served.ordered(&["partition", "leader"]);
@@ -220,7 +220,7 @@ fn links_and_disks_are_troubled_by_order_and_heal() {
 }
 
 #[test]
-fn orders_without_a_cluster_or_a_sense_are_refused() {
+fn invalid_commands_are_refused() {
     let stage = Stage::new();
     let refused = |args: &[&str], with: i32| {
         let output = stage.run(args);
@@ -247,18 +247,19 @@ fn orders_without_a_cluster_or_a_sense_are_refused() {
         let said = refused(args, 2);
         assert!(said.starts_with("error: "), "{args:?}: {said}");
     }
-    // A runner that was killed leaves its socket behind. Other commands must ignore it.
+    // A supervisor that was killed leaves its socket behind. Other commands must ignore it.
     fs::create_dir_all(stage.path(".raft/test")).unwrap();
     drop(std::os::unix::net::UnixListener::bind(stage.path(".raft/test/control.sock")).unwrap());
     let said = refused(&["heal"], 3);
     assert!(said.starts_with("error: chaos-ctl does not run cluster test"), "{said}");
 }
 
-/// Starts clients that write.
-fn bench(served: &Served) -> std::process::Child {
+/// Starts clients that write. A bench reports nothing during its warm-up, so that the supervisor must
+/// measure with the commit index.
+fn bench(served: &Served, warmup: &str) -> std::process::Child {
     let mut bench = std::process::Command::new(built("raft-client"));
     bench.arg("-f").arg(served.stage.path("cluster.yaml"));
-    bench.args(["bench", "-c", "8", "-z", "10m", "--no-files"]);
+    bench.args(["bench", "-c", "8", "-z", "10m", "--warmup", warmup, "--no-files"]);
     bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
 
@@ -267,7 +268,7 @@ fn bench(served: &Served) -> std::process::Child {
 fn the_cost_of_a_fault_under_load_is_told() {
     let served = Served::start(&[]);
     served.wait_until_whole();
-    let bench = bench(&served);
+    let bench = bench(&served, "10m");
     // On a busy machine, a single fault may find too little load.
     let cost = wait_for("a fault under load", || {
         let said = served.ordered(&["kill", "leader", "--restart-after", "1s"]);
@@ -285,7 +286,7 @@ fn the_cost_of_a_fault_under_load_is_told() {
 #[test]
 fn the_log_tells_the_cost_of_random_faults() {
     let served = Served::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
-    let bench = bench(&served);
+    let bench = bench(&served, "0s");
     wait_for("the cost of a random fault", || {
         let notes = served.events();
         let mut notes = of_kind(&notes, "note").into_iter().filter_map(|it| it["text"].as_str());
@@ -300,34 +301,35 @@ fn the_log_tells_the_cost_of_random_faults() {
 fn the_log_tells_the_length_of_an_outage_after_its_end() {
     let served = Served::start(&[]);
     served.wait_until_whole();
-    let bench = bench(&served);
+    let bench = bench(&served, "10m");
     // On a busy machine, a single fault may find too little load.
     wait_for("the length of an outage", || {
         let said = served.ordered(&["kill", "majority"]);
         served.ordered(&["heal"]);
         served.wait_until_whole();
-        said.contains("writes have stopped, with 1 of 3 nodes up").then_some(())
+        let is_stopped = said.contains("; writes have been stopped for ");
+        (is_stopped && said.contains(", with 1 of 3 nodes up")).then_some(())
     });
     wait_for("its length", || {
         let notes = served.events();
         let texts = of_kind(&notes, "note").into_iter().filter_map(|it| it["text"].as_str());
-        let mut after = texts.skip_while(|text| !text.contains("writes have stopped, with 1 of 3"));
+        let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
         after.any(|text| text.contains("; writes stopped for ")).then_some(())
     });
     signal(&bench, Signal::SIGKILL);
     finish(bench);
 }
 
-/// A runner that is stopped with SIGSTOP answers no command, and must not execute later what its
+/// A supervisor that is stopped with SIGSTOP answers no command, and must not execute later what its
 /// client has given up.
 #[test]
-fn orders_to_a_runner_that_stands_still_are_given_up() {
+fn command_to_a_stopped_supervisor_fails() {
     let served = Served::start(&[]);
     served.wait_until_whole();
     let state = fs::read_to_string(served.stage.path(".raft/test/state.json")).unwrap();
     let state: Value = serde_json::from_str(&state).unwrap();
-    let runner = i32::try_from(state["runner"]["pid"].as_i64().unwrap()).unwrap();
-    let send = |signal| nix::sys::signal::kill(nix::unistd::Pid::from_raw(runner), signal);
+    let supervisor = i32::try_from(state["runner"]["pid"].as_i64().unwrap()).unwrap();
+    let send = |signal| nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), signal);
     send(Signal::SIGSTOP).unwrap();
     let orders = [&["kill", "n1"][..], &["restart", "n2"], &["pause", "n3"], &["heal"]];
     let asked = orders.map(|order| served.stage.command(order).spawn().unwrap());
@@ -336,8 +338,8 @@ fn orders_to_a_runner_that_stands_still_are_given_up() {
     for output in outputs {
         assert_eq!(code(&output), 3, "{output:?}");
         let expected = format!(
-            "error: process {runner}, which runs cluster test, is stopped (SIGSTOP)\n\n\
-             hint: continue it with `kill -CONT {runner}`, and repeat the command\n"
+            "error: process {supervisor}, which runs cluster test, is stopped (SIGSTOP)\n\n\
+             hint: continue it with `kill -CONT {supervisor}`, and repeat the command\n"
         );
         assert_eq!(text(&output.stderr), expected);
     }
@@ -353,7 +355,7 @@ fn orders_to_a_runner_that_stands_still_are_given_up() {
 /// Random faults and manual commands work together: random faults wait while the user keeps a node
 /// down, and continue when the node is back.
 #[test]
-fn a_schedule_waits_for_what_is_ordered() {
+fn random_faults_wait_for_manual_faults() {
     let stage = Stage::new();
     let server = built("raft-server");
     let args = ["up", "--kill-interval", "300ms", "--downtime", "100ms", "--bin"];

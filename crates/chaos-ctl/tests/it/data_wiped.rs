@@ -36,7 +36,7 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     assert!(said.contains("n2 answers, but is at index 0 of "), "{said}");
     assert!(said.contains(": its data directory may have been replaced"), "{said}");
 
-    // In the foreground, the runner reports the node and goes on.
+    // In the foreground, the supervisor reports the node and goes on.
     let child = stage.command(&["up", "--bin", server]).spawn().unwrap();
     let file = stage.path(".raft/test/events.jsonl");
     let since = events(&file).len();
@@ -63,7 +63,7 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     expect_status_while_it_starts(&stage, server);
 }
 
-/// The runner is still waiting for the cluster to become ready, because the others refuse a node.
+/// The supervisor is still waiting for the cluster to become ready, because the others refuse a node.
 fn expect_status_while_it_starts(stage: &Stage, server: &str) {
     let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
     fs::write(stage.path("cluster.yaml"), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();

@@ -99,7 +99,7 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
 
 /// `raft-server` also answers stale reads if the client asks for them.
 #[test]
-fn stale_reads_of_our_own_are_caught_just_the_same() {
+fn stale_reads_of_raft_server_are_caught() {
     built("raft-server");
     let stage = Stage::new();
     let what = ["minority-partition", "--consistency", "stale", "--nodes", "3", "--rounds", "1"];

@@ -138,7 +138,7 @@ fn no_line_is_broken_twice() {
 
 /// Tables and examples are not wrapped, so they must fit into 80 columns.
 #[test]
-fn what_is_laid_out_by_hand_fits_into_80_columns() {
+fn preformatted_help_fits_80_columns() {
     for program in PROGRAMS {
         let path = built(program);
         for command in commands(&path, "") {

@@ -41,8 +41,6 @@ mod reports;
 #[cfg(test)]
 mod rules;
 #[cfg(test)]
-mod runner;
-#[cfg(test)]
 mod scenario;
 #[cfg(test)]
 #[path = "../../../raft-client/tests/it/schema.rs"]
@@ -54,5 +52,7 @@ mod script;
 mod servers;
 #[cfg(test)]
 mod stage;
+#[cfg(test)]
+mod supervisor;
 #[cfg(test)]
 mod tools;

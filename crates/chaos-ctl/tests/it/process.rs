@@ -41,7 +41,7 @@ async fn run(stage: &Stage, script: &str, signals: &[Signal]) -> Exit {
 }
 
 #[test]
-fn an_end_is_expected_only_if_it_was_asked_for_and_came_as_asked() {
+fn exit_is_expected_only_after_its_signal() {
     let stage = Stage::new();
     let stubborn = "trap 'exit 3' TERM; echo up; while :; do sleep 0.01; done";
     let polite = "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done";
@@ -77,7 +77,7 @@ fn the_log_is_kept_and_its_last_lines_are_those_of_this_process() {
 }
 
 #[test]
-fn what_a_process_started_ends_with_it() {
+fn children_end_with_their_process() {
     let stage = Stage::new();
     let pids = stage.path("pids");
     let script =
@@ -105,7 +105,7 @@ fn children_die_with_the_thread_that_made_them() {
 }
 
 #[test]
-fn a_program_that_is_not_there_is_an_error_and_no_process() {
+fn missing_program_is_an_error() {
     let stage = Stage::new();
     in_runtime(async {
         let spawner = Spawner::start(Handle::current()).unwrap();

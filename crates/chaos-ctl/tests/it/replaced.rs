@@ -25,7 +25,7 @@ fn said(stage: &Stage, args: &[&str]) -> (Option<i32>, String) {
 /// A member is bound to its data directory. If the directory was replaced, adding the node again
 /// fails, and the error names the node and the necessary steps.
 #[test]
-fn a_seat_is_kept_for_the_disk_that_was_lost() {
+fn member_with_a_lost_disk_stays_a_member() {
     let (stage, server) = wiped();
     let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
     assert_eq!(stage.run(&up).status.code(), Some(8));
@@ -78,7 +78,7 @@ fn replaced() -> (Stage, Vec<Node>) {
 /// A client that knows only removed nodes must find the current members through them, and accept
 /// answers only from the members.
 #[test]
-fn nodes_that_were_all_removed_lead_to_those_who_replaced_them() {
+fn removed_nodes_lead_to_their_replacements() {
     let (stage, _servers) = replaced();
     let (code, told) = said(&stage, &["get-leader"]);
     assert_eq!(code, Some(0), "{told}");
@@ -107,7 +107,7 @@ fn nodes_that_were_all_removed_lead_to_those_who_replaced_them() {
 /// If the current members are gone, the removed nodes form no cluster. The client must show their
 /// last known members as outdated.
 #[test]
-fn what_removed_nodes_knew_last_is_told_as_such() {
+fn answers_of_removed_nodes_are_marked() {
     let (stage, mut servers) = replaced();
     servers.truncate(3);
     let (code, told) = said(&stage, &["get-config"]);
@@ -123,7 +123,7 @@ fn what_removed_nodes_knew_last_is_told_as_such() {
 
 /// If no node in the cluster file runs any more, a single error must say so and explain what to do.
 #[test]
-fn a_file_whose_nodes_are_all_gone_is_said_to_be_no_way_in() {
+fn cluster_file_with_only_removed_nodes() {
     let (stage, mut servers) = replaced();
     servers.drain(..3);
     for command in [&["get-config"][..], &["get", "key"], &["get-leader"]] {

@@ -59,7 +59,7 @@ fn two_runs_are_compared_in_the_terminal_and_on_a_page() {
 }
 
 #[test]
-fn the_hint_says_what_a_run_lacks() {
+fn report_hint_names_the_missing_file() {
     let dir = tempfile::tempdir().unwrap();
     let said = || {
         let output = chaos(dir.path(), &["report", "."]);

@@ -1,4 +1,4 @@
-//! Rules for the runner: it ends all processes that it started, leaves other processes alone, and
+//! Rules for the supervisor: it ends all processes that it started, leaves other processes alone, and
 //! keeps data unless the user decides otherwise. Each rule was broken once.
 
 use std::fs;
@@ -26,7 +26,7 @@ const FORGETFUL: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $! >> 
                          $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
 
 #[test]
-fn what_the_nodes_have_started_ends_with_them() {
+fn children_of_nodes_end_with_them() {
     let stage = Stage::new();
     let server = stage.script("server", FORGETFUL);
     let child = stage.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
@@ -41,7 +41,7 @@ fn what_the_nodes_have_started_ends_with_them() {
 
 /// The kernel reuses pids. So the pid in the state file may belong to another process.
 #[test]
-fn a_stranger_with_the_pid_of_a_node_is_left_alone() {
+fn reused_pid_gets_no_signal() {
     let stage = Stage::new();
     let mut stranger = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
     let real = ProcessIdentity::of(of(&stranger)).unwrap();
@@ -93,7 +93,7 @@ fn a_second_signal_does_not_wait_for_the_grace() {
 }
 
 #[test]
-fn data_is_kept_unless_it_is_said_otherwise() {
+fn data_is_kept_without_fresh() {
     let stage = Stage::new();
     let server = stage.script("server", "exit 2");
     let kept = stage.path(".raft/test/n1/kept");

@@ -150,7 +150,7 @@ fn a_cluster_is_replaced_down_to_its_last_founder() {
 }
 
 #[test]
-fn leaders_that_stand_still_are_replaced_and_nobody_reads_what_is_old() {
+fn paused_leaders_serve_no_stale_reads() {
     let stage = Stage::new();
     let (output, results) = scenario(&stage, &["pause-leader", "--rounds", "3"]);
     expect_pass(&output, &results);
@@ -211,7 +211,7 @@ fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
 }
 
 #[test]
-fn a_run_is_judged_again_and_a_tampered_one_is_found_out() {
+fn verify_detects_changed_files() {
     let stage = Stage::new();
     let (output, results) = scenario(&stage, &["kill-leader", "--rounds", "1"]);
     expect_pass(&output, &results);
@@ -371,7 +371,7 @@ fn expect_missing_parts_found(stage: &Stage, results: &Value) {
 /// A run that cannot begin must keep the files of the earlier run. The same is true if another run
 /// uses the directory.
 #[test]
-fn a_run_that_cannot_begin_takes_nothing_away() {
+fn failed_start_keeps_the_earlier_run() {
     let stage = Stage::new();
     let (_, results) = scenario(&stage, &["kill-leader", "--rounds", "1"]);
     assert_ne!(results["verdict"], "FAIL", "{results:#}");
@@ -460,7 +460,7 @@ fn a_run_of_a_cluster_with_a_file_is_judged_again() {
 }
 
 #[test]
-fn what_was_not_synced_goes_with_the_power_and_nothing_else() {
+fn power_loss_drops_only_unsynced_data() {
     let stage = Stage::new();
     let (output, results) = scenario(&stage, &["power-loss", "--rounds", "4"]);
     expect_pass(&output, &results);
@@ -500,7 +500,7 @@ fn a_flipped_bit_is_found_and_its_node_replaced() {
 }
 
 #[test]
-fn what_cannot_be_run_is_a_usage_error() {
+fn invalid_run_is_a_usage_error() {
     let stage = Stage::new();
     let config = stage.path("cluster.yaml");
     let config = config.to_str().unwrap();

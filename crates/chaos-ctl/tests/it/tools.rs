@@ -68,7 +68,7 @@ fn output_without_space_is_no_success() {
 }
 
 #[test]
-fn every_file_that_is_shipped_is_as_its_schema_says() {
+fn shipped_files_match_their_schemas() {
     let dir = tempfile::tempdir().unwrap();
     let load =
         |of: &str| -> Value { serde_json::from_str(&said(dir.path(), &["schema", of])).unwrap() };
@@ -101,7 +101,7 @@ fn every_file_that_is_shipped_is_as_its_schema_says() {
 }
 
 #[test]
-fn a_file_to_begin_with_is_printed() {
+fn init_prints_a_cluster_file() {
     let dir = tempfile::tempdir().unwrap();
     let yaml = said(dir.path(), &["init", "--base-port", "9000", "--name", "mine"]);
     assert!(yaml.starts_with("# yaml-language-server: $schema=cluster.schema.json\n"), "{yaml}");
@@ -118,7 +118,7 @@ fn a_file_to_begin_with_is_printed() {
 }
 
 #[test]
-fn a_shell_is_told_how_to_complete_and_pages_are_written() {
+fn completions_and_manual_pages() {
     let dir = tempfile::tempdir().unwrap();
     for shell in ["bash", "zsh", "fish"] {
         let script = said(dir.path(), &["completions", shell]);
@@ -135,7 +135,7 @@ fn a_shell_is_told_how_to_complete_and_pages_are_written() {
 }
 
 #[test]
-fn what_is_possible_here_is_told() {
+fn doctor_and_list_faults_describe_the_machine() {
     let dir = tempfile::tempdir().unwrap();
     let listed = said(dir.path(), &["list-faults"]);
     assert_eq!(listed.lines().count(), 17, "{listed}");
@@ -170,7 +170,7 @@ fn what_is_possible_here_is_told() {
 }
 
 #[test]
-fn what_is_left_behind_is_listed_before_it_is_removed() {
+fn clean_lists_before_it_removes() {
     let dir = tempfile::tempdir().unwrap();
     assert_eq!(said(dir.path(), &["clean"]), "nothing in .raft\n");
     let make = |name: &str, files: &[&str]| {
@@ -186,7 +186,7 @@ fn what_is_left_behind_is_listed_before_it_is_removed() {
     make("photos", &["me.jpg"]);
     let here = |name: &str| dir.path().join(".raft").join(name);
     std::os::unix::fs::symlink(here("photos"), here("linked")).unwrap();
-    // A running server holds this lock, even if no runner has started it.
+    // A running server holds this lock, even if no supervisor has started it.
     let held = fs::File::open(here("by-hand/n2/LOCK")).unwrap();
     held.lock().unwrap();
     let listed = said(dir.path(), &["clean"]);
@@ -286,7 +286,7 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
 }
 
 #[test]
-fn a_status_that_is_watched_goes_on_until_nobody_reads() {
+fn status_watch_ends_with_its_reader() {
     use std::io::{BufRead as _, BufReader};
     let stage = Stage::new();
     let mut child = stage.command(&["status", "--watch", "-o", "json"]).spawn().unwrap();

@@ -55,7 +55,14 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
             free = x + wide;
         }
         let next = shown.get(place + 1).map_or(frame.span.length_us, |next| next.at_us);
-        label(frame, [leader_term.at_us, next], [x + 4.0, frame.y + 14.0], "leader-terms", &name, fits);
+        label(
+            frame,
+            [leader_term.at_us, next],
+            [x + 4.0, frame.y + 14.0],
+            "leader-terms",
+            &name,
+            fits,
+        );
     }
     frame.y += TERMS + 4.0;
 }
@@ -247,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_is_one_in_whatever_term() {
+    fn follower_intervals_join_across_terms() {
         let intervals = [
             interval(0, 10, Mode::Follower, 1),
             interval(10, 20, Mode::Follower, 2),
@@ -262,7 +269,7 @@ mod tests {
 
     /// A node that leads for half of the time must fill half of the lane.
     #[test]
-    fn what_is_too_fine_is_shown_by_its_share() {
+    fn short_intervals_are_shown_by_share() {
         let mode = |it: u64| if it % 100 < 50 { Mode::Leader } else { Mode::Down };
         let fine = (0..10_000).map(|it| {
             let odd = if it % 10 == 0 { Mode::Paused } else { mode(it) };

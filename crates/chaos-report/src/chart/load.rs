@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_break_where_there_is_nothing() {
+    fn lines_break_at_empty_bins() {
         let heights = [Some(1.0), Some(1.0), None, Some(2.0), Some(3.04)];
         assert_eq!(steps(heights.into_iter()), "M0 1.0h1h1M3 2.0h1V3.0h1");
     }

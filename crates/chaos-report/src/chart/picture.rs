@@ -1,6 +1,6 @@
 //! The timeline as a picture of its own, for documents that cannot contain the whole page.
 
-use super::timeline::Look;
+use super::timeline::Layout;
 use super::{legend, timeline};
 use crate::page::{CHART, DARK, LIGHT};
 use crate::run::Run;
@@ -22,8 +22,8 @@ pub(crate) enum Scheme {
 
 /// Draws the picture. It contains its style and loads nothing.
 pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
-    let look = Look { wide: WIDE, prefix: "t-", scales: timeline::scales(&[run]) };
-    let rows = timeline::rows(run, look);
+    let layout = Layout { wide: WIDE, prefix: "t-", scales: timeline::scales(&[run]) };
+    let rows = timeline::rows(run, layout);
     let (wide, high) = (rows.size.0 + 2.0 * MARGIN, rows.size.1 + HEAD + MARGIN);
     let dark = match scheme {
         Scheme::Light => "",

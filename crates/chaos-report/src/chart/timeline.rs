@@ -13,7 +13,7 @@ const WIDE: f64 = 1000.0;
 
 /// What two timelines of a page have in common or apart.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Look {
+pub(crate) struct Layout {
     /// Width of the plots.
     pub(crate) wide: f64,
     /// Begins the identifiers in this timeline.
@@ -32,14 +32,14 @@ pub(crate) struct Rows {
 }
 
 /// Draws the rows. Leaves out the rows whose file is missing; [`crate::page`] says why.
-pub(crate) fn rows(run: &Run, look: Look) -> Rows {
-    let mut frame = Frame::new(run.span, look.wide, look.prefix);
+pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
+    let mut frame = Frame::new(run.span, layout.wide, layout.prefix);
     frame.y = 4.0;
     if let Ok(states) = &run.states {
         lanes::terms(&mut frame, states);
     }
     if let Ok(history) = &run.history {
-        load::draw(&mut frame, history, look.scales);
+        load::draw(&mut frame, history, layout.scales);
     }
     if let Ok(states) = &run.states {
         frame.y += 12.0;
@@ -52,7 +52,7 @@ pub(crate) fn rows(run: &Run, look: Look) -> Rows {
     let plots = frame.y;
     frame.axis();
     let mut body = "<defs>".to_owned();
-    palette::patterns(&mut body, look.prefix, frame.long() / look.wide);
+    palette::patterns(&mut body, layout.prefix, frame.long() / layout.wide);
     body.push_str("</defs>\n");
     body.push_str(&lanes::bands(&frame, &run.results.faults, plots));
     body.push_str(&frame.body);
@@ -68,8 +68,8 @@ pub(crate) fn scales(runs: &[&Run]) -> Scales {
 
 /// Draws the timeline of the report, which the script can zoom.
 pub(crate) fn draw(run: &Run) -> String {
-    let look = Look { wide: WIDE, prefix: "t-", scales: scales(&[run]) };
-    let Rows { body, size: (wide, high), plots } = rows(run, look);
+    let layout = Layout { wide: WIDE, prefix: "t-", scales: scales(&[run]) };
+    let Rows { body, size: (wide, high), plots } = rows(run, layout);
     let mut out = String::new();
     put!(
         out,
@@ -106,15 +106,15 @@ pub(crate) fn numbers(run: &Run) -> String {
         let numbers: Vec<String> = history.bins.iter().map(|bin| of(bin).to_string()).collect();
         numbers.join(",")
     };
-    let quantile = |bin: &Bin, per_mille| bin.latencies.quantile(per_mille).unwrap_or(0);
+    let quantile = |bin: &Bin, fraction| bin.latencies.quantile(fraction).unwrap_or(0);
     let mut out = String::new();
     put!(
         out,
         "{{\"bin\":{},\"ok\":[{}],\"p50\":[{}],\"p99\":[{}],\"max\":[{}]",
         px(real(run.span.bin_us) / 1e3),
         list(&|bin| bin.ended.ok),
-        list(&|bin| quantile(bin, 500)),
-        list(&|bin| quantile(bin, 990)),
+        list(&|bin| quantile(bin, 0.5)),
+        list(&|bin| quantile(bin, 0.99)),
         list(&|bin| bin.latencies.max_us)
     );
     if history.total.not_ok() > 0 {

@@ -3,7 +3,7 @@
 use super::{cell, close, head, note, open};
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
-use crate::chart::timeline::{self, Look};
+use crate::chart::timeline::{self, Layout};
 use crate::compare::{CALM_NAMES, Comparison, Figure, Trend, against_calm};
 use crate::run::{Part, Run};
 use crate::text::{Escaped, put, px};
@@ -127,8 +127,8 @@ fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");
     for (place, run) in runs.into_iter().enumerate() {
-        let look = Look { wide: WIDE, prefix: ["a-", "b-"][place], scales };
-        let rows = timeline::rows(run, look);
+        let layout = Layout { wide: WIDE, prefix: ["a-", "b-"][place], scales };
+        let rows = timeline::rows(run, layout);
         let name = Escaped(names[place]);
         put!(
             out,

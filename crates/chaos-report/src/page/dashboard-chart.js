@@ -22,11 +22,11 @@ function liveChart(svg) {
   const RIGHT = 40;
   /** @type {Map<number, Span[]>} */
   const nodes = new Map();
-  /** @type {{samples: Sample[], reigns: {at: number, node: number, term: number}[],
+  /** @type {{samples: Sample[], leaderTerms: {at: number, node: number, term: number}[],
    *   faults: {kind: string, number?: number, node?: number, from: number, to: number, what: string}[]}} */
-  const kept = { samples: [], reigns: [], faults: [] };
+  const kept = { samples: [], leaderTerms: [], faults: [] };
   /** The visible part of what is kept. */
-  let samples = [], reigns = [], faults = [];
+  let samples = [], leaderTerms = [], faults = [];
   let now = 0, begun = 0, shown = KEPT_US, left = 76, wide = 1000;
 
   /** @param {NodeState} line */
@@ -41,8 +41,8 @@ function liveChart(svg) {
     if (last) last.to = Math.min(line.mono_us, last.to);
     if (last && last.is === is && last.term === line.term && last.to === line.mono_us) last.to += 1e6;
     else spans.push({ from: line.mono_us, to: line.mono_us + 1e6, is: is, term: line.term });
-    const newest = kept.reigns[kept.reigns.length - 1];
-    if (is === 'leader' && (!newest || newest.term < line.term)) kept.reigns.push({ at: line.mono_us, node: line.node, term: line.term });
+    const newest = kept.leaderTerms[kept.leaderTerms.length - 1];
+    if (is === 'leader' && (!newest || newest.term < line.term)) kept.leaderTerms.push({ at: line.mono_us, node: line.node, term: line.term });
   }
   /** @param {ClusterEvent} line */
   function onEvent(line) {
@@ -61,7 +61,7 @@ function liveChart(svg) {
   function since(start) {
     return {
       samples: kept.samples.filter(function (it) { return it.mono_us >= start; }),
-      reigns: kept.reigns.filter(function (it, place, all) { return !all[place + 1] || all[place + 1].at >= start; }),
+      leaderTerms: kept.leaderTerms.filter(function (it, place, all) { return !all[place + 1] || all[place + 1].at >= start; }),
       faults: kept.faults.filter(function (it) { return it.to >= start; }),
     };
   }
@@ -70,7 +70,7 @@ function liveChart(svg) {
     const start = now - KEPT_US;
     nodes.forEach(function (spans) { while (spans.length && spans[0].to < start) spans.shift(); });
     Object.assign(kept, since(start));
-    ({ samples, reigns, faults } = since(now - shown));
+    ({ samples, leaderTerms, faults } = since(now - shown));
   }
 
   /**
@@ -157,12 +157,12 @@ function liveChart(svg) {
     svg.textContent = '';
     side(14, 'leader');
     let y = 44, free = 0;
-    for (const it of reigns) {
-      if (it.at >= now - shown) make(svg, 'path', { class: 'reign', d: 'M' + x(it.at) + ' 0v20' });
+    for (const it of leaderTerms) {
+      if (it.at >= now - shown) make(svg, 'path', { class: 'term-start', d: 'M' + x(it.at) + ' 0v20' });
       // A later label replaces an earlier one that it would cover.
-      const next = reigns[reigns.indexOf(it) + 1];
+      const next = leaderTerms[leaderTerms.indexOf(it) + 1];
       if (x(it.at) >= free && !(next && x(next.at) < x(it.at) + 48)) {
-        make(svg, 'text', { class: 'reigns', x: x(it.at) + 4, y: 14 }, 'n' + it.node + ' t' + it.term);
+        make(svg, 'text', { class: 'leader-terms', x: x(it.at) + 4, y: 14 }, 'n' + it.node + ' t' + it.term);
         free = x(it.at) + 48;
       }
     }
@@ -212,7 +212,7 @@ function liveChart(svg) {
       }
       return sum;
     },
-    /** The time since the start of the run, as the runner counts it. @param {number} [us] */
+    /** The time since the start of the run, as the supervisor counts it. @param {number} [us] */
     since: function (us) { return (us || now) - begun; },
   };
 }

@@ -1,6 +1,6 @@
 'use strict';
 /**
- * The live page: it shows what the runner says, and sends the user's commands. The runner writes the
+ * The live page: it shows what the supervisor says, and sends the user's commands. The supervisor writes the
  * sentences, so that this script only places them.
  *
  * @typedef {{tone: 'good'|'degraded'|'bad'|'neutral', text: string}} Headline
@@ -126,8 +126,8 @@
     pending.add(command);
     enable();
     fetch(path + '?token=' + token, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
-      .then(function (answer) { return answer.text().then(function (text) { return answer.ok ? '' : 'The runner refused “' + command + '”: ' + text; }); })
-      .catch(function () { return isOver ? '' : 'The runner did not answer “' + command + '”.'; })
+      .then(function (answer) { return answer.text().then(function (text) { return answer.ok ? '' : 'The supervisor refused “' + command + '”: ' + text; }); })
+      .catch(function () { return isOver ? '' : 'The supervisor did not answer “' + command + '”.'; })
       .then(function (text) { said.textContent = text; pending.delete(command); enable(); });
   }
   document.addEventListener('click', function (event) {
@@ -170,7 +170,7 @@
   source.onmessage = take;
   source.onerror = function () {
     if (isOver) source.close();
-    else by('why').textContent = 'The connection is lost. The page connects again as soon as the runner answers.';
+    else by('why').textContent = 'The connection is lost. The page connects again as soon as the supervisor answers.';
   };
   enable();
 })();

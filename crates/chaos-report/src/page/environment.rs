@@ -55,14 +55,14 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
         out.push_str(
             "<div class=\"wide\"><table class=\"kinds\">\n<thead><tr><th>Kind of fault</th><th>Confirmed</th><th>Skipped</th><th>Not confirmed</th></tr></thead>\n<tbody>\n",
         );
-        for (kind, tally) in coverage.kinds.iter().take(60) {
+        for (kind, counts) in coverage.kinds.iter().take(60) {
             put!(
                 out,
                 "<tr><th scope=\"row\">{}</th><td class=\"number\">{}</td><td class=\"number\">{}</td><td class=\"number\">{}</td></tr>\n",
                 Escaped(kind.title()),
-                count(tally.installed),
-                count(tally.skipped),
-                count(tally.indeterminate)
+                count(counts.installed),
+                count(counts.skipped),
+                count(counts.indeterminate)
             );
         }
         out.push_str("</tbody></table></div>\n");

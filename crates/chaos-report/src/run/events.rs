@@ -61,7 +61,7 @@ impl AnyEvent {
         let more = self.more.iter().filter(|(name, value)| {
             !PLAIN.contains(&name.as_str()) && !value.is_null() && value.as_str() != Some("")
         });
-        let said = |(name, value): (&String, &Value)| match (name.as_str(), value) {
+        let field_text = |(name, value): (&String, &Value)| match (name.as_str(), value) {
             ("node", Value::Number(node)) => format!("n{node}"),
             ("what" | "text" | "reason" | "evidence", Value::String(text)) => text.clone(),
             (name, Value::Number(us)) if name.ends_with("_us") => {
@@ -70,7 +70,7 @@ impl AnyEvent {
             }
             _ => format!("{} {}", name.replace('_', " "), value_text(value)),
         };
-        let words = more.map(said).collect::<Vec<_>>().join(", ");
+        let words = more.map(field_text).collect::<Vec<_>>().join(", ");
         let words = words.chars().take(WORDS_MAX).collect();
         Event { at_us, kind: self.kind, words }
     }

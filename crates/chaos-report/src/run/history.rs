@@ -77,7 +77,7 @@ pub(crate) struct History {
     /// All operations, including those outside the span.
     pub(crate) total: Ended,
     pub(crate) outside: u64,
-    pub(crate) tally: lines::LineCounts,
+    pub(crate) line_counts: lines::LineCounts,
     /// For each fine bin of the span, whether any operation was answered in it.
     answered: Vec<bool>,
 }
@@ -87,12 +87,12 @@ struct Operation {
     called_ns: u64,
     #[serde(default)]
     returned_ns: Option<u64>,
-    outcome: Outcome,
+    outcome: OperationOutcome,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Outcome {
+enum OperationOutcome {
     Ok(IgnoredAny),
     Fail,
     Unknown,
@@ -113,9 +113,9 @@ impl History {
             windows,
             total: Ended::default(),
             outside: 0,
-            tally: lines::LineCounts::default(),
+            line_counts: lines::LineCounts::default(),
         };
-        history.tally = lines::each(path, |operation: Operation| {
+        history.line_counts = lines::each(path, |operation: Operation| {
             history.count(&operation, zero_us, span);
         })?;
         let total = history.total;
@@ -129,9 +129,9 @@ impl History {
         let ended_ns = operation.returned_ns.unwrap_or(operation.called_ns);
         let mono_us = zero_us.saturating_add(ended_ns / 1_000);
         let add = |ended: &mut Ended| match operation.outcome {
-            Outcome::Ok(_) => ended.ok += 1,
-            Outcome::Fail => ended.failed += 1,
-            Outcome::Unknown => ended.unknown += 1,
+            OperationOutcome::Ok(_) => ended.ok += 1,
+            OperationOutcome::Fail => ended.failed += 1,
+            OperationOutcome::Unknown => ended.unknown += 1,
         };
         add(&mut self.total);
         for window in &mut self.windows {
@@ -145,7 +145,7 @@ impl History {
         };
         let bin = &mut self.bins[bin];
         add(&mut bin.ended);
-        if matches!(operation.outcome, Outcome::Ok(_)) {
+        if matches!(operation.outcome, OperationOutcome::Ok(_)) {
             bin.latencies.add(ended_ns.saturating_sub(operation.called_ns) / 1_000);
             let fine = usize::try_from((mono_us - span.from_us) / FINE_US).unwrap_or(usize::MAX);
             if let Some(answered) = self.answered.get_mut(fine) {

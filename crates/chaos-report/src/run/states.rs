@@ -107,13 +107,13 @@ pub(crate) struct LeaderTerm {
 pub(crate) struct States {
     pub(crate) nodes: BTreeMap<u64, Vec<StateInterval>>,
     pub(crate) leader_terms: Vec<LeaderTerm>,
-    pub(crate) tally: lines::LineCounts,
+    pub(crate) line_counts: lines::LineCounts,
 }
 
 impl States {
     pub(crate) fn read(path: &Path, span: Span) -> Result<Self, String> {
         let mut states = Self::default();
-        states.tally = lines::each(path, |line: StateLine| states.add(&line, span))?;
+        states.line_counts = lines::each(path, |line: StateLine| states.add(&line, span))?;
         if states.nodes.is_empty() {
             return Err("states.jsonl contains no readable lines".to_owned());
         }

@@ -75,7 +75,7 @@ fn asked(net: &str) -> Vec<&str> {
 }
 
 #[test]
-fn it_opens_in_a_browser() {
+fn report_opens_in_a_browser() {
     let Some(browser) = chromium() else {
         return skipped();
     };
@@ -124,7 +124,7 @@ fn it_opens_in_a_browser() {
 }
 
 #[test]
-fn it_shows_everything_without_javascript() {
+fn report_is_complete_without_javascript() {
     let Some(browser) = chromium() else {
         return skipped();
     };
@@ -146,7 +146,7 @@ fn it_shows_everything_without_javascript() {
 
 /// Opens the address of a fault, as a reader does who got it from somebody else.
 #[test]
-fn the_address_of_a_fault_shows_it() {
+fn fault_link_zooms_to_the_fault() {
     let Some(browser) = chromium() else {
         return skipped();
     };

@@ -11,7 +11,7 @@ use crate::support::{copy, report, results, set_results};
 const CLAIM: &str = "<th scope=\"row\">no acknowledged write lost</th>";
 
 #[test]
-fn a_missing_file_costs_its_panel_and_no_more() {
+fn missing_file_drops_only_its_section() {
     let parts = [
         ("history.jsonl", "history.jsonl cannot be read: ", ">Answered<"),
         ("states.jsonl", "states.jsonl cannot be read: ", ">Nodes<"),
@@ -68,7 +68,7 @@ fn damaged_lines_are_left_out_and_counted() {
 }
 
 #[test]
-fn files_of_nothing_sensible_are_as_good_as_missing() {
+fn unreadable_files_count_as_missing() {
     let dir = copy();
     for name in ["history.jsonl", "states.jsonl", "load/bench/put.hgrm", "load/bench/get.hgrm"] {
         std::fs::write(dir.path().join(name), [0, 159, 146, 150].repeat(1000)).unwrap();
@@ -85,7 +85,7 @@ fn files_of_nothing_sensible_are_as_good_as_missing() {
 
 /// Extreme numbers must not stop the report.
 #[test]
-fn absurd_numbers_are_shown_somehow() {
+fn extreme_numbers_give_a_page() {
     let dir = copy();
     let mut results = results(dir.path());
     let far = u64::MAX;

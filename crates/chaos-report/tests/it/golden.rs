@@ -10,7 +10,7 @@ use std::path::Path;
 use crate::support;
 
 #[test]
-fn the_page_is_the_kept_one() {
+fn page_matches_the_golden_file() {
     let dir = support::copy();
     let page = support::report(dir.path());
     let again = support::report(dir.path());

@@ -59,7 +59,7 @@ fn no_text_becomes_markup() {
 }
 
 #[test]
-fn a_violation_is_said_before_anything_else() {
+fn violation_precedes_the_checks() {
     let dir = copy();
     let mut results = results(dir.path());
     let words =
@@ -79,7 +79,7 @@ fn a_violation_is_said_before_anything_else() {
 }
 
 #[test]
-fn every_verdict_has_its_face() {
+fn header_class_for_each_verdict() {
     let faces = [
         ("PASS", "pass"),
         ("FAIL", "fail"),

@@ -55,7 +55,7 @@ fn latencies_are_those_of_the_history() {
 }
 
 #[test]
-fn the_median_gap_is_of_the_faults_that_bit() {
+fn median_outage_counts_confirmed_faults() {
     let dir = crate::support::copy();
     let results = results(dir.path());
     let faults = results["faults"].as_array().unwrap();
@@ -91,7 +91,7 @@ fn the_longest_silence_is_that_of_the_history() {
 }
 
 #[test]
-fn counts_that_disagree_are_said_to() {
+fn different_operation_counts_get_a_note() {
     let dir = crate::support::copy();
     let mut results = results(dir.path());
     assert!(report(dir.path()).contains("as the clients report"));
@@ -107,7 +107,7 @@ fn counts_that_disagree_are_said_to() {
 /// The checker adds one final read for each key. The page must not report these reads as a
 /// disagreement.
 #[test]
-fn the_reads_at_the_end_are_told_apart() {
+fn final_reads_are_counted_separately() {
     let dir = crate::support::copy();
     let mut results = results(dir.path());
     results["registers"]["ok"] = 126.into();

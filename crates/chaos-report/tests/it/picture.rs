@@ -48,7 +48,7 @@ fn the_picture_is_well_formed() {
 }
 
 #[test]
-fn links_and_fifos_stay_what_they_are() {
+fn picture_keeps_symlinks_and_fifos() {
     let dir = copy();
     let [target, link, fifo] = ["target.svg", "link.svg", "fifo"].map(|name| dir.path().join(name));
     symlink("target.svg", &link).unwrap();

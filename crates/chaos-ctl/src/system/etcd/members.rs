@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_known_by_names() {
+    fn member_ids_are_found_by_name() {
         let members = Members::default();
         members.learn([("n2".to_owned(), 77), ("stranger".to_owned(), 78)]);
         assert_eq!((members.node(77), members.node(78)), (Some(NodeId(2)), None));

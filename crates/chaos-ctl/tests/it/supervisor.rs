@@ -33,7 +33,7 @@ fn code(output: &Output) -> i32 {
 }
 
 #[test]
-fn every_way_to_end_it_ends_its_nodes() {
+fn stop_signals_end_the_nodes() {
     for number in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
         let stage = Stage::new();
         let (child, pids) = up(&stage, POLITE);
@@ -49,13 +49,13 @@ fn every_way_to_end_it_ends_its_nodes() {
 }
 
 #[test]
-fn a_runner_that_is_killed_takes_its_nodes_along() {
+fn killed_supervisor_ends_its_nodes() {
     let stage = Stage::new();
     let (child, pids) = up(&stage, DEAF);
     signal(&child, Signal::SIGKILL);
     finish(child);
     wait_until_gone(&pids);
-    // The killed runner has left a state file behind. Other commands must not take it for a running
+    // The killed supervisor has left a state file behind. Other commands must not take it for a running
     // cluster.
     let output = stage.run(&["down"]);
     assert_eq!(code(&output), 0, "{output:?}");
@@ -85,7 +85,7 @@ fn a_closed_output_does_not_keep_nodes_alive() {
 
 /// The reader of the output hangs, as a terminal does after Ctrl-S.
 #[test]
-fn a_reader_that_stands_still_does_not_keep_nodes_alive() {
+fn blocked_output_does_not_keep_nodes_alive() {
     let stage = Stage::new();
     let (_reader, mut writer) = pipe().unwrap();
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).unwrap();
@@ -102,7 +102,7 @@ fn a_reader_that_stands_still_does_not_keep_nodes_alive() {
 }
 
 #[test]
-fn a_second_runner_is_refused_and_down_ends_the_first() {
+fn second_supervisor_is_refused() {
     let stage = Stage::new();
     let (child, pids) = up(&stage, POLITE);
     let second = stage.run(&["up", "--bin", stage.path("server").to_str().unwrap()]);
@@ -120,7 +120,7 @@ fn a_second_runner_is_refused_and_down_ends_the_first() {
 }
 
 #[test]
-fn a_node_that_ends_before_it_serves_ends_the_run_with_its_last_words() {
+fn early_exit_of_a_node_shows_its_log() {
     let stage = Stage::new();
     let server = stage.script("server", "echo 'error: no such luck' >&2; exit 2");
     let output = stage.run(&["up", "--bin", server.to_str().unwrap()]);
@@ -131,7 +131,7 @@ fn a_node_that_ends_before_it_serves_ends_the_run_with_its_last_words() {
 }
 
 #[test]
-fn a_cluster_in_the_background_that_does_not_come_up_is_told_to_the_caller() {
+fn detached_start_reports_its_failure() {
     let stage = Stage::new();
     let server = stage.script("server", "echo 'error: no such luck' >&2; exit 2");
     let output = stage.run(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
@@ -140,10 +140,10 @@ fn a_cluster_in_the_background_that_does_not_come_up_is_told_to_the_caller() {
     assert!(said.starts_with("error: n") && said.contains("no such luck"), "{said}");
 }
 
-/// The runner cannot log the reason of its end if the disk with its log is full. A limit on the size
+/// The supervisor cannot log the reason of its end if the disk with its log is full. A limit on the size
 /// of files stands for the full disk.
 #[test]
-fn a_log_that_cannot_be_written_is_the_reason_that_the_caller_is_told() {
+fn detached_start_reports_an_unwritable_log() {
     let stage = Stage::new();
     let server = stage.script("server", POLITE);
     let up = stage.command(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
@@ -163,18 +163,18 @@ fn a_log_that_cannot_be_written_is_the_reason_that_the_caller_is_told() {
 }
 
 #[test]
-fn a_runner_in_the_background_that_is_killed_takes_its_nodes_along() {
+fn killed_detached_supervisor_ends_its_nodes() {
     let stage = Stage::new();
     let server = stage.script("server", DEAF);
     let output = stage.run(&["up", "-d", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 0, "{output:?}");
     let pids = stage.pids(3);
-    let runner = wait_for("the runner's record", || {
+    let supervisor = wait_for("the supervisor's record", || {
         let text = std::fs::read_to_string(stage.path(".raft/test/state.json")).ok()?;
         let record: serde_json::Value = serde_json::from_str(&text).ok()?;
         i32::try_from(record["runner"]["pid"].as_i64()?).ok()
     });
-    nix::sys::signal::kill(nix::unistd::Pid::from_raw(runner), Signal::SIGKILL).unwrap();
+    nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), Signal::SIGKILL).unwrap();
     wait_until_gone(&pids);
 }
 
@@ -197,7 +197,7 @@ fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
 }
 
 #[test]
-fn what_cannot_work_is_a_usage_error() {
+fn invalid_start_is_a_usage_error() {
     let stage = Stage::new();
     let nowhere = stage.path("nowhere");
     let nowhere = nowhere.to_str().unwrap();
@@ -221,7 +221,7 @@ fn what_cannot_work_is_a_usage_error() {
 }
 
 #[test]
-fn a_directory_that_is_not_a_runs_is_left_alone() {
+fn foreign_directory_is_left_alone() {
     let stage = Stage::new();
     let dir = stage.path("mine");
     std::fs::create_dir(&dir).unwrap();
@@ -238,7 +238,7 @@ fn a_directory_that_is_not_a_runs_is_left_alone() {
 }
 
 #[test]
-fn nothing_running_is_a_state_of_its_own() {
+fn commands_without_a_running_cluster() {
     let output = Stage::new().run(&["status"]);
     assert_eq!(code(&output), 3, "{output:?}");
     assert!(text(&output.stdout).contains("not reachable"), "{output:?}");

@@ -1,0 +1,254 @@
+//! Knows what the latest faults cost. The answers to commands, the event log and the live page all take
+//! their figures from here.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use chaos_run::events::Event;
+use chaos_run::outage::{EFFECT_MAX_US, FaultSpan, LivePauses, Window, WriteEffect};
+use chaos_run::progress::BenchProgress;
+use chaos_run::states::Role;
+
+/// Faults within this time count as one, in microseconds.
+const TOGETHER_US: u64 = 100_000;
+/// A source that has reported nothing for this time measures nothing.
+const SILENCE_MAX_US: u64 = 1_000_000;
+/// The number of faults that are kept.
+const FAULTS_MAX: usize = 32;
+
+/// Attributes the pauses of the writes to faults while the cluster runs. Clones share their state.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CostTracker(Arc<Mutex<Costs>>);
+
+#[derive(Debug, Default)]
+struct Costs {
+    sources: BTreeMap<u64, (SourceKind, LivePauses)>,
+    last_source: u64,
+    /// The bench whose pauses count, if it writes.
+    preferred_pid: Option<i32>,
+    faults: VecDeque<TrackedFault>,
+    leader: Option<u64>,
+    is_stopping: bool,
+}
+
+/// Who measures pauses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SourceKind {
+    /// The supervisor, which polls the commit index. This is less precise, but works with any client.
+    CommitIndex,
+    Bench {
+        pid: Option<i32>,
+    },
+}
+
+/// A fault with its effect. Faults that follow before the writes go on belong to it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TrackedFault {
+    pub(crate) span: FaultSpan,
+    pub(crate) effect: WriteEffect,
+    /// When the last fault that belongs to this one began.
+    last_us: u64,
+    source: Option<u64>,
+}
+
+/// A source of pauses. Dropping it ends its measurement.
+#[derive(Debug)]
+pub(crate) struct PauseSource {
+    tracker: CostTracker,
+    pub(crate) id: u64,
+}
+
+impl PauseSource {
+    pub(crate) fn record(&self, progress: &BenchProgress) {
+        self.tracker.costs().update(self.id, Some(progress));
+    }
+}
+
+impl Drop for PauseSource {
+    fn drop(&mut self) {
+        let mut costs = self.tracker.costs();
+        costs.update(self.id, None);
+        costs.sources.remove(&self.id);
+    }
+}
+
+impl CostTracker {
+    fn costs(&self) -> MutexGuard<'_, Costs> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn add_source(&self, kind: SourceKind) -> PauseSource {
+        let mut costs = self.costs();
+        costs.last_source += 1;
+        let id = costs.last_source;
+        costs.sources.insert(id, (kind, LivePauses::default()));
+        PauseSource { tracker: self.clone(), id }
+    }
+
+    /// Lets the pauses of this bench count, however many others write.
+    pub(crate) fn prefer_bench(&self, pid: Option<i32>) {
+        self.costs().preferred_pid = pid;
+    }
+
+    /// Whether a bench would measure a fault at this time.
+    pub(crate) fn has_bench(&self, now_us: u64) -> bool {
+        let costs = self.costs();
+        costs.best_source(now_us).is_some_and(|id| costs.sources[&id].0 != SourceKind::CommitIndex)
+    }
+
+    /// Takes an event into account.
+    pub(crate) fn note(&self, now_us: u64, event: &Event) {
+        let mut costs = self.costs();
+        match *event {
+            Event::Kill { role, .. }
+            | Event::Terminate { role, .. }
+            | Event::Pause { role, .. } => {
+                costs.begin(now_us, role == Role::Leader);
+            }
+            Event::Crash { node, .. } => {
+                let hit_leader = costs.leader == Some(node);
+                costs.begin(now_us, hit_leader);
+            }
+            Event::Fault { .. } => costs.begin(now_us, false),
+            Event::Ready { node, .. } | Event::Leader { node, .. } => costs.leader = Some(node),
+            Event::Stop { .. } => costs.is_stopping = true,
+            _ => (),
+        }
+    }
+
+    /// Records the start of a fault that may have no event.
+    pub(crate) fn begin(&self, now_us: u64) {
+        self.costs().begin(now_us, false);
+    }
+
+    pub(crate) fn latest(&self) -> Option<TrackedFault> {
+        self.costs().faults.back().copied()
+    }
+
+    /// The worst effect of the faults that began in this time. It is final when all effects are.
+    pub(crate) fn effect(&self, during: Window) -> WriteEffect {
+        let costs = self.costs();
+        let faults = costs.faults.iter();
+        let faults =
+            faults.filter(|it| during.from_us <= it.last_us && it.span.at_us <= during.to_us);
+        let worst = faults.map(|it| it.effect).max_by_key(|it| (!it.is_final(), it.outage_us()));
+        worst.unwrap_or(WriteEffect::Unknown)
+    }
+}
+
+impl Costs {
+    /// The source that measures a fault at this time: the preferred bench, else the bench with the most
+    /// writes, else the commit index.
+    fn best_source(&self, now_us: u64) -> Option<u64> {
+        let ranks = self.sources.iter().filter_map(|(id, (kind, pauses))| {
+            let BenchProgress { mono_us, writes, waiting_us, .. } = *pauses.latest();
+            let rank = match *kind {
+                SourceKind::CommitIndex => None,
+                SourceKind::Bench { .. } if writes == 0 && waiting_us == 0 => return None,
+                SourceKind::Bench { pid } => {
+                    Some((pid.is_some() && pid == self.preferred_pid, writes))
+                }
+            };
+            (now_us.saturating_sub(mono_us) < SILENCE_MAX_US).then_some((rank, *id))
+        });
+        ranks.max().map(|(_, id)| id)
+    }
+
+    fn begin(&mut self, at_us: u64, hit_leader: bool) {
+        if self.is_stopping {
+            return;
+        }
+        let source = self.best_source(at_us);
+        let goes_on = |fault: &&mut TrackedFault| match fault.effect {
+            WriteEffect::StillStopped(_) if source.is_some() => true,
+            WriteEffect::Pending => at_us < fault.span.at_us + EFFECT_MAX_US,
+            _ => at_us < fault.span.at_us + TOGETHER_US,
+        };
+        if let Some(fault) = self.faults.back_mut().filter(goes_on) {
+            fault.span.hit_leader |= hit_leader;
+            fault.last_us = at_us;
+            return;
+        }
+        if self.faults.len() == FAULTS_MAX {
+            self.faults.pop_front();
+        }
+        let span = FaultSpan { at_us, until_us: None, hit_leader, took_effect: true };
+        let effect = if source.is_some() { WriteEffect::Pending } else { WriteEffect::Unknown };
+        self.faults.push_back(TrackedFault { span, effect, last_us: at_us, source });
+    }
+
+    /// Updates the faults that this source measures. Without progress, the source has ended.
+    fn update(&mut self, id: u64, progress: Option<&BenchProgress>) {
+        let Some((_, pauses)) = self.sources.get_mut(&id) else { return };
+        if let Some(progress) = progress {
+            pauses.record(progress);
+        }
+        let open =
+            self.faults.iter_mut().filter(|it| it.source == Some(id) && !it.effect.is_final());
+        for fault in open {
+            fault.effect = pauses.effect(fault.span, progress.is_none());
+        }
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    pub(crate) fn kill(node: u64, role: Role) -> Event {
+        Event::Kill { node, role, pid: 7, signal: "SIGKILL".to_owned(), running: 2, nodes: 3 }
+    }
+
+    /// The progress until `end_ms`. The longest pause has a start and an end.
+    pub(crate) fn progress(end_ms: u64, pause_ms: [u64; 2], waiting_ms: u64) -> BenchProgress {
+        BenchProgress {
+            mono_us: end_ms * 1000,
+            writes: 1,
+            gap_us: (pause_ms[1] - pause_ms[0]) * 1000,
+            gap_end_us: pause_ms[1] * 1000,
+            waiting_us: waiting_ms * 1000,
+            outage_min_us: Some(20_000),
+            ..BenchProgress::default()
+        }
+    }
+
+    #[test]
+    fn source_is_the_preferred_bench_then_the_busiest_then_the_commit_index() {
+        let benches = [1, 2].map(|pid| SourceKind::Bench { pid: Some(pid) });
+        let table =
+            [(Some(1), [5, 9], 50), (None, [5, 9], 60), (Some(1), [0, 9], 60), (None, [0, 0], 70)];
+        for (preferred, [first, second], expected_ms) in table {
+            let tracker = CostTracker::default();
+            tracker.prefer_bench(preferred);
+            let kinds = [benches[0], benches[1], SourceKind::CommitIndex];
+            let sources = kinds.map(|kind| tracker.add_source(kind));
+            for (source, writes) in sources.iter().zip([first, second, 0]) {
+                source.record(&BenchProgress { writes, ..progress(1000, [948, 950], 0) });
+            }
+            assert_eq!(tracker.has_bench(1_000_000), second > 0);
+            assert!(!tracker.has_bench(2_000_000), "the benches are silent");
+            tracker.note(1_000_000, &kill(2, Role::Leader));
+            for (source, length_ms) in sources.iter().zip([50, 60, 70]) {
+                source.record(&progress(1400, [999, 999 + length_ms], 0));
+            }
+            assert_eq!(tracker.latest().unwrap().effect, WriteEffect::Stopped(expected_ms * 1000));
+        }
+    }
+
+    /// A rolling restart is one command with several faults.
+    #[test]
+    fn effect_of_several_faults_is_the_worst() {
+        let tracker = CostTracker::default();
+        let bench = tracker.add_source(SourceKind::Bench { pid: None });
+        bench.record(&progress(1000, [948, 950], 0));
+        tracker.note(1_000_000, &kill(2, Role::Leader));
+        bench.record(&progress(1400, [999, 1050], 0));
+        tracker.note(1_500_000, &kill(3, Role::Follower));
+        let effect = |from_us, to_us| tracker.effect(Window { from_us, to_us });
+        assert_eq!(effect(0, 1_500_000), WriteEffect::Pending);
+        bench.record(&progress(1900, [1600, 1602], 0));
+        assert_eq!(effect(0, 1_500_000), WriteEffect::Stopped(51_000));
+        assert_eq!(effect(1_400_000, 1_500_000), WriteEffect::None);
+        assert_eq!(effect(1_600_000, 1_700_000), WriteEffect::Unknown);
+    }
+}
