@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use chaos_run::progress::BenchProgress;
 use serde::Serialize;
-
-use super::bench_listener::BenchProgress;
 
 /// A sum does not wait longer than this for a bench that sends nothing, in microseconds.
 const WAIT_MAX_US: u64 = 300_000;
@@ -36,11 +35,6 @@ pub(super) struct LoadTotal {
 }
 
 impl LoadTotal {
-    /// Whether any load generator has reported.
-    pub(super) fn has_benches(&self) -> bool {
-        self.end_us > 0
-    }
-
     /// Adds the progress of a bench. Returns a sample as soon as it contains all load generators.
     pub(super) fn add(&mut self, bench: u64, progress: &BenchProgress) -> Option<LoadSample> {
         if self.benches.is_empty() {
@@ -83,7 +77,6 @@ mod tests {
     #[test]
     fn several_benches_add_up_and_a_silent_one_delays_nothing_for_long() {
         let mut total = LoadTotal::default();
-        assert!(!total.has_benches());
         let first = total.add(1, &progress(1000, 30, Some(900))).unwrap();
         assert_eq!((first.mono_us, first.length_us, first.ok), (1_000_000, 100_000, 31));
         assert_eq!(total.add(2, &progress(1050, 10, Some(5000))), None, "1 is still missing");

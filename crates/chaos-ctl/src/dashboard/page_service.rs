@@ -97,11 +97,7 @@ pub(super) async fn serve(stream: TcpStream, page: Arc<PageService>) {
 type Refusal = (StatusCode, String);
 
 impl PageService {
-    async fn answer(
-        &self,
-        request: Request<Incoming>,
-        stall: Arc<StallTimeout>,
-    ) -> Response {
+    async fn answer(&self, request: Request<Incoming>, stall: Arc<StallTimeout>) -> Response {
         let answered = match self.admit(request.headers(), request.uri().query()) {
             Ok(()) => self.serve(request, stall).await,
             Err(why) => Err((StatusCode::FORBIDDEN, why.to_owned())),
@@ -146,7 +142,9 @@ impl PageService {
         stall: Arc<StallTimeout>,
     ) -> Result<Response, Refusal> {
         match (request.method(), request.uri().path()) {
-            (&Method::GET, "/") => Ok(Html(chaos_report::dashboard_page(&self.token)).into_response()),
+            (&Method::GET, "/") => {
+                Ok(Html(chaos_report::dashboard_page(&self.token)).into_response())
+            }
             (&Method::GET, "/events") => self.events(request.headers(), stall),
             (&Method::POST, "/do") => self.execute(request).await,
             (&Method::POST, path @ ("/load/start" | "/load/stop")) => {
@@ -162,11 +160,7 @@ impl PageService {
         }
     }
 
-    fn events(
-        &self,
-        headers: &HeaderMap,
-        stall: Arc<StallTimeout>,
-    ) -> Result<Response, Refusal> {
+    fn events(&self, headers: &HeaderMap, stall: Arc<StallTimeout>) -> Result<Response, Refusal> {
         let many = |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many pages are open".to_owned());
         let permit = Arc::clone(&self.readers).try_acquire_owned().map_err(many)?;
         let after = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
@@ -195,8 +189,12 @@ impl PageService {
     async fn execute(&self, request: Request<Incoming>) -> Result<Response, Refusal> {
         let bad = |why: String| (StatusCode::BAD_REQUEST, why);
         require_json(request.headers())?;
-        let body = timeout(REQUEST_MAX, to_bytes(Body::new(request.into_body()), COMMAND_BYTES_MAX)).await;
-        let body = body.ok().and_then(Result::ok).ok_or_else(|| bad("the request is too long".to_owned()))?;
+        let body =
+            timeout(REQUEST_MAX, to_bytes(Body::new(request.into_body()), COMMAND_BYTES_MAX)).await;
+        let body = body
+            .ok()
+            .and_then(Result::ok)
+            .ok_or_else(|| bad("the request is too long".to_owned()))?;
         let request: FaultRequest =
             serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
         let command = request.command(&self.feed.nodes()).map_err(bad)?;

@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn every_button_is_an_order() {
+    fn every_button_has_a_command() {
         let orders = [
             ("kill", "leader", "kill leader"),
             ("pause", "n1", "pause n1"),
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_order_is_refused() {
+    fn invalid_request_is_refused() {
         let wrong = [
             "{}",
             "[]",

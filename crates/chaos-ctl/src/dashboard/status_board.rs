@@ -88,8 +88,8 @@ mod tests {
         let mut board = StatusBoard::default();
         let what = "n3 cut off from all others, until `chaos-ctl heal`".to_owned();
         let fault = FaultKind::Partition;
-        let said = board.note(1, &Event::Fault { number: 1, fault, what });
-        assert_eq!(said.unwrap(), "n3 cut off from all others");
+        let text = board.note(1, &Event::Fault { number: 1, fault, what });
+        assert_eq!(text.unwrap(), "n3 cut off from all others");
         let mut over = |number, outcome| {
             let evidence = "8 bytes held back".to_owned();
             board.note(2, &Event::Over { number, fault, outcome, evidence })

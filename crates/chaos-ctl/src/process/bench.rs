@@ -1,6 +1,5 @@
 //! Runs the load of a test, `raft-client bench`, in its own process, and reads its report.
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -8,9 +7,11 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use chaos_run::load_report::LoadReport;
+use chaos_run::progress::{EVENTS_VARIABLE, GAPS_VARIABLE};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use tokio::process::Child;
 
 use super::node_process::exit_cause;
@@ -24,6 +25,8 @@ pub(crate) struct Load {
     pub(crate) client: PathBuf,
     /// The cluster file. `None` if other options tell the bench how to reach the cluster.
     pub(crate) config: Option<PathBuf>,
+    /// The event log of the run, if the bench cannot find it by the cluster file.
+    pub(crate) events: Option<PathBuf>,
     /// The number of concurrent writes.
     pub(crate) concurrency: usize,
     /// The size of each value. `None` for the default of the bench.
@@ -41,151 +44,6 @@ pub(crate) struct Load {
 pub(crate) struct Bench {
     child: Child,
     status: Option<ExitStatus>,
-}
-
-/// The report of a bench, with the fields that this program uses.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub(crate) struct BenchResult {
-    /// Acknowledged writes.
-    pub(crate) ok: u64,
-    /// Writes that did not take effect.
-    pub(crate) failed: u64,
-    /// Writes without an answer. They may have taken effect.
-    pub(crate) unknown: u64,
-    /// Attempts that followed a failed attempt.
-    pub(crate) retries: u64,
-    /// Acknowledged writes per second.
-    pub(crate) ops_per_s: f64,
-    /// The longest time without an acknowledged write.
-    pub(crate) longest_gap_us: u64,
-    /// The latency of acknowledged writes.
-    pub(crate) latency_us: Latency,
-    /// How long operations were due before a client sent them. The latency includes this time.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) schedule_lag_us: Option<Latency>,
-    /// Whether the client is a debug build.
-    #[serde(default)]
-    pub(crate) client_debug_build: bool,
-    /// The number of failed attempts of each kind.
-    #[serde(default)]
-    pub(crate) errors: BTreeMap<String, u64>,
-    /// The result of reading all keys back after the load.
-    #[serde(default)]
-    pub(crate) verify: Option<Verify>,
-    /// Why the history is incomplete, if it is.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) history_error: Option<String>,
-    /// When the load began, on the monotonic clock of the machine.
-    #[serde(default)]
-    pub(crate) started_mono_us: u64,
-    /// The minimum length of an interval in `gaps`.
-    #[serde(default)]
-    pub(crate) gap_min_us: u64,
-    /// Intervals without an acknowledged write.
-    #[serde(default, skip_serializing)]
-    pub(crate) gaps: Vec<Gap>,
-    /// The number of intervals that `gaps` does not list.
-    #[serde(default)]
-    pub(crate) gaps_left_out: u64,
-    /// Intervals in which clients waited for reads and got no answer.
-    #[serde(default, skip_serializing)]
-    pub(crate) read_gaps: Vec<Gap>,
-    /// Intervals in which the bench itself did not run. It measured nothing in them.
-    #[serde(default, skip_serializing)]
-    pub(crate) stalls: Vec<Gap>,
-    /// The number of answered operations, by kind.
-    #[serde(default, skip_serializing)]
-    pub(crate) ops: Vec<OpCount>,
-    /// The availability for writes.
-    #[serde(default, skip_serializing)]
-    pub(crate) writes: Option<WriteAvailability>,
-}
-
-/// The availability of the cluster for writes, as the bench measured it.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
-pub(crate) struct WriteAvailability {
-    /// The minimum length of an outage. Shorter times without an acknowledged write are usual for this
-    /// load.
-    pub(crate) outage_min_us: u64,
-}
-
-/// The number of answered operations of one kind.
-#[derive(Clone, Debug, Deserialize)]
-pub(crate) struct OpCount {
-    /// The name of the kind.
-    pub(crate) op: String,
-    /// The number of answered operations.
-    pub(crate) ok: u64,
-}
-
-impl BenchResult {
-    /// The number of answered operations of this kind.
-    pub(crate) fn answered(&self, kind: &str) -> u64 {
-        self.ops.iter().filter(|it| it.op == kind).map(|it| it.ok).sum()
-    }
-}
-
-/// An interval without an answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub(crate) struct Gap {
-    /// When it began, measured from the start of the load.
-    pub(crate) at_us: u64,
-    /// The length of the interval.
-    pub(crate) length_us: u64,
-}
-
-/// The distribution of the latency, in microseconds.
-#[derive(Clone, Debug, Default, Deserialize, Serialize)]
-pub(crate) struct Latency {
-    /// The median.
-    pub(crate) p50: u64,
-    /// The 99th percentile.
-    pub(crate) p99: u64,
-    /// The average.
-    #[serde(default)]
-    pub(crate) mean: u64,
-}
-
-/// The result of reading back, or the reason why it failed.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-#[serde(untagged)]
-pub(crate) enum Verify {
-    /// All keys were read.
-    Done {
-        /// The number of acknowledged writes that were checked.
-        checked: u64,
-        /// Acknowledged writes that are missing.
-        lost: u64,
-        /// Writes that took effect more than once.
-        applied_twice: u64,
-        /// Values that no client wrote, or that stand in the wrong order.
-        unexpected: u64,
-        /// The first errors, in words.
-        findings: Vec<String>,
-    },
-    /// The cluster could not be read.
-    Undone {
-        /// The reason.
-        error: String,
-    },
-}
-
-impl Verify {
-    /// Describes the damage. `None` if none was found.
-    pub(crate) fn damage(&self) -> Option<String> {
-        match self {
-            Self::Done { lost, applied_twice, unexpected, findings, .. }
-                if lost + applied_twice + unexpected > 0 =>
-            {
-                let found = findings.first().map_or("", String::as_str);
-                Some(format!(
-                    "{lost} acknowledged writes lost, {applied_twice} applied twice, {unexpected} \
-                     other errors. {found}"
-                ))
-            }
-            Self::Done { .. } | Self::Undone { .. } => None,
-        }
-    }
 }
 
 impl Load {
@@ -221,8 +79,10 @@ impl Load {
         if let Some(config) = &self.config {
             add("--config", config.clone().into_os_string());
         }
-        let live = self.gaps_from.map(|_| (LIVE_GAPS.to_owned(), "1".to_owned()));
-        let (program, env) = (self.client.clone(), live.into_iter().collect());
+        let live = self.gaps_from.map(|_| (GAPS_VARIABLE.to_owned(), "1".to_owned()));
+        let events =
+            self.events.iter().map(|it| (EVENTS_VARIABLE.to_owned(), it.display().to_string()));
+        let (program, env) = (self.client.clone(), events.chain(live).collect());
         let (stdout, stderr) = (Stdio::from(report), Stdio::from(log));
         let launch = Launch { program, args, env, stdout, stderr };
         let child = spawner.spawn(launch).await;
@@ -230,9 +90,6 @@ impl Load {
         Ok(Bench { child, status: None })
     }
 }
-
-/// A bench with this variable writes its gaps to its log while it runs.
-const LIVE_GAPS: &str = "RAFT_BENCH_LIVE_GAPS";
 
 /// The duration of a load without a limit. In practice the run ends it.
 const WITHOUT_END: Duration = Duration::from_hours(365 * 24);
@@ -242,12 +99,16 @@ impl Bench {
     pub(crate) fn finish(&mut self) {
         // The child keeps its pid until it has been waited for. So the signal reaches no other
         // process.
-        let pid = self.child.id().and_then(|pid| i32::try_from(pid).ok());
-        if let Some(pid) = pid
+        if let Some(pid) = self.pid()
             && let Err(error) = kill(Pid::from_raw(pid), Signal::SIGINT)
         {
             tracing::error!(%error, "could not end the bench");
         }
+    }
+
+    /// The pid of the bench, while it runs.
+    pub(crate) fn pid(&self) -> Option<i32> {
+        self.child.id().and_then(|pid| i32::try_from(pid).ok())
     }
 
     /// Whether the bench has exited.
@@ -282,9 +143,9 @@ impl Bench {
     }
 
     /// Reads the report. Lost writes are a result, and no error of the bench.
-    pub(crate) fn result(&self, files: &Path) -> Result<BenchResult, Failure> {
+    pub(crate) fn result(&self, files: &Path) -> Result<LoadReport, Failure> {
         let report = fs::read_to_string(files.with_extension("json")).unwrap_or_default();
-        serde_json::from_str(&report).map_err(|error| {
+        LoadReport::parse(&report).map_err(|error| {
             let ended = self.why_ended(files);
             let ended = ended.unwrap_or_else(|| "the load client did not exit".to_owned());
             let what = format!("there is no report of the load ({error}): {ended}");
@@ -326,31 +187,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_word_is_why_and_not_how_far() {
+    fn last_message_skips_progress_lines() {
         let dir = tempfile::tempdir().unwrap();
         let files = dir.path().join("lists");
-        let word = |log: &str| {
+        let message = |log: &str| {
             fs::write(files.with_extension("log"), log).unwrap();
             last_message(&files)
         };
-        assert_eq!(word(""), "");
-        assert_eq!(word("error: no such option\n\n"), "error: no such option");
+        assert_eq!(message(""), "");
+        assert_eq!(message("error: no such option\n\n"), "error: no such option");
         let why = "{\"level\":\"error\",\"message\":\"the disk is full\"}\n";
         assert_eq!(
-            word(&format!("{why}{{\"level\":\"progress\",\"ok\":7}}\n")),
+            message(&format!("{why}{{\"level\":\"progress\",\"ok\":7}}\n")),
             "the disk is full"
         );
-        assert_eq!(word("{\"level\":\"progress\",\"ok\":7}\n"), "", "no message");
+        assert_eq!(message("{\"level\":\"progress\",\"ok\":7}\n"), "", "no message");
     }
 
     #[test]
-    fn the_signal_that_killed_a_client_is_named() {
-        let told = |status, message| exit_text(ExitStatus::from_raw(status), message);
-        assert_eq!(told(9, ""), "the load client was killed by SIGKILL");
-        assert_eq!(told(9, "warming up"), "the load client was killed by SIGKILL");
+    fn exit_text_names_the_signal_or_the_message() {
+        let text = |status, message| exit_text(ExitStatus::from_raw(status), message);
+        assert_eq!(text(9, ""), "the load client was killed by SIGKILL");
+        assert_eq!(text(9, "warming up"), "the load client was killed by SIGKILL");
         let full = "the load client exited with exit code 1: the disk is full";
-        assert_eq!(told(1 << 8, "the disk is full"), full);
+        assert_eq!(text(1 << 8, "the disk is full"), full);
         let silent = "the load client exited with exit code 2, without a message";
-        assert_eq!(told(2 << 8, ""), silent);
+        assert_eq!(text(2 << 8, ""), silent);
     }
 }

@@ -3,19 +3,10 @@
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
+use std::time::Duration;
 
-use serde::Deserialize;
-
-use super::bench::{BenchResult, Gap, WriteAvailability};
-
-/// The gaps since the previous line. Times are measured from the start of the load.
-#[derive(Deserialize)]
-struct GapLine {
-    started_mono_us: u64,
-    complete_us: u64,
-    outage_min_us: u64,
-    gaps: Vec<Gap>,
-}
+use chaos_run::load_report::LoadReport;
+use chaos_run::progress::GapLine;
 
 /// The gaps that a running bench has reported.
 #[derive(Debug)]
@@ -25,7 +16,7 @@ pub(crate) struct LiveGaps {
     /// The beginning of a line that is not complete yet.
     line: Vec<u8>,
     /// The gaps, as the report at the end will have them.
-    pub(crate) load: BenchResult,
+    pub(crate) load: LoadReport,
     /// All gaps that began before this time on the monotonic clock are known.
     pub(crate) complete_us: u64,
 }
@@ -33,7 +24,7 @@ pub(crate) struct LiveGaps {
 impl LiveGaps {
     pub(crate) fn open(log: &Path) -> Self {
         let log = File::open(log).ok().map(BufReader::new);
-        Self { log, line: Vec::new(), load: BenchResult::default(), complete_us: 0 }
+        Self { log, line: Vec::new(), load: LoadReport::default(), complete_us: 0 }
     }
 
     /// Reads the new lines of the log. Returns whether the bench has reported.
@@ -43,7 +34,8 @@ impl LiveGaps {
         while log.read_until(b'\n', &mut self.line).is_ok() && self.line.ends_with(b"\n") {
             if let Ok(line) = serde_json::from_slice::<GapLine>(&self.line) {
                 self.load.started_mono_us = line.started_mono_us;
-                self.load.writes = Some(WriteAvailability { outage_min_us: line.outage_min_us });
+                self.load.writes.get_or_insert_default().outage_min =
+                    Duration::from_micros(line.outage_min_us);
                 self.load.gaps.extend(line.gaps);
                 self.complete_us = line.started_mono_us + line.complete_us;
                 has_news = true;

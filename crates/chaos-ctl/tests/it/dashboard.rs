@@ -6,6 +6,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
+use raft_console::numbers::Shown;
 use serde_json::Value;
 
 use super::browser::{Browser, chromium};
@@ -22,14 +23,14 @@ impl Page {
     /// Reads the address from the output of a process. Another thread prints the failures in the
     /// rest of the output.
     fn of(child: &mut Child) -> Self {
-        let mut said = BufReader::new(child.stdout.take().unwrap()).lines();
-        let url = said
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        let url = lines
             .find_map(|line| Some(line.unwrap().strip_prefix("dashboard  http://")?.to_owned()));
         let url = url.expect("the address is printed");
         let bad =
             |line: &str| ["INCONCLUSIVE", "FAIL", "HARNESS"].iter().any(|it| line.contains(it));
         std::thread::spawn(move || {
-            for line in said.map_while(Result::ok).filter(|line| bad(line)) {
+            for line in lines.map_while(Result::ok).filter(|line| bad(line)) {
                 eprintln!("the run said: {line}");
             }
         });
@@ -70,11 +71,11 @@ impl Page {
 }
 
 /// The next event that meets this condition.
-fn next(told: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
+fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
     let mut line = String::new();
     loop {
         line.clear();
-        assert_ne!(told.read_line(&mut line).unwrap(), 0, "the stream ended before");
+        assert_ne!(feed.read_line(&mut line).unwrap(), 0, "the stream ended before");
         let data = line.strip_prefix("data: ").map(|data| serde_json::from_str(data).unwrap());
         if let Some(found) = data.filter(|it| is(it)) {
             return found;
@@ -83,7 +84,7 @@ fn next(told: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
 }
 
 #[test]
-fn a_cluster_is_shown_and_broken_in_the_browser_and_no_page_keeps_it() {
+fn page_checks_access_shows_events_and_executes_commands() {
     let stage = Stage::new();
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
@@ -108,9 +109,9 @@ fn a_cluster_is_shown_and_broken_in_the_browser_and_no_page_keeps_it() {
     assert_eq!(page.get(&format!("/other?token={}", page.token)).0, 404);
     assert_eq!(page.get(&format!("/do?token={}", page.token)).0, 405);
 
-    let mut told = page.events();
-    next(&mut told, |it| it["kind"] == "ready");
-    let leads = next(&mut told, |it| it["state"] == "up" && it["role"] == "leader");
+    let mut feed = page.events();
+    next(&mut feed, |it| it["kind"] == "ready");
+    let leads = next(&mut feed, |it| it["state"] == "up" && it["role"] == "leader");
     assert!(leads["term"].as_u64() > Some(0), "{leads}");
     let evil = "\r\nOrigin: http://evil.example";
     assert_eq!(page.order("pause", "n2", evil).0, 403);
@@ -130,13 +131,13 @@ fn a_cluster_is_shown_and_broken_in_the_browser_and_no_page_keeps_it() {
 
     let (status, done) = page.order("pause", "n2", &format!("\r\nOrigin: http://{host}"));
     assert!(status == 200 && done.contains("seen stopped"), "{done}");
-    assert_eq!(next(&mut told, |it| it["kind"] == "pause")["node"], 2);
-    next(&mut told, |it| it["node"] == 2 && it["state"] == "paused");
+    assert_eq!(next(&mut feed, |it| it["kind"] == "pause")["node"], 2);
+    next(&mut feed, |it| it["node"] == 2 && it["state"] == "paused");
     assert_eq!(page.order("heal", "n2", "").0, 200);
-    assert_eq!(next(&mut told, |it| it["kind"] == "resume")["node"], 2);
+    assert_eq!(next(&mut feed, |it| it["kind"] == "resume")["node"], 2);
     assert_eq!(page.order("kill", "n3", "").0, 200);
-    assert_eq!(next(&mut told, |it| it["kind"] == "kill")["node"], 3);
-    next(&mut told, |it| it["node"] == 3 && it["state"] == "down");
+    assert_eq!(next(&mut feed, |it| it["kind"] == "kill")["node"], 3);
+    next(&mut feed, |it| it["node"] == 3 && it["state"] == "down");
     // A new page also receives earlier events. The number of pages is limited.
     let mut open: Vec<_> = (0..7).map(|_| page.events()).collect();
     for stream in &mut open {
@@ -146,7 +147,7 @@ fn a_cluster_is_shown_and_broken_in_the_browser_and_no_page_keeps_it() {
     signal(&child, Signal::SIGINT);
     let output = finish(child);
     assert!(output.status.code().is_some(), "it ended by itself: {output:?}");
-    next(&mut told, |it| it["kind"] == "stopped");
+    next(&mut feed, |it| it["kind"] == "stopped");
     let seen = events(&stage.path(".raft/test/events.jsonl"));
     let orders: Vec<&Value> = of_kind(&seen, "order").iter().map(|it| &it["what"]).collect();
     assert_eq!(orders, ["partition leader", "pause n2", "resume n2", "kill n3"]);
@@ -225,7 +226,7 @@ fn the_page_says_what_a_fault_has_cost() {
 }
 
 #[test]
-fn a_page_is_for_this_machine_alone() {
+fn page_listens_only_on_loopback() {
     let stage = Stage::new();
     for (flag, why) in
         [("--dashboard=0.0.0.0:0", "not on loopback"), ("--dashboard=x", "not an address")]
@@ -239,11 +240,14 @@ fn a_page_is_for_this_machine_alone() {
 }
 
 /// Starts a scenario with one round and a dashboard.
-fn scenario(stage: &Stage, name: &str) -> (Child, Page) {
+fn scenario(stage: &Stage, args: &[&str]) -> (Child, Page) {
     built("raft-client");
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.args(["run", name, "--dashboard", "--rounds", "1", "--seed", "7", "-c", "4"]);
-    command.arg("--dir").arg(stage.path("run")).arg("--bin").arg(built("raft-server"));
+    command.arg("run").args(args).args(["--dashboard", "--rounds", "1", "--seed", "7", "-c", "4"]);
+    command.arg("--dir").arg(stage.path("run"));
+    if !args.contains(&"etcd") {
+        command.arg("--bin").arg(built("raft-server"));
+    }
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let page = Page::of(&mut child);
@@ -255,21 +259,81 @@ fn results(stage: &Stage) -> Value {
     serde_json::from_slice(&results).unwrap()
 }
 
+/// The part of the page's sentence that has the cost of a fault, as soon as it is known.
+fn cost_on_page(stream: &mut BufReader<TcpStream>) -> String {
+    let cost = |line: &Value| cost_in(line["status"]["fault"]["text"].as_str()?);
+    cost(&next(stream, |line| cost(line).is_some())).unwrap()
+}
+
+fn cost_in(sentence: &str) -> Option<String> {
+    sentence.split("; ").find(|part| part.starts_with("writes stopped for ")).map(str::to_owned)
+}
+
+/// The length of the failover after a kill, in the report of a bench.
+fn failover_us(report: &[u8]) -> u64 {
+    let report: Value = serde_json::from_slice(report).unwrap();
+    let kill = report["failovers"].as_array().unwrap().iter().find(|it| it["fault"] == "kill");
+    kill.unwrap_or_else(|| panic!("{report:#}"))["outage_us"].as_u64().unwrap()
+}
+
+#[test]
+fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
+    let stage = Stage::new();
+    let mut bench = Command::new(built("raft-client"));
+    let server = built("raft-server");
+    let args = ["up", "--dashboard", "--duration", "2m", "--bin", server.to_str().unwrap()];
+    let mut runner = stage.command(&args).spawn().unwrap();
+    let mut stream = Page::of(&mut runner).events();
+    next(&mut stream, |it| it["kind"] == "ready");
+    bench.arg("-f").arg(stage.path("cluster.yaml"));
+    bench.args(["bench", "-c", "4", "-z", "2m", "--no-files", "--json"]);
+    let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    next(&mut stream, |it| it["ok"].as_u64() > Some(0));
+
+    let answer = text(&stage.run(&["kill", "leader"]).stdout);
+    let on_page = cost_on_page(&mut stream);
+    signal(&bench, Signal::SIGINT);
+    let report = finish(bench).stdout;
+    signal(&runner, Signal::SIGINT);
+    finish(runner);
+    let expected = format!("writes stopped for {}", Shown(failover_us(&report)));
+    assert_eq!(cost_in(answer.lines().last().unwrap()).as_ref(), Some(&expected), "{answer}");
+    assert_eq!(on_page, expected);
+}
+
+#[test]
+fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
+    for system in ["raft", "etcd"].into_iter().filter(|it| *it == "raft" || super::etcd::is_here())
+    {
+        let stage = Stage::new();
+        let (child, page) = scenario(&stage, &["kill-leader", "--system", system]);
+        let on_page = cost_on_page(&mut page.events());
+        finish(child);
+        let cost_us = failover_us(&std::fs::read(stage.path("run/load/lists.json")).unwrap());
+        assert_eq!(on_page, format!("writes stopped for {}", Shown(cost_us)), "{system}");
+        assert_eq!(results(&stage)["faults"][0]["first_gap_us"], cost_us, "{system}");
+        let report = std::fs::read_to_string(stage.path("run/report.html")).unwrap();
+        let (_, cell) = report.split_once("number gap").unwrap();
+        let (_, content) = cell.split_once('>').unwrap();
+        assert!(content.starts_with(&Shown(cost_us).precise()), "{cost_us}: {content:.80}");
+    }
+}
+
 /// The results must mention that the user injected faults manually.
 #[test]
-fn a_scenario_is_shown_to_its_verdict_and_tells_that_somebody_interfered() {
+fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
     let stage = Stage::new();
-    let (child, page) = scenario(&stage, "kill-random");
-    let mut told = page.events();
-    next(&mut told, |it| it["kind"] == "ready");
+    let (child, page) = scenario(&stage, &["kill-random"]);
+    let mut feed = page.events();
+    next(&mut feed, |it| it["kind"] == "ready");
     wait_for("an order that is taken", || (page.order("heal", "all", "").0 == 200).then_some(()));
     let (status, why) = page.order("partition", "leader", "");
     assert!(status == 409 && why.contains("no proxies on its links (a scenario has"), "{why}");
     // The pages receive the measurements of the clients, even if they connect later.
     let has_answers = |it: &Value| it["ok"].as_u64() > Some(0);
-    let seen = next(&mut told, has_answers);
+    let seen = next(&mut feed, has_answers);
     assert_eq!(next(&mut page.events(), has_answers), seen);
-    let verdict = next(&mut told, |it| it["kind"] == "verdict");
+    let verdict = next(&mut feed, |it| it["kind"] == "verdict");
     let output = finish(child);
     let results = results(&stage);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
@@ -284,23 +348,23 @@ fn a_scenario_is_shown_to_its_verdict_and_tells_that_somebody_interfered() {
 #[test]
 fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     let stage = Stage::new();
-    let (child, page) = scenario(&stage, "minority-partition");
-    let mut told = page.events();
-    let own = next(&mut told, |it| it["kind"] == "fault");
+    let (child, page) = scenario(&stage, &["minority-partition"]);
+    let mut feed = page.events();
+    let own = next(&mut feed, |it| it["kind"] == "fault");
     assert!(own["number"].as_u64() < Some(1000), "{own}");
     let (status, done) = page.order("partition", "n1", "");
     assert_eq!(status, 200, "{done}");
     assert!(done.contains("n1 cut off from all others") && done.contains("8 links"), "{done}");
-    let by_hand = next(&mut told, |it| it["kind"] == "fault");
+    let by_hand = next(&mut feed, |it| it["kind"] == "fault");
     assert!(by_hand["number"].as_u64() > Some(1000), "{by_hand}");
-    let over = next(&mut told, |it| it["kind"] == "over");
+    let over = next(&mut feed, |it| it["kind"] == "over");
     assert_eq!((&over["number"], &over["outcome"]), (&own["number"], &"installed".into()));
     // The scenario may have ended already. Then it accepts no commands, and heals the links itself.
     let (status, why) = page.order("heal", "all", "");
     assert!(status == 200 || status == 409, "{why}");
-    let over = next(&mut told, |it| it["kind"] == "over");
+    let over = next(&mut feed, |it| it["kind"] == "over");
     assert_eq!((&over["number"], &over["outcome"]), (&by_hand["number"], &"installed".into()));
-    next(&mut told, |it| it["kind"] == "verdict");
+    next(&mut feed, |it| it["kind"] == "verdict");
     let output = finish(child);
     assert!(output.status.code().is_some(), "{output:?}");
     let results = results(&stage);

@@ -215,8 +215,8 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     against: Option<String>,
 
-    /// Ignore changes up to this percentage.
-    #[arg(long, default_value = "3%", value_name = "PERCENT", value_parser = percent)]
+    /// Ignore a change unless the higher figure exceeds the lower one by this percentage.
+    #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     noise: f64,
 
@@ -279,8 +279,8 @@ pub(super) enum BenchCommand {
         before: String,
         /// The second run.
         after: String,
-        /// Ignore changes up to this percentage.
-        #[arg(long, default_value = "3%", value_name = "PERCENT", value_parser = percent)]
+        /// Ignore a change unless the higher figure exceeds the lower one by this percentage.
+        #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
         noise: f64,
     },
     /// Explain the terms of the report.
@@ -348,7 +348,7 @@ impl BenchArguments {
         let failure = Failure::from(error);
         match self.system {
             System::Raft => failure,
-            System::Etcd => failure.advising_in_the_end(
+            System::Etcd => failure.with_final_hint(
                 "check that --endpoints has the addresses of etcd [default: 127.0.0.1:2379], and that etcd has a \
                  leader: `etcdctl --endpoints HOST:PORT,... endpoint status`",
             ),
@@ -383,7 +383,12 @@ impl BenchArguments {
 
     /// The event log of a chaos run, if the load targets that run's cluster.
     fn events(&self, target: &ClusterTarget) -> Option<PathBuf> {
-        target.events.clone().filter(|_| self.system == System::Raft)
+        match self.system {
+            System::Raft => target.events.clone(),
+            System::Etcd => {
+                std::env::var_os(chaos_run::progress::EVENTS_VARIABLE).map(PathBuf::from)
+            }
+        }
     }
 
     /// The addresses of the target. The cluster file does not name those of etcd.

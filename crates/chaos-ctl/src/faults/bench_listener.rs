@@ -4,50 +4,45 @@
 use std::fs;
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
-use serde::Deserialize;
+use chaos_run::progress::BenchProgress;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::feed::Feed;
 use crate::control::listen_privately;
+use crate::events::EventSink;
+use crate::events::cost::{CostTracker, PauseSource, SourceKind};
 
-/// The maximum number of connections. More load generators have to wait, and are not shown.
+/// The maximum number of connections. More load generators have to wait, and are not measured.
 const BENCHES_MAX: usize = 16;
 /// The maximum length of a line. A bench that sends more is disconnected.
 const LINE_BYTES_MAX: u64 = 2048;
 
-/// The results of a bench in a short interval. Times are on the monotonic clock.
-#[derive(Clone, Debug, Default, Deserialize)]
-pub(super) struct BenchProgress {
-    /// The end of the interval.
-    pub(super) mono_us: u64,
-    pub(super) length_us: u64,
-    pub(super) writes: u64,
-    pub(super) reads: u64,
-    pub(super) failed: u64,
-    pub(super) unknown: u64,
-    pub(super) p50_us: Option<u64>,
-    pub(super) p99_us: Option<u64>,
-    pub(super) max_us: Option<u64>,
-    /// The longest time without an acknowledged write that ended in this interval.
-    pub(super) gap_us: u64,
-    pub(super) gap_end_us: u64,
-    /// How long writes have been pending since the last acknowledged write.
-    pub(super) waiting_us: u64,
-}
-
 /// The socket. Dropping it removes its file.
 #[derive(Debug)]
-struct LoadSocket {
-    listener: UnixListener,
+pub(super) struct BenchListener {
     path: PathBuf,
+    _task: JoinSet<()>,
 }
 
-impl Drop for LoadSocket {
+impl BenchListener {
+    /// Begins to pass the progress on to `costs`, and to the live page if there is one.
+    pub(super) fn start(
+        path: PathBuf,
+        costs: CostTracker,
+        sink: Option<Arc<dyn EventSink>>,
+    ) -> io::Result<Self> {
+        let mut task = JoinSet::new();
+        task.spawn(serve(listen_privately(&path)?, costs, sink));
+        Ok(Self { path, _task: task })
+    }
+}
+
+impl Drop for BenchListener {
     fn drop(&mut self) {
         if let Err(error) = fs::remove_file(&self.path) {
             tracing::debug!(%error, "could not remove the socket");
@@ -55,25 +50,16 @@ impl Drop for LoadSocket {
     }
 }
 
-/// Waits until the cluster is known, and then receives the progress until this future is dropped.
-pub(super) async fn listen(feed: Feed) {
-    let path = feed.runner().await.run_dir.load_socket();
-    match listen_privately(&path) {
-        Ok(listener) => serve(LoadSocket { listener, path }, &feed).await,
-        Err(error) => tracing::warn!(%error, "the page cannot show the load"),
-    }
-}
-
-async fn serve(socket: LoadSocket, feed: &Feed) {
+async fn serve(listener: UnixListener, costs: CostTracker, sink: Option<Arc<dyn EventSink>>) {
     let mut benches = JoinSet::new();
-    let mut number = 0;
     loop {
         let has_room = benches.len() < BENCHES_MAX;
         tokio::select! {
-            accepted = socket.listener.accept(), if has_room => match accepted {
+            accepted = listener.accept(), if has_room => match accepted {
                 Ok((stream, _)) => {
-                    number += 1;
-                    benches.spawn(follow_bench(stream, number, feed.clone()));
+                    let pid = stream.peer_cred().ok().and_then(|peer| peer.pid());
+                    let source = costs.add_source(SourceKind::Bench { pid });
+                    benches.spawn(follow_bench(stream, source, sink.clone()));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "could not take a connection");
@@ -85,15 +71,23 @@ async fn serve(socket: LoadSocket, feed: &Feed) {
     }
 }
 
-async fn follow_bench(stream: UnixStream, number: u64, feed: Feed) {
-    if let Err(error) = receive(stream, number, &feed).await {
+async fn follow_bench(stream: UnixStream, source: PauseSource, sink: Option<Arc<dyn EventSink>>) {
+    if let Err(error) = receive(stream, &source, sink.as_deref()).await {
         tracing::debug!(%error, "a bench was disconnected");
     }
-    feed.bench_ended(number);
+    let bench = source.id;
+    drop(source);
+    if let Some(sink) = sink {
+        sink.bench_ended(bench);
+    }
 }
 
 /// Reads lines until the bench closes the connection or sends an invalid line.
-async fn receive(stream: UnixStream, number: u64, feed: &Feed) -> io::Result<()> {
+async fn receive(
+    stream: UnixStream,
+    source: &PauseSource,
+    sink: Option<&dyn EventSink>,
+) -> io::Result<()> {
     let mut stream = BufReader::new(stream);
     let mut line = Vec::new();
     loop {
@@ -103,7 +97,10 @@ async fn receive(stream: UnixStream, number: u64, feed: &Feed) -> io::Result<()>
             return Ok(());
         }
         let progress: BenchProgress = serde_json::from_slice(&line)?;
-        feed.bench_progress(number, &progress);
+        source.record(&progress);
+        if let Some(sink) = sink {
+            sink.bench_progress(source.id, &progress);
+        }
     }
 }
 
@@ -112,41 +109,36 @@ mod tests {
     use tokio::io::AsyncWriteExt as _;
     use tokio::time::timeout;
 
-    use super::super::feed::RunKind;
     use super::*;
 
+    /// It lacks the newest fields, and has an unknown one.
     const LINE: &str = "{\"mono_us\":900000,\"length_us\":100000,\"writes\":30,\"reads\":0,\"failed\":0,\
         \"unknown\":0,\"gap_us\":900,\"gap_end_us\":850000,\"waiting_us\":80,\"more\":1}\n";
 
-    async fn stream(path: &std::path::Path, feed: &Feed) {
+    async fn send_lines(path: &std::path::Path) {
+        let costs = CostTracker::default();
+        let _listener = BenchListener::start(path.to_owned(), costs.clone(), None).unwrap();
         for invalid in [b"{}\n".to_vec(), vec![b' '; 4096]] {
             let mut bench = UnixStream::connect(path).await.unwrap();
             bench.write_all(&invalid).await.unwrap();
             let answer = bench.read(&mut [0]).await;
             assert!(matches!(answer, Ok(0) | Err(_)), "the bench is disconnected");
         }
-        assert!(!feed.has_benches());
+        assert!(!costs.has_bench(900_000));
         let mut bench = UnixStream::connect(path).await.unwrap();
         bench.write_all(LINE.as_bytes()).await.unwrap();
-        while !feed.has_benches() {
+        while !costs.has_bench(900_000) {
             sleep(Duration::from_millis(1)).await;
         }
     }
 
     #[test]
-    fn a_bench_that_sends_something_else_is_disconnected() {
+    fn bench_with_an_invalid_line_is_disconnected() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("load.sock");
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async {
-            let listener = listen_privately(&path).unwrap();
-            let socket = LoadSocket { listener, path: path.clone() };
-            let feed = Feed::new(RunKind::Cluster);
-            tokio::select! {
-                () = serve(socket, &feed) => unreachable!("it serves until it is dropped"),
-                talked = timeout(Duration::from_mins(1), stream(&path, &feed)) => talked.unwrap(),
-            }
-        });
+        runtime
+            .block_on(async { timeout(Duration::from_mins(1), send_lines(&path)).await.unwrap() });
         assert!(!path.exists());
     }
 }
