@@ -158,7 +158,7 @@ struct Serve {
 
     /// Connect to node N at this address, for example through a proxy or a tunnel, and ignore its address in
     /// the cluster file and in the log. Can be repeated for other nodes
-    #[arg(long, value_name = "N=HOST:PORT", value_parser = way_to, hide_short_help = true)]
+    #[arg(long, value_name = "N=HOST:PORT", value_parser = parse_dial, hide_short_help = true)]
     dial: Vec<(NodeId, String)>,
 
     /// Inject disk faults, for tests. The node loses its unsynced data when the process ends, and its disk
@@ -209,9 +209,9 @@ impl Cli {
             Ok(code) => code,
             Err(Failure { code, error, hint }) => {
                 fatal::report_exit(fatal::Cause::Other, &error);
-                say("error", error);
+                report("error", error);
                 if let Some(hint) = hint {
-                    say("hint", hint);
+                    report("hint", hint);
                 }
                 code.into()
             }
@@ -230,7 +230,7 @@ impl Serve {
         if let Err(error) = exit_file {
             tracing::warn!(%error, "cannot use the file of RAFT_EXIT_FILE: continuing without it");
         }
-        let dial = ways(id, self.dial)?;
+        let dial = dial_overrides(id, self.dial)?;
         let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
         let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
         raise_file_limit();
@@ -282,7 +282,7 @@ fn id_from_environment() -> Result<NodeId, Failure> {
 }
 
 /// Parses `N=HOST:PORT`.
-fn way_to(text: &str) -> Result<(NodeId, String), String> {
+fn parse_dial(text: &str) -> Result<(NodeId, String), String> {
     let (id, address) = text.split_once('=').ok_or("the format is N=HOST:PORT")?;
     let id = id.parse().ok().filter(|&id| id > 0);
     let id = id.ok_or("the id of a node must come before the `=`")?;
@@ -291,20 +291,23 @@ fn way_to(text: &str) -> Result<(NodeId, String), String> {
 }
 
 /// Checks the --dial options: each must name another node, and each node at most once.
-fn ways(me: NodeId, list: Vec<(NodeId, String)>) -> Result<BTreeMap<NodeId, String>, Failure> {
-    let mut ways = BTreeMap::new();
+fn dial_overrides(
+    me: NodeId,
+    list: Vec<(NodeId, String)>,
+) -> Result<BTreeMap<NodeId, String>, Failure> {
+    let mut dial_overrides = BTreeMap::new();
     for (id, address) in list {
         if id == me {
             let error = format!("--dial {}={address}: this is the node itself", id.0);
             return Err(Failure::usage(error).hint("remove this option"));
         }
-        if let Some(before) = ways.insert(id, address.clone()) {
+        if let Some(before) = dial_overrides.insert(id, address.clone()) {
             let error =
                 format!("--dial has two addresses for node {}: {before} and {address}", id.0);
             return Err(Failure::usage(error).hint("remove one of them"));
         }
     }
-    Ok(ways)
+    Ok(dial_overrides)
 }
 
 /// Reads the cluster file at the given path or at one of the default paths.
@@ -318,7 +321,7 @@ fn load_config(named: Option<&Path>) -> Result<ClusterSpec, Failure> {
     match ClusterSpec::substitution(named) {
         // Only a node has a log, and all its lines must have the log's format.
         Some(note) if tracing::dispatcher::has_been_set() => tracing::info!("{note}"),
-        Some(note) => say("note", note),
+        Some(note) => report("note", note),
         None => (),
     }
     let config = ClusterSpec::load(&path)?;
@@ -363,7 +366,7 @@ fn on_signal(signal: Signal, stop: &CancellationToken, serving: &CancellationTok
         tracing::info!("{signal}: exiting during the start");
         Verdict::Done
     };
-    fatal::last_words();
+    fatal::flush_before_exit();
     std::process::exit(code.exit_code().into())
 }
 
@@ -408,7 +411,7 @@ fn written(result: io::Result<()>) -> Result<(), Failure> {
 
 /// Writes a line for the operator after the lines of the log. An error is ignored: without stderr
 /// there is no place to report it.
-fn say(what: &str, text: impl Display) {
+fn report(what: &str, text: impl Display) {
     drop(Lines.write_all(format!("{what}: {text}\n").as_bytes()));
 }
 

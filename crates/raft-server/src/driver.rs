@@ -30,10 +30,10 @@ use tokio_util::sync::CancellationToken;
 use self::delayed::DelayedWrites;
 pub(crate) use self::events::Counters;
 use self::events::Reporter;
-use self::health::Hearsay;
-pub(crate) use self::health::{Checkup, Vitals};
+use self::health::LeaderCommit;
+pub(crate) use self::health::{HealthQuery, NodeHealth};
 use self::held_appends::HeldAppends;
-use self::requests::{Requests, tell};
+use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
 use self::watchdog::{STALL_MAX, Watchdog};
 use crate::handle::{DriverChannels, NodeView, Rejection, StatusQuery};
@@ -56,7 +56,7 @@ pub(crate) struct Driver<S: StateMachine> {
     me: NodeId,
     replica: Replica<S>,
     inbox: Inbox<S>,
-    outlets: Outlets<S>,
+    outputs: Outputs<S>,
     clock: Clock,
     /// A timer that fires at the next deadline or earlier. See [`Driver::arm`].
     timer: Pin<Box<Sleep>>,
@@ -82,14 +82,13 @@ pub(crate) struct Driver<S: StateMachine> {
     inquirers: Vec<StatusQuery>,
     watchdog: Watchdog,
     /// Information from leaders about the end of the log.
-    hearsay: Hearsay,
+    leader_commit: LeaderCommit,
     /// The last request for a pre-vote, and when it arrived. See [`Driver::on_gone`].
     pre_vote: Option<(Instant, Message)>,
     /// When the first entries from a leader arrived in this turn, if there were any.
     followed: Option<StdInstant>,
     /// The commit index before this turn.
     committed: Index,
-    stop: CancellationToken,
     /// Cancelled when the transfer of leadership is over. From then on, the node no longer serves
     /// clients.
     leave: CancellationToken,
@@ -111,16 +110,16 @@ pub(crate) struct Inbox<S: StateMachine> {
     pub(crate) gone: mpsc::Receiver<NodeId>,
     /// Health checks. They have a channel of their own, so that other requests do not delay them.
     /// If it is full, the next health check waits.
-    pub(crate) checkups: mpsc::Receiver<Checkup>,
+    pub(crate) health_queries: mpsc::Receiver<HealthQuery>,
 }
 
 /// The sending ends of the driver's queues, and the data that it publishes.
-pub(crate) struct Outlets<S: StateMachine> {
+pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) peers: Peers,
     pub(crate) jobs: Arc<Queue<writer::Job>>,
     pub(crate) snapshots: Arc<Queue<SnapshotJob<S>>>,
     pub(crate) budget: Arc<MemoryBudget>,
-    pub(crate) address_books: Arc<SharedAddressBook>,
+    pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) identity: Arc<ClusterIdentity>,
     pub(crate) stages: Arc<WriteLatency>,
 }
@@ -148,26 +147,29 @@ const TURN_LONG: Duration = Duration::from_millis(100);
 const TURN_NOTABLE: Duration = Duration::from_millis(10);
 
 impl<S: StateMachine> Driver<S> {
-    /// Creates a driver. It ends a short time after `stop` is cancelled.
+    /// Creates a driver.
     pub(crate) fn new(
-        (replica, me): (Replica<S>, NodeId),
+        replica: Replica<S>,
         inbox: Inbox<S>,
-        outlets: Outlets<S>,
-        (clock, counters, way_back): (Clock, Arc<Counters>, String),
-        (stop, leave): (CancellationToken, CancellationToken),
+        outputs: Outputs<S>,
+        clock: Clock,
+        counters: Arc<Counters>,
+        rejoin_commands: String,
+        leave: CancellationToken,
     ) -> Self {
+        let me = replica.node().id();
         let view = *inbox.ends.view.borrow();
-        outlets.address_books.learn(replica.node().membership());
+        outputs.address_book.learn(replica.node().membership());
         Self {
             me,
             replica,
             inbox,
-            outlets,
+            outputs,
             clock,
             timer: Box::pin(tokio::time::sleep(Duration::ZERO)),
             timer_at: None,
             view,
-            reporter: Reporter::new(me, Arc::clone(&counters), way_back),
+            reporter: Reporter::new(me, Arc::clone(&counters), rejoin_commands),
             counters,
             requests: Requests::default(),
             proposals: Vec::new(),
@@ -178,25 +180,24 @@ impl<S: StateMachine> Driver<S> {
             sends: false,
             inquirers: Vec::new(),
             watchdog: Watchdog::default(),
-            hearsay: Hearsay::default(),
+            leader_commit: LeaderCommit::default(),
             pre_vote: None,
             followed: None,
             committed: Index(0),
-            stop,
             leave,
             stopping: None,
             handing_over: false,
         }
     }
 
-    /// Runs until the node stops. By then, every request has an answer.
-    pub(crate) async fn run(mut self) {
+    /// Runs until a short time after `stop` is cancelled. By then, every request has an answer.
+    pub(crate) async fn run(mut self, stop: CancellationToken) {
         while !self.is_done() {
-            self.arrival().await;
+            self.next_event(&stop).await;
             let before = self.clock.now();
             self.gather();
             self.turn();
-            if self.knows_whom_to_ask() && self.unpark() {
+            if self.can_route_requests() && self.unpark() {
                 self.turn();
             }
             // The answers of this turn may have made room.
@@ -214,7 +215,7 @@ impl<S: StateMachine> Driver<S> {
         self.requests.stop_all();
         self.inbox.ends.requests.close();
         while let Ok(request) = self.inbox.ends.requests.try_recv() {
-            request.reply_channel.tell(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(Rejection::Stopping));
         }
     }
 
@@ -233,7 +234,7 @@ impl<S: StateMachine> Driver<S> {
     /// have been removed, and must not be transferring its leadership. A removed node receives no
     /// messages from a leader, even if it has forgotten after a restart that its removal was
     /// committed, so its requests must not wait.
-    fn knows_whom_to_ask(&self) -> bool {
+    fn can_route_requests(&self) -> bool {
         let node = self.replica.node();
         let left = node.is_removed() || !node.membership().contains(self.me);
         let settled = self.view.leader.is_some() || left;
@@ -241,20 +242,20 @@ impl<S: StateMachine> Driver<S> {
     }
 
     /// Waits for the first event or deadline.
-    async fn arrival(&mut self) {
+    async fn next_event(&mut self, stop: &CancellationToken) {
         self.arm();
         self.look_for_room();
-        let clients_may = self.clients_may();
+        let accepts_requests = self.accepts_requests();
         let ends = &mut self.inbox.ends;
         tokio::select! {
             biased;
-            () = self.stop.cancelled(), if self.stopping.is_none() => self.on_stop(),
+            () = stop.cancelled(), if self.stopping.is_none() => self.on_stop(),
             Some(done) = self.inbox.completions.recv() => self.on_completion(done),
             Some(batch) = self.inbox.peers.recv() => self.on_messages(batch),
             Some(peer) = self.inbox.gone.recv() => self.on_gone(peer),
-            Some(checkup) = self.inbox.checkups.recv() => self.on_checkup(checkup),
+            Some(query) = self.inbox.health_queries.recv() => self.on_health_query(query),
             Some(inquiry) = ends.inquiries.recv() => self.inquirers.push(inquiry),
-            Some(request) = ends.requests.recv(), if clients_may => self.on_request(request),
+            Some(request) = ends.requests.recv(), if accepts_requests => self.on_request(request),
             () = &mut self.timer => self.timer_at = None,
         }
     }
@@ -271,14 +272,14 @@ impl<S: StateMachine> Driver<S> {
             let Ok(batch) = self.inbox.peers.try_recv() else { break };
             self.on_messages(batch);
         }
-        while let Ok(checkup) = self.inbox.checkups.try_recv() {
-            self.on_checkup(checkup);
+        while let Ok(query) = self.inbox.health_queries.try_recv() {
+            self.on_health_query(query);
         }
         for _ in 0..ARRIVALS_MAX {
             let Ok(inquiry) = self.inbox.ends.inquiries.try_recv() else { break };
             self.inquirers.push(inquiry);
         }
-        let requests = if self.clients_may() { ARRIVALS_MAX } else { 0 };
+        let requests = if self.accepts_requests() { ARRIVALS_MAX } else { 0 };
         for _ in 0..requests {
             let Ok(request) = self.inbox.ends.requests.try_recv() else { break };
             self.on_request(request);
@@ -297,7 +298,7 @@ impl<S: StateMachine> Driver<S> {
         }
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
-            self.requests.proposed(StdInstant::now(), &self.outlets.stages);
+            self.requests.proposed(StdInstant::now(), &self.outputs.stages);
             self.replica.propose_for(now, wall_ms(), proposals);
         }
         self.note_reachability();
@@ -307,14 +308,14 @@ impl<S: StateMachine> Driver<S> {
         let began = StdInstant::now();
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
         let took = self.note_taken(began);
-        self.outlets.budget.publish(&self.replica.memory_use(), self.replica.room());
-        self.release.if_large(now, self.outlets.budget.bytes);
-        self.outlets.identity.learn(self.replica.cluster_id(), used(&self.replica));
+        self.outputs.budget.publish(&self.replica.memory_use(), self.replica.room());
+        self.release.if_large(now, self.outputs.budget.bytes);
+        self.outputs.identity.learn(self.replica.cluster_id(), used(&self.replica));
         if let Some(divergence) = self.replica.divergence() {
             fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));
         }
         self.sends |= !send.is_empty();
-        self.outlets.peers.send(send);
+        self.outputs.peers.send(send);
         if let Some(persist) = persist {
             self.watchdog.started(now, persist.seq);
             let origin = Origin { wanted: took.1, followed: self.followed };
@@ -322,21 +323,21 @@ impl<S: StateMachine> Driver<S> {
         }
         self.followed = None;
         for answer in answers {
-            self.requests.answer(answer, took, &self.outlets.stages);
+            self.requests.answer(answer, took, &self.outputs.stages);
         }
         for job in snapshots {
             self.counters.count_received(job.received_bytes());
             assert!(
-                self.outlets.snapshots.push(job).is_ok(),
+                self.outputs.snapshots.push(job).is_ok(),
                 "one snapshot is built and one piece per peer is on its way at a time"
             );
         }
         self.publish(events);
         if !self.inquirers.is_empty() {
-            self.outlets.identity.note_unmet(self.replica.node().unmet_founders());
+            self.outputs.identity.note_unmet(self.replica.node().unmet_founders());
         }
         for inquiry in self.inquirers.drain(..) {
-            tell(inquiry, (self.replica.status(now), self.replica.digest()));
+            send_reply(inquiry, (self.replica.status(now), self.replica.digest()));
         }
     }
 
@@ -346,7 +347,7 @@ impl<S: StateMachine> Driver<S> {
         let (ended, committed) = (StdInstant::now(), self.replica.node().commit_index());
         if self.committed != committed {
             self.committed = committed;
-            self.outlets.stages.apply.record_between(began, ended);
+            self.outputs.stages.apply.record_between(began, ended);
         }
         (began, ended)
     }
@@ -363,7 +364,7 @@ impl<S: StateMachine> Driver<S> {
             tokio::task::yield_now().await;
         }
         for (persist, origin) in self.unwritten.drain(..) {
-            if self.outlets.jobs.push(writer::Job::Persist(persist, origin)).is_err() {
+            if self.outputs.jobs.push(writer::Job::Persist(persist, origin)).is_err() {
                 let what = "the disk is too far behind: the queue of the log's writer is full";
                 fatal::end(Cause::DiskStalled, what);
             }
@@ -383,12 +384,12 @@ impl<S: StateMachine> Driver<S> {
 
     fn on_events(&mut self, events: Vec<Event>) {
         for event in &events {
-            self.hearsay.note(event, self.replica.node().leader());
+            self.leader_commit.note(event, self.replica.node().leader());
             match event {
                 Event::Transferring { .. } => self.handing_over = true,
                 Event::TransferFailed { .. } | Event::Became { .. } => self.handing_over = false,
                 Event::MembershipChanged { membership } => {
-                    self.outlets.address_books.learn(membership);
+                    self.outputs.address_book.learn(membership);
                 }
                 _ => (),
             }
@@ -396,7 +397,7 @@ impl<S: StateMachine> Driver<S> {
         let view = self.reporter.report(self.view, events, self.replica.node().last());
         self.reporter.report_awaited(&self.replica.awaited_founders(), view.role);
         if view.leader != self.view.leader {
-            self.hearsay.on_new_leader();
+            self.leader_commit.on_new_leader();
         }
         self.view = view;
     }
@@ -409,7 +410,7 @@ impl<S: StateMachine> Driver<S> {
                 self.replica.persisted(now, seq);
             }
             Completion::Space(space) => self.on_space(now, space),
-            Completion::Freed(_loader) => self.release.before_loading(self.outlets.budget.bytes),
+            Completion::Freed(_loader) => self.release.before_loading(self.outputs.budget.bytes),
             Completion::Snapshot(done) => {
                 if done.built().is_some() {
                     self.counters.snapshots_built.fetch_add(1, Ordering::Relaxed);
@@ -434,14 +435,14 @@ impl<S: StateMachine> Driver<S> {
 
     /// Tells a replica with an empty log about the connections, on which its first election depends.
     fn note_reachability(&mut self) {
-        self.replica.note_reachability(|peer| self.outlets.peers.reachability(peer));
+        self.replica.note_reachability(|peer| self.outputs.peers.reachability(peer));
     }
 
     fn on_messages(&mut self, batch: Vec<Message>) {
         self.note_reachability();
         let now = self.clock.now();
         for message in batch {
-            self.hearsay.hear(&message);
+            self.leader_commit.on_message(&message);
             if matches!(message.body, Body::PreVote(_)) {
                 self.pre_vote = Some((now, message.clone()));
             }

@@ -74,16 +74,16 @@ pub(crate) struct ReplyMessage {
 
 impl ReplyChannel {
     /// Sends the result. An error is ignored, because it means that the receiver no longer waits.
-    pub(crate) fn tell(self, ended: RequestResult) {
-        self.tell_applied(ended, None);
+    pub(crate) fn send_reply(self, ended: RequestResult) {
+        self.send_applied(ended, None);
     }
 
     /// Sends the result of a write with the time at which it was applied.
-    pub(crate) fn tell_applied(self, ended: RequestResult, applied: Option<StdInstant>) {
-        let told = ReplyMessage { ended, applied };
+    pub(crate) fn send_applied(self, ended: RequestResult, applied: Option<StdInstant>) {
+        let reply = ReplyMessage { ended, applied };
         match self {
-            Self::Waits(answer) => drop(answer.send(told)),
-            Self::Calls(responder) => responder.tell(told),
+            Self::Waits(answer) => drop(answer.send(reply)),
+            Self::Calls(responder) => responder.tell(reply),
         }
     }
 
@@ -283,7 +283,8 @@ impl Handle {
     /// and small requests half as much in addition.
     pub(crate) fn new(
         view: NodeView,
-        (command_bytes_max, memory): (usize, usize),
+        command_bytes_max: usize,
+        memory: usize,
         stages: Arc<WriteLatency>,
     ) -> (Self, DriverChannels) {
         let (requests, requests_end) = mpsc::channel(REQUESTS_MAX);
@@ -438,9 +439,9 @@ impl Handle {
         let request = ClientRequest::new(operation, ReplyChannel::Waits(answer));
         let taken = self.check_size(bytes).and_then(|()| {
             let taken = self.hand_over(ClientRequest { stream, ..request }, bytes);
-            taken.map_err(|(declined, _asker)| declined)
+            taken.map_err(|(rejection, _asker)| rejection)
         });
-        let permit = taken.inspect_err(|declined| self.answers.count(kind, Some(declined)))?;
+        let permit = taken.inspect_err(|rejection| self.answers.count(kind, Some(rejection)))?;
         let (stages, answers) = (Arc::clone(&self.stages), Arc::clone(&self.answers));
         Ok(Pending { ended, lost, stages, answers, kind, _permit: permit })
     }
@@ -456,9 +457,9 @@ impl Handle {
         let reply_channel = ReplyChannel::Calls(responder);
         let taken = match self.check_size(bytes) {
             Ok(()) => self.hand_over(ClientRequest::new(operation, reply_channel), bytes),
-            Err(declined) => Err((declined, reply_channel)),
+            Err(rejection) => Err((rejection, reply_channel)),
         };
-        taken.map_err(|(declined, reply_channel)| reply_channel.tell(Err(declined))).ok()
+        taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
     }
 
     fn hand_over(

@@ -153,8 +153,9 @@ mod tests {
         let now = StdInstant::now();
         stages.reply.record_between(now, now);
         stages.reply.record_between(now + TIME_MAX, now);
-        let told = stages.to_wire();
-        let counts: Vec<(&str, u64)> = told.iter().map(|it| (it.name.as_str(), it.count)).collect();
+        let reported = stages.to_wire();
+        let counts: Vec<(&str, u64)> =
+            reported.iter().map(|it| (it.name.as_str(), it.count)).collect();
         let expected = [
             ("queue", 0),
             ("commit", 0),
@@ -166,7 +167,7 @@ mod tests {
             ("follow", 0),
         ];
         assert_eq!(counts, expected);
-        let mut fsync = told[6].histogram.as_ref();
+        let mut fsync = reported[6].histogram.as_ref();
         let times: Histogram<u64> = Deserializer::new().deserialize(&mut fsync).unwrap();
         assert!(times.value_at_quantile(0.5).abs_diff(120_000) <= 1200, "{times:?}");
         assert!(times.max().abs_diff(nanos(TIME_MAX)) <= nanos(TIME_MAX) / 100, "{times:?}");

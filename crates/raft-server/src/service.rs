@@ -67,7 +67,7 @@ pub(crate) struct NodeFacts {
     pub(crate) counters: Arc<Counters>,
     pub(crate) stages: Arc<WriteLatency>,
     pub(crate) budget: Arc<MemoryBudget>,
-    pub(crate) address_books: Arc<SharedAddressBook>,
+    pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) services: Services,
     pub(crate) security: Security,
     pub(crate) backups: BackupSender,
@@ -93,13 +93,13 @@ impl ServiceContext {
     /// Returns the address at which a node serves clients, as host:port, or an empty string if it
     /// is unknown.
     pub(crate) fn client_address(&self, id: Option<NodeId>) -> String {
-        id.map(|id| self.node.address_books.client_address(id)).unwrap_or_default()
+        id.map(|id| self.node.address_book.client_address(id)).unwrap_or_default()
     }
 
     /// Looks up the rights of the process at the other end of a connection.
     pub(crate) fn access_of(&self, remote: &Remote) -> Access {
         let has_keys = self.node.services == Services::WithKv;
-        let members = || self.node.address_books.members();
+        let members = || self.node.address_book.members();
         self.node.security.access_of(remote.names.as_deref(), members, has_keys)
     }
 
@@ -107,7 +107,7 @@ impl ServiceContext {
     /// certificate must be checked against other authorities.
     pub(crate) async fn access_ends(&self, remote: &Remote, access: &Access) {
         let mut files = pin!(self.node.security.changes());
-        let mut members = self.node.address_books.watch();
+        let mut members = self.node.address_book.watch();
         while self.access_of(remote) == *access && !self.node.security.is_outdated(remote) {
             // `self` contains the senders of both, so neither ends.
             tokio::select! {
@@ -142,8 +142,8 @@ impl ServiceContext {
     }
 
     /// Returns the header of a refusal.
-    pub(crate) fn refused(&self, declined: Rejection) -> pb::Header {
-        self.refused_with_reason(declined).0
+    pub(crate) fn refused(&self, rejection: Rejection) -> pb::Header {
+        self.refused_with_reason(rejection).0
     }
 
     /// Converts the result of a write.
@@ -153,8 +153,8 @@ impl ServiceContext {
                 Ok(ProposeAnswer::done(self.header(id.index), result, duplicate))
             }
             Ok(other) => Err(mismatch(&other)),
-            Err(declined) => {
-                let (header, reason) = self.refused_with_reason(declined);
+            Err(rejection) => {
+                let (header, reason) = self.refused_with_reason(rejection);
                 Ok(ProposeAnswer::refused(header, reason))
             }
         }
@@ -165,7 +165,7 @@ impl ServiceContext {
         let (header, session_id) = match ended {
             Ok(Outcome::SessionOpened { id, session }) => (self.header(id.index), session),
             Ok(other) => return Err(mismatch(&other)),
-            Err(declined) => (self.refused(declined), 0),
+            Err(rejection) => (self.refused(rejection), 0),
         };
         Ok(pb::OpenSessionResponse { header: Some(header), session_id })
     }
@@ -175,7 +175,7 @@ impl ServiceContext {
         let (header, result) = match ended {
             Ok(Outcome::Read { applied, result }) => (self.header(applied), result),
             Ok(other) => return Err(mismatch(&other)),
-            Err(declined) => (self.refused(declined), bytes::Bytes::new()),
+            Err(rejection) => (self.refused(rejection), bytes::Bytes::new()),
         };
         Ok(pb::QueryResponse { header: Some(header), result })
     }
@@ -192,7 +192,7 @@ impl ServiceContext {
 
     /// Returns the message of a removed node, with the last members that it knew.
     fn removed_message(&self) -> String {
-        let others = self.node.address_books.other_members();
+        let others = self.node.address_book.other_members();
         let list: Vec<String> = others.iter().map(|(id, addr)| format!("{id} {addr}")).collect();
         let me = self.node.id;
         format!("{me} was removed from the cluster; the members it knew last: {}", list.join(", "))
@@ -211,15 +211,15 @@ impl ServiceContext {
     }
 
     /// Returns the header of a refusal, and its reason.
-    pub(crate) fn refused_with_reason(&self, declined: Rejection) -> (pb::Header, Reason) {
-        let reason = match declined {
+    pub(crate) fn refused_with_reason(&self, rejection: Rejection) -> (pb::Header, Reason) {
+        let reason = match rejection {
             Rejection::Denied(_) => Reason::Denied,
             Rejection::Replica(Refused::DiskFull) if self.node.stats.space() == Space::Enough => {
                 Reason::OverQuota
             }
             _ => Reason::Other,
         };
-        let (refusal, message, leader) = self.explain(declined, reason);
+        let (refusal, message, leader) = self.explain(rejection, reason);
         let header = pb::Header {
             success: false,
             refusal: refusal.into(),
@@ -234,7 +234,7 @@ impl ServiceContext {
     /// Returns the code and the message of a refusal, and the node that the client should ask instead.
     fn explain(
         &self,
-        declined: Rejection,
+        rejection: Rejection,
         reason: Reason,
     ) -> (pb::Refusal, String, Option<NodeId>) {
         let me = self.node.id;
@@ -242,7 +242,7 @@ impl ServiceContext {
         // Without this check, a node that is not the leader could refer the client to itself again
         // and again.
         let elsewhere = view.leader.filter(|&leader| leader != me || view.role == RoleName::Leader);
-        match declined {
+        match rejection {
             Rejection::Replica(Refused::NotLeader { leader }) => {
                 let (refusal, message) = match leader {
                     Some(leader) => {

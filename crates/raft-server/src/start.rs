@@ -5,7 +5,7 @@ mod builder;
 mod origin;
 mod preflight;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
@@ -29,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::addresses::{ListenAddresses, describe};
 pub use self::builder::ServerBuilder;
-use crate::driver::{Checkup, Counters, Driver, Inbox, Outlets};
+use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};
 use crate::identity::{ClusterIdentity, used};
@@ -50,10 +50,11 @@ use crate::storage::queue::Queue;
 use crate::storage::writer;
 use crate::storage::writer::Writer;
 use crate::storage::{fault_injection, snapshots};
+use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
-use crate::transport::connection_limit::Places;
-use crate::transport::ports::{Listeners, Port};
-use crate::transport::{Identity, Network, Peers, frame_bytes_max};
+use crate::transport::connection_limit::ConnectionLimit;
+use crate::transport::ports::Port;
+use crate::transport::{LocalNode, Network, Peers, frame_bytes_max};
 
 /// The size of the channel for batches of messages from peers. If it is full, the streams wait.
 const PEER_BATCHES_MAX: usize = 1024;
@@ -79,63 +80,59 @@ pub(crate) async fn run<S: StateMachine + Default>(
 ) -> Result<(), ServerError> {
     preflight::check_settings(&options.config)?;
     let node = find_node(&options)?;
-    let ServerBuilder { config, id, joins, join_address, record, distrust, dial, debug_faults } =
-        options;
-    let bootstrap = if joins { Membership::default() } else { config.membership() };
-    let security = preflight::security(&config, id)?;
+    let (config, id) = (&options.config, options.id);
+    let security = preflight::security(config, id)?;
     let clock = Clock::start();
-    let budget = Arc::new(MemoryBudget::of(&config, &node));
+    let budget = Arc::new(MemoryBudget::of(config, &node));
     let limits = Limits::raise(budget.for_buffers());
-    if joins && join_address.is_none() {
-        preflight::check_address(&config, &node).await?;
+    if options.joins && options.join_address.is_none() {
+        preflight::check_address(config, &node).await?;
     }
     preflight::wait_for_data_dir(&node).await?;
     // The ports are bound now, so that a node without a port creates no data directory. They are
     // opened only after the log is read: a peer can handle a refused connection, but would treat a
     // silent connection as a fault.
-    let listen = ListenAddresses::of(&config, &node);
+    let listen = ListenAddresses::of(config, &node);
     let peers = Port::bind("peers", &listen.peers, id).await?;
     let clients = Port::bind("clients", &listen.clients, id).await?;
     let instruments = Arc::new(OnceLock::new());
-    let (_http, checkups) =
+    let (_http, health_queries) =
         http::start(id, listen.http, Arc::clone(&instruments)).map_err(ServerError::Thread)?;
-    let recording = record.map(|dir| record_into(dir, id)).transpose()?;
+    let recording = options.record.clone().map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
-    let disk = fault_injection::disk(Arc::<NodeDisk>::default(), &node, debug_faults.as_deref())?;
-    let opened = open::<S>(&config, &node, &disk, (bootstrap, sink, distrust), (clock, &budget))
-        .map_err(|error| unopened(error, &config, &node))?;
-    let numbers = Arc::new(identify(&opened.replica));
-    let me = Identity::new(&config, id, opened.report.incarnation, (numbers, security));
+    let disk =
+        fault_injection::disk(Arc::<NodeDisk>::default(), &node, options.debug_faults.as_deref())?;
+    let opened = open::<S>(&options, &node, &disk, sink, clock, &budget)
+        .map_err(|error| open_error(error, config, &node))?;
+    let identity = Arc::new(identify(&opened.replica));
+    let me = LocalNode::new(config, id, opened.report.incarnation, identity, security);
     preflight::check_alone(&me, &node, opened.replica.node().membership()).await?;
-    // The disk of a laboratory has its own view of the directory.
-    if debug_faults.is_none() {
-        note_origin(&node, &me.numbers);
+    // The disk with injected faults has its own view of the directory.
+    if options.debug_faults.is_none() {
+        note_origin(&node, &me.identity);
     }
     let bound = [peers.bound(), clients.bound()];
-    preflight::warn_of_ports(&config, &node, &bound, &me.numbers).await;
-    let doors = BoundPorts {
-        peers: (peers.listen()?, Places::new(limits.peers)),
-        clients: (clients.listen()?, Places::new(limits.clients)),
+    preflight::warn_of_ports(config, &node, &bound, &me.identity).await;
+    let ports = BoundPorts {
+        peers: LimitedPort { port: peers.listen()?, limit: ConnectionLimit::new(limits.peers) },
+        clients: LimitedPort {
+            port: clients.listen()?,
+            limit: ConnectionLimit::new(limits.clients),
+        },
     };
-    preflight::warn_of_settings(&config, id);
+    preflight::warn_of_settings(config, id);
     report_cut(id, &opened.report);
     let (report, waits) = (opened.report.clone(), opened.replica.node().membership().is_empty());
-    let leave = CancellationToken::new();
-    let running = Running::start(
-        config.clone(),
-        (node.clone(), me),
-        (opened, budget),
-        (dial, checkups),
-        (clock, stop, leave.clone()),
-    )?;
-    instruments.get_or_init(|| running.instruments(&doors));
+    let running =
+        Running::start(&options, node.clone(), me, opened, budget, health_queries, clock)?;
+    instruments.get_or_init(|| running.instruments(&ports));
     // All threads run and the ports are open, so the start can no longer fail.
-    ready(&config, (&node, &bound), &report);
+    log_ready(config, &node, &bound, &report);
     if waits {
-        waiting(&node);
+        log_waiting(&node);
     }
     serving.cancel();
-    let ended = running.until_stopped(doors, leave).await;
+    let ended = running.until_stopped(ports, stop).await;
     if let Some(recording) = recording {
         recording.finish();
     }
@@ -151,7 +148,7 @@ fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
             |error| ServerError::Newcomer { id, addr: addr.clone(), error: Box::new(error) };
         return config.newcomer(id, Some(addr)).map_err(error);
     }
-    match config.node(id).cloned().or_else(|| returning(config, id)) {
+    match config.node(id).cloned().or_else(|| find_returning_node(config, id)) {
         Some(node) => Ok(node),
         None if options.joins => config.newcomer(id, None).map_err(|error| ServerError::Unplaced {
             id,
@@ -164,7 +161,7 @@ fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
 
 /// Converts the error of a data directory. If the directory may be permanently unusable, the result
 /// also says how the node can rejoin without it.
-fn unopened(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> ServerError {
+fn open_error(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> ServerError {
     match error {
         OpenError::Storage(StorageError::NotOurs { ref found, .. })
             if found == UNFINISHED_RECOVERY =>
@@ -176,7 +173,8 @@ fn unopened(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> Server
             StorageError::Damaged(_) | StorageError::NotOurs { .. } | StorageError::Foreign { .. },
         ) => {
             let is_alone = is_only_member(config, node);
-            let rejoin_commands = if is_alone { String::new() } else { way_back(config, node) };
+            let rejoin_commands =
+                if is_alone { String::new() } else { rejoin_commands(config, node) };
             ServerError::Lost { error, rejoin_commands }
         }
         error => error.into(),
@@ -209,12 +207,14 @@ fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
 }
 
 fn open<S: StateMachine + Default>(
-    config: &ClusterSpec,
+    options: &ServerBuilder,
     node: &NodeConfig,
     disk: &Arc<dyn Disk>,
-    (bootstrap, record, distrust): (Membership, Option<RecordSink>, BTreeSet<NodeId>),
-    (clock, budget): (Clock, &MemoryBudget),
+    record: Option<RecordSink>,
+    clock: Clock,
+    budget: &MemoryBudget,
 ) -> Result<Opened<S>, OpenError> {
+    let ServerBuilder { config, joins, distrust, .. } = options;
     let cluster = config.cluster_id();
     let fresh_incarnation = Incarnation(rand::random());
     let raft = &config.raft;
@@ -235,7 +235,7 @@ fn open<S: StateMachine + Default>(
         cluster,
         cluster_name: config.name.clone(),
         id: node.id,
-        bootstrap,
+        bootstrap: if *joins { Membership::default() } else { config.membership() },
         fresh_incarnation,
         core,
         segment_bytes: config.storage.segment_bytes,
@@ -243,7 +243,7 @@ fn open<S: StateMachine + Default>(
         snapshot_bytes: raft.snapshot_bytes,
         session_ttl_ms: SESSION_TTL_MS,
         check_entries: CHECK_ENTRIES,
-        distrust,
+        distrust: distrust.clone(),
         record,
     };
     let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
@@ -275,9 +275,10 @@ const SESSION_TTL_MS: u64 = 60 * 60 * 1000;
 const CHECK_ENTRIES: u64 = 4096;
 
 /// Logs that the node serves. People and programs wait for this line.
-fn ready(
+fn log_ready(
     config: &ClusterSpec,
-    (node, [peers, clients]): (&NodeConfig, &[Vec<SocketAddr>; 2]),
+    node: &NodeConfig,
+    [peers, clients]: &[Vec<SocketAddr>; 2],
     report: &OpenReport,
 ) {
     let build = if cfg!(debug_assertions) { "debug build" } else { "release build" };
@@ -296,7 +297,7 @@ fn ready(
 }
 
 /// Logs how a node becomes a member that has never been one.
-fn waiting(node: &NodeConfig) {
+fn log_waiting(node: &NodeConfig) {
     let (id, address) = (node.id, preflight::address_to_add(node));
     tracing::info!(
         node = %id,
@@ -307,10 +308,10 @@ fn waiting(node: &NodeConfig) {
 
 /// Logs a warning if the data directory is a copy. The original node does not run now, but it may have
 /// run after the copy was made, or start again later.
-fn note_origin(node: &NodeConfig, numbers: &ClusterIdentity) {
+fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
     let (id, data_dir) = (node.id, node.data_dir.display());
     if let Some(original) = origin::of_copy(&node.data_dir) {
-        numbers.note_copy();
+        identity.note_copy();
         tracing::warn!(
             node = %id, %data_dir, %original,
             "the data directory is a copy. If a node has used the original since then, or will use it again, \
@@ -347,16 +348,18 @@ fn report_cut(node: NodeId, report: &OpenReport) {
 
 /// The ports with their maximum numbers of connections.
 struct BoundPorts {
-    peers: (Listeners, Arc<Places>),
-    clients: (Listeners, Arc<Places>),
+    peers: LimitedPort,
+    clients: LimitedPort,
 }
 
 /// A started node.
 struct Running<S: StateMachine> {
-    front: ServiceContext,
+    context: ServiceContext,
     network: Network,
     peers: Peers,
     driver: Driver<S>,
+    /// The driver cancels this when the node no longer serves clients.
+    leave: CancellationToken,
     jobs: Arc<Queue<writer::Job>>,
     /// Resolves when the log's writer has ended.
     written: oneshot::Receiver<()>,
@@ -366,53 +369,60 @@ struct Running<S: StateMachine> {
 
 impl<S: StateMachine> Running<S> {
     fn start(
-        config: ClusterSpec,
-        (node, me): (NodeConfig, Identity),
-        (opened, budget): (Opened<S>, Arc<MemoryBudget>),
-        (dial, checkups): (BTreeMap<NodeId, String>, mpsc::Receiver<Checkup>),
-        (clock, stop, leave): (Clock, CancellationToken, CancellationToken),
+        options: &ServerBuilder,
+        node: NodeConfig,
+        me: LocalNode,
+        opened: Opened<S>,
+        budget: Arc<MemoryBudget>,
+        health_queries: mpsc::Receiver<HealthQuery>,
+        clock: Clock,
     ) -> Result<Self, ServerError> {
+        let (config, leave) = (&options.config, CancellationToken::new());
         let Opened { mut replica, wal, snapshots, report: _, lock } = opened;
-        let address_books = Arc::new(SharedAddressBook::new(&config, &node, dial));
+        let address_book = Arc::new(SharedAddressBook::new(config, &node, options.dial.clone()));
         let peers = Peers::default();
         let command_bytes_max =
             usize::try_from(config.raft.command_bytes_max).unwrap_or(usize::MAX);
-        let (numbers, incarnation) = (Arc::clone(&me.numbers), me.incarnation);
+        let (identity, incarnation) = (Arc::clone(&me.identity), me.incarnation);
         let security = me.security.clone();
         let (gone_end, gone) = mpsc::channel(GONE_MAX);
         let (batches_end, batches) = mpsc::channel(PEER_BATCHES_MAX);
         let network = Network::new(
-            (me, node.contact()),
-            (Arc::clone(&address_books), peers.clone()),
+            me,
+            node.contact(),
+            Arc::clone(&address_book),
+            peers.clone(),
             frame_bytes_max(command_bytes_max),
-            (batches_end, gone_end),
+            batches_end,
+            gone_end,
         );
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start((wal, snapshots), &peers, &stages, &budget)?;
+        let disk = DiskThreads::start(wal, snapshots, &peers, &stages, &budget)?;
         let view = NodeView::of(replica.node());
-        let limits = (command_bytes_max, budget.for_buffers());
-        let (handle, ends) = Handle::new(view, limits, Arc::clone(&stages));
-        let inbox = Inbox { ends, peers: batches, completions: disk.completions, gone, checkups };
-        let outlets = Outlets {
+        let (handle, ends) =
+            Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
+        let inbox =
+            Inbox { ends, peers: batches, completions: disk.completions, gone, health_queries };
+        let outputs = Outputs {
             peers: peers.clone(),
             jobs: Arc::clone(&disk.jobs),
             snapshots: disk.snapshots,
             budget: Arc::clone(&budget),
-            address_books: Arc::clone(&address_books),
-            identity: Arc::clone(&numbers),
+            address_book: Arc::clone(&address_book),
+            identity: Arc::clone(&identity),
             stages: Arc::clone(&stages),
         };
-        let (node_id, counters) = (node.id, Arc::new(Counters::default()));
-        let way_back = way_back(&config, &node);
+        let counters = Arc::new(Counters::default());
+        let rejoin = rejoin_commands(config, &node);
         let facts = NodeFacts {
             counters: Arc::clone(&counters),
-            address_books,
+            address_book,
             id: node.id,
             incarnation,
-            identity: numbers,
+            identity,
             data_dir: node.data_dir,
-            config,
+            config: config.clone(),
             started: Instant::now(),
             stats: disk.stats,
             stages,
@@ -422,16 +432,11 @@ impl<S: StateMachine> Running<S> {
             backups: BackupSender::new(leave.clone()),
         };
         Ok(Self {
-            front: ServiceContext { handle, node: Arc::new(facts) },
+            context: ServiceContext { handle, node: Arc::new(facts) },
             network,
             peers,
-            driver: Driver::new(
-                (replica, node_id),
-                inbox,
-                outlets,
-                (clock, counters, way_back),
-                (stop, leave),
-            ),
+            driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave.clone()),
+            leave,
             jobs: disk.jobs,
             written: disk.written,
             lock,
@@ -439,11 +444,14 @@ impl<S: StateMachine> Running<S> {
     }
 
     /// Returns the parts of the node that monitoring reads.
-    fn instruments(&self, doors: &BoundPorts) -> Instruments {
+    fn instruments(&self, ports: &BoundPorts) -> Instruments {
         Instruments {
-            front: self.front.clone(),
+            context: self.context.clone(),
             inbound: self.network.inbound.counters(),
-            ports: [("client", Arc::clone(&doors.clients.1)), ("peer", Arc::clone(&doors.peers.1))],
+            ports: [
+                ("client", Arc::clone(&ports.clients.limit)),
+                ("peer", Arc::clone(&ports.peers.limit)),
+            ],
         }
     }
 
@@ -451,24 +459,24 @@ impl<S: StateMachine> Running<S> {
     /// order. The peers come last, because open writes still need their acknowledgements.
     async fn until_stopped(
         self,
-        doors: BoundPorts,
-        leave: CancellationToken,
+        ports: BoundPorts,
+        stop: CancellationToken,
     ) -> Result<(), ServerError> {
-        let node = self.front.node.id;
-        let command_bytes_max = self.front.handle.command_bytes_max();
+        let node = self.context.node.id;
+        let command_bytes_max = self.context.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
-        let security = self.front.node.security.clone();
-        clients.spawn(routes::serve_clients(self.front, doors.clients, leave));
+        let security = self.context.node.security.clone();
+        clients.spawn(routes::serve_clients(self.context, ports.clients, self.leave));
         let mut network = JoinSet::new();
         network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
-        network.spawn(routes::serve_peers(inbound, doors.peers, frame_bytes_max));
+        network.spawn(routes::serve_peers(inbound, ports.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
         let mut driver = JoinSet::new();
-        driver.spawn(catch_panic(self.driver.run()));
+        driver.spawn(catch_panic(self.driver.run(stop)));
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
@@ -502,7 +510,8 @@ struct DiskThreads<S: StateMachine> {
 
 impl<S: StateMachine> DiskThreads<S> {
     fn start(
-        (wal, store): (Wal, SnapshotStore),
+        wal: Wal,
+        store: SnapshotStore,
         peers: &Peers,
         stages: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
@@ -549,7 +558,7 @@ fn thread(name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), Server
 /// Returns the configuration of a node that has run here before but is not in the cluster file. Its
 /// data directory, at the default path, must belong to this cluster and this node. Its log contains
 /// its addresses.
-fn returning(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
+fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
     let node = config.newcomer(id, None).ok()?;
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     // An error is ignored here. Opening the directory later reports it.
@@ -583,7 +592,7 @@ fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
 
 /// Returns the commands with which a node that lost its data directory becomes a member again: it
 /// is removed, and then added as a new member.
-fn way_back(config: &ClusterSpec, node: &NodeConfig) -> String {
+fn rejoin_commands(config: &ClusterSpec, node: &NodeConfig) -> String {
     let (id, file, dir) = (node.id.0, config.path.display(), node.data_dir.display());
     let peer = &node.peer;
     let addr = match config.node(node.id) {

@@ -38,12 +38,12 @@ use raft_rpc::KeepAlive;
 use tokio::sync::{mpsc, watch};
 
 use self::address_book::SharedAddressBook;
-use self::fence::Floor;
+use self::fence::PeerFence;
 use self::inbound::Inbound;
 use self::outbound::Dialing;
 use self::outbox::Outbox;
 use self::security::Security;
-use self::with_sender::Signed;
+use self::with_sender::WithSender;
 use crate::identity::{ClusterIdentity, Supported};
 
 /// Sends messages to all peers. It is cheap to clone, and any thread can use it.
@@ -72,18 +72,18 @@ pub(crate) struct PeerLink {
 
 /// The identity that this node announces to its peers.
 #[derive(Clone, Debug)]
-pub(crate) struct Identity {
+pub(crate) struct LocalNode {
     pub(crate) cluster: ClusterId,
     pub(crate) cluster_name: Arc<str>,
     pub(crate) id: NodeId,
     pub(crate) incarnation: Incarnation,
     /// The numbers that distinguish this process and this cluster from other processes and clusters
     /// with the same names.
-    pub(crate) numbers: Arc<ClusterIdentity>,
+    pub(crate) identity: Arc<ClusterIdentity>,
     /// The certificates, if the cluster uses TLS.
     pub(crate) security: Security,
     /// Whether this process has found another running process with its id and incarnation.
-    has_twin: Arc<AtomicBool>,
+    has_duplicate: Arc<AtomicBool>,
 }
 
 /// The flow-control windows: how many bytes may be in flight on one stream, and on one connection.
@@ -110,65 +110,77 @@ impl Network {
     /// Creates the tasks of a node that its peers reach at `contact`. They pass received messages
     /// to `driver`, and report to `gone` the peers whose processes have exited.
     pub(crate) fn new(
-        (me, contact): (Identity, NodeAddresses),
-        (address_books, peers): (Arc<SharedAddressBook>, Peers),
+        me: LocalNode,
+        contact: NodeAddresses,
+        address_book: Arc<SharedAddressBook>,
+        peers: Peers,
         frame_bytes_max: usize,
-        (driver, gone): (mpsc::Sender<Vec<Message>>, mpsc::Sender<NodeId>),
+        driver: mpsc::Sender<Vec<Message>>,
+        gone: mpsc::Sender<NodeId>,
     ) -> Self {
-        let (floor, suspicion) = (Floor::default(), watch::Sender::new(String::new()));
+        let (fence, suspicion) = (PeerFence::default(), watch::Sender::new(String::new()));
         let copies = copies::Watch {
             me: me.clone(),
             address: contact.peer.clone(),
-            address_books: Arc::clone(&address_books),
+            address_book: Arc::clone(&address_book),
             suspicion: suspicion.subscribe(),
         };
         let dialing = Dialing {
             me: me.clone(),
             contact,
-            address_books: Arc::clone(&address_books),
+            address_book: Arc::clone(&address_book),
             peers: peers.clone(),
-            floor: floor.clone(),
+            fence: fence.clone(),
             frame_bytes_max,
             gone,
             suspicion,
         };
-        Self { inbound: Inbound::new(me, (address_books, peers, floor), driver), dialing, copies }
+        Self { inbound: Inbound::new(me, address_book, peers, fence, driver), dialing, copies }
     }
 }
 
-impl Identity {
+impl LocalNode {
     pub(crate) fn new(
         config: &ClusterSpec,
         id: NodeId,
         incarnation: Incarnation,
-        (numbers, security): (Arc<ClusterIdentity>, Security),
+        identity: Arc<ClusterIdentity>,
+        security: Security,
     ) -> Self {
         let cluster_name = config.name.as_str().into();
         let cluster = config.cluster_id();
-        Self { cluster, cluster_name, id, incarnation, numbers, security, has_twin: Arc::default() }
+        Self {
+            cluster,
+            cluster_name,
+            id,
+            incarnation,
+            identity,
+            security,
+            has_duplicate: Arc::default(),
+        }
     }
 
     /// Whether this process may run on a copy of the member's data directory.
     fn may_be_copy(&self) -> bool {
-        self.numbers.is_copy() || self.has_twin.load(Ordering::Relaxed)
+        self.identity.is_copy() || self.has_duplicate.load(Ordering::Relaxed)
     }
 
     /// Adds the information about this process that it sends at the beginning of a stream.
-    fn sign<M>(&self, message: M) -> Signed<M> {
-        let supported = self.numbers.supported();
+    fn with_sender<M>(&self, message: M) -> WithSender<M> {
+        let supported = self.identity.supported();
         let process = pb::PeerProcess {
-            process: self.numbers.process,
+            process: self.identity.process,
             level: supported.level,
             rules: supported.rules,
-            cluster_id: self.numbers.cluster_id(),
+            cluster_id: self.identity.cluster_id(),
             in_use_at: String::new(),
         };
-        Signed { message, process, machine: self.numbers.machine.to_owned() }
+        WithSender { message, process, machine: self.identity.machine.to_owned() }
     }
 
     /// Checks that a peer runs the same state machine, unless its program is too old to say so.
     fn check_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
-        let (me, own) = (self.id, self.numbers.machine);
+        let (me, own) = (self.id, self.identity.machine);
         if machine.is_empty() || machine == own {
             return Ok(());
         }
@@ -185,14 +197,14 @@ impl Identity {
         peer: NodeId,
         process: &pb::PeerProcess,
     ) -> Result<(), String> {
-        let (own, other) = (self.numbers.cluster_id(), process.cluster_id);
+        let (own, other) = (self.identity.cluster_id(), process.cluster_id);
         if own != 0 && other != 0 && own != other {
             let name = &self.cluster_name;
             return Err(format!(
                 "{answering} belongs to another cluster that is also named {name}"
             ));
         }
-        if !Supported::announced(process).covers(self.numbers.used()) {
+        if !Supported::announced(process).covers(self.identity.used()) {
             return Err(format!(
                 "{peer} runs an older program that cannot read this cluster's log: upgrade it first"
             ));

@@ -51,7 +51,7 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     let data_dir = data_dir.canonicalize().map_err(|error| during("read", data_dir, error))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let _lock = ReadOnlyDisk::hold(&data_dir)?;
-    let Some(node) = looked_at(&data_dir)? else {
+    let Some(node) = owner_node(&data_dir)? else {
         return Err(ForceNewClusterError::Nothing { dir: data_dir }.into());
     };
     let [member] = config.nodes.as_slice() else { return Err(wrong_nodes(config, node)) };
@@ -60,9 +60,10 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     }
     let in_place = member.data_dir.canonicalize().is_ok_and(|dir| dir == data_dir);
     let new = new_cluster(config, member);
-    let looking: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let fill =
-        |into: &Path| Ok(force_new_cluster((&looking, &data_dir), (&disk, into), new, S::default)?);
+    let read_only: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+    let fill = |into: &Path| {
+        Ok(force_new_cluster((&read_only, &data_dir), (&disk, into), new, S::default)?)
+    };
     let (state, backup) = if in_place {
         place::replace(&data_dir, fill)?
     } else {
@@ -83,7 +84,7 @@ fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
 }
 
 /// Returns the node that owns this data directory.
-fn looked_at(dir: &Path) -> Result<Option<u64>, RecoveryError> {
+fn owner_node(dir: &Path) -> Result<Option<u64>, RecoveryError> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let mut found = inspect(&disk, dir).map_err(ForceNewClusterError::from)?;
     if !found.problems.is_empty() {

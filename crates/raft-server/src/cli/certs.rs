@@ -13,7 +13,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig, TlsFiles, TlsMode};
 use raft_core::NodeId;
 
 use super::{Failure, emit};
-use crate::security::certificates::{Change, Done, Wanted, issue};
+use crate::security::certificates::{CertificatePlan, Change, IssueReport, issue};
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -97,7 +97,7 @@ impl Certs {
         for id in self.node {
             nodes.entry(NodeId(id)).or_default();
         }
-        let wanted = Wanted {
+        let wanted = CertificatePlan {
             dir,
             cluster,
             nodes: nodes.into_iter().collect(),
@@ -110,19 +110,19 @@ impl Certs {
         };
         let done = issue(&wanted, change)
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
-        let mut told = told(&wanted, &done, change);
-        told.push_str(&left_out(&done));
+        let mut text = describe(&wanted, &done, change);
+        text.push_str(&left_out(&done));
         if config.tls == TlsMode::Unset {
-            told.push_str(&switch_on(&config)?);
+            text.push_str(&switch_on(&config)?);
         }
         let rules = &config.access;
         let is_unlisted =
             |client: &&String| rules.as_ref().is_some_and(|it| !it.contains_key(*client));
         for client in wanted.clients.iter().filter(is_unlisted) {
-            writeln!(told, "{client} has no rights yet: add it to `access` in the cluster file.")
+            writeln!(text, "{client} has no rights yet: add it to `access` in the cluster file.")
                 .expect("a string takes every text");
         }
-        emit(&told)?;
+        emit(&text)?;
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -141,7 +141,7 @@ fn hosts(node: &NodeConfig) -> BTreeSet<String> {
 }
 
 /// Describes what was done, and what the operator must do with the files.
-fn told(wanted: &Wanted, done: &Done, change: Change) -> String {
+fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> String {
     let mut out = String::new();
     let mut line = |text: String| writeln!(out, "{text}").expect("a string takes every text");
     let dir = wanted.dir.display();
@@ -180,7 +180,7 @@ fn told(wanted: &Wanted, done: &Done, change: Change) -> String {
 }
 
 /// Names the files that the command does not renew.
-fn left_out(done: &Done) -> String {
+fn left_out(done: &IssueReport) -> String {
     let nodes = done.unlisted.iter().map(|id| {
         format!(
             "{id}.crt is not renewed, because {id} is not in the cluster file. If it is a member, add \

@@ -62,7 +62,7 @@ impl Inspect {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
         let services = Services::of::<S>();
-        let report = look::<S>(&self.data_dir)
+        let report = examine::<S>(&self.data_dir)
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
         if holds_nothing(&report.inspection) {
             let dir = self.data_dir.display();
@@ -84,7 +84,7 @@ impl Inspect {
     }
 }
 
-fn look<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
+fn examine<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let mut looks = 0;
     loop {

@@ -138,7 +138,7 @@ fn measure(dir: &Path, size: u64, count: u64, stop: &Stop) -> Result<ProbeReport
 impl ProbeReport {
     /// The shortest possible time of one write by one client: a round trip to the leader, a round
     /// trip to a follower, and a sync.
-    fn floor(&self) -> Duration {
+    fn fence(&self) -> Duration {
         let (_, sync) = self.syncs.first().expect("one writer was measured");
         let trip = self.between(Placement::Anywhere).expect("that asks for no processor");
         2 * trip.p50 + sync.p50
@@ -172,9 +172,9 @@ impl ProbeReport {
             let none = || ["-"; 4].map(str::to_owned);
             lines.push(line(&name, &figures.as_ref().map_or_else(none, columns)));
         }
-        let floor = self.floor().as_micros();
+        let fence = self.fence().as_micros();
         let means = "two round trips between processes, and one sync";
-        lines.push(format!("floor of one write by one client: {floor} us ({means}, p50)\n"));
+        lines.push(format!("floor of one write by one client: {fence} us ({means}, p50)\n"));
         lines.concat()
     }
 
@@ -197,7 +197,7 @@ impl ProbeReport {
                 "one_processor": between(Placement::Together),
                 "two_processors": between(Placement::Apart),
             },
-            "floor_us": micros(self.floor()),
+            "floor_us": micros(self.fence()),
         })
     }
 }

@@ -64,17 +64,17 @@ impl Recover {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let config = super::load_config(self.config.as_deref())?;
         if !self.accept_data_loss {
-            say(&outlook(&self.data_dir)?);
+            print(&preview(&self.data_dir)?);
             return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
         }
         let recovered = recover::<S>(&self.data_dir, &config)?;
-        say(&told(&recovered, &config));
+        print(&describe(&recovered, &config));
         Ok(ExitCode::SUCCESS)
     }
 }
 
 /// Describes which data the new cluster would contain, and which data may be lost.
-fn outlook(data_dir: &Path) -> Result<String, Failure> {
+fn preview(data_dir: &Path) -> Result<String, Failure> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let found: Inspection = inspect(&disk, data_dir)
         .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
@@ -117,7 +117,7 @@ fn outlook(data_dir: &Path) -> Result<String, Failure> {
 }
 
 /// Describes the new cluster and the next steps.
-fn told(recovered: &Recovered, config: &ClusterSpec) -> String {
+fn describe(recovered: &Recovered, config: &ClusterSpec) -> String {
     let Recovered { state, data_dir, backup } = recovered;
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
@@ -167,6 +167,6 @@ pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
 }
 
 /// Prints a text. An error is ignored: without stdout there is no place to report it.
-pub(super) fn say(text: &str) {
+pub(super) fn print(text: &str) {
     drop(io::stdout().write_all(text.as_bytes()));
 }

@@ -43,7 +43,7 @@ impl Replay {
             let Some(read) = piece.get(..len).filter(|read| !read.is_empty()) else {
                 break player.finish();
             };
-            if let Err(error) = player.feed(read, &mut |moment| trace.see(&moment)) {
+            if let Err(error) = player.feed(read, &mut |moment| trace.on_moment(&moment)) {
                 break Err(error);
             }
         };
@@ -52,18 +52,18 @@ impl Replay {
             Ok(summary) => {
                 super::written(trace.written)?;
                 let mut out = io::stdout();
-                super::written(tell(&mut out, &summary).and_then(|()| out.flush()))?;
+                super::written(print_summary(&mut out, &summary).and_then(|()| out.flush()))?;
                 Ok(ExitCode::SUCCESS)
             }
             Err(error) => {
-                tell_error(&self.file, &error);
+                print_error(&self.file, &error);
                 Ok(ExitCode::FAILURE)
             }
         }
     }
 }
 
-fn tell(out: &mut impl Write, summary: &Summary) -> io::Result<()> {
+fn print_summary(out: &mut impl Write, summary: &Summary) -> io::Result<()> {
     let Summary { steps, turns, ended, torn_bytes, version, node } = summary;
     writeln!(out, "{steps} steps and {turns} turns replayed: state and effects are identical")?;
     if *ended {
@@ -81,15 +81,15 @@ fn tell(out: &mut impl Write, summary: &Summary) -> io::Result<()> {
     writeln!(out, "{}", outline(node))
 }
 
-fn tell_error(file: &Path, error: &ReplayError) {
-    super::say("error", format_args!("{}: {error}", file.display()));
+fn print_error(file: &Path, error: &ReplayError) {
+    super::report("error", format_args!("{}: {error}", file.display()));
     let hint = if let ReplayError::Different { .. } = error {
         "the recording was changed, or another version of the program wrote it, or the result of the program \
          does not depend on its inputs alone"
     } else {
         "use an unchanged file that `raft-server --record` has written"
     };
-    super::say("hint", hint);
+    super::report("hint", hint);
 }
 
 /// Prints the steps of a replay.
@@ -111,9 +111,9 @@ impl Trace {
 
     /// Prints a moment of the recording. A step could panic, so the trace writes all buffered text
     /// before each step.
-    fn see(&mut self, moment: &Moment<'_>) {
+    fn on_moment(&mut self, moment: &Moment<'_>) {
         let Some(out) = &mut self.out else { return };
-        self.written = print(out, (&mut self.outline, &mut self.start), moment);
+        self.written = print(out, &mut self.outline, &mut self.start, moment);
         if self.written.is_err() {
             self.out = None;
         }
@@ -128,7 +128,8 @@ impl Trace {
 
 fn print(
     out: &mut impl Write,
-    (known, start): (&mut String, &mut Instant),
+    known: &mut String,
+    start: &mut Instant,
     moment: &Moment<'_>,
 ) -> io::Result<()> {
     match moment {

@@ -8,7 +8,7 @@ use raft_core::NodeId;
 use raft_replica::StateMachine;
 
 use super::Failure;
-use super::recover::{new_cluster_id, next_steps, say};
+use super::recover::{new_cluster_id, next_steps, print};
 use crate::admin::recover::{RestoreError, Restored, restore};
 
 const AFTER_HELP: &str = "\
@@ -56,13 +56,13 @@ impl Restore {
     pub(super) fn run<S: StateMachine>(self) -> Result<ExitCode, Failure> {
         let config = super::load_config(self.config.as_deref())?;
         let restored = restore::<S>(&self.file, NodeId(self.id), &config)?;
-        say(&told(&restored, &config));
+        print(&describe(&restored, &config));
         Ok(ExitCode::SUCCESS)
     }
 }
 
 /// Describes the new cluster and the next steps.
-fn told(restored: &Restored, config: &ClusterSpec) -> String {
+fn describe(restored: &Restored, config: &ClusterSpec) -> String {
     let Restored { state, data_dir } = restored;
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\

@@ -11,7 +11,7 @@ use crate::identity::{LEVEL_MAX, used};
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
         if self.stopping.is_some_and(|stopping| stopping.hands_over.is_none()) {
-            return request.reply_channel.tell(Err(Rejection::Stopping));
+            return request.reply_channel.send_reply(Err(Rejection::Stopping));
         }
         if self.must_delay(&request) {
             return self.delayed.push(self.clock.now(), request);
@@ -24,13 +24,13 @@ impl<S: StateMachine> Driver<S> {
         if request.reply_channel.is_gone() {
             return; // The client has disconnected, and the request had no effect.
         }
-        if !self.knows_whom_to_ask() {
+        if !self.can_route_requests() {
             if request.operation.needs_leader() {
                 return self.requests.park(self.clock.now(), request);
             }
             if self.has_no_state() {
                 // Another node may have the state, so the client must not wait here.
-                return request.reply_channel.tell(Err(Rejection::NoState));
+                return request.reply_channel.send_reply(Err(Rejection::NoState));
             }
         }
         self.submit(request);
@@ -54,7 +54,7 @@ impl<S: StateMachine> Driver<S> {
     /// submits all of them, and refers the clients to the new leader. Returns whether there were
     /// any.
     pub(super) fn submit_delayed(&mut self) -> bool {
-        self.delayed.look(self.clock.now(), &self.outlets.budget);
+        self.delayed.begin_turn(self.clock.now(), &self.outputs.budget);
         let mut any = false;
         while let Some(request) = if self.is_leader() {
             self.delayed.take(self.requests.large_bytes())
@@ -80,7 +80,9 @@ impl<S: StateMachine> Driver<S> {
         if matches!(request.operation, Operation::Upgrade)
             && let Some(why) = self.obstacle_to_upgrade()
         {
-            return request.reply_channel.tell(Err(Rejection::Replica(Refused::Invalid(why))));
+            return request
+                .reply_channel
+                .send_reply(Err(Rejection::Replica(Refused::Invalid(why))));
         }
         if matches!(request.operation, Operation::Propose(..)) {
             let bytes = request.operation.bytes();
@@ -109,12 +111,12 @@ impl<S: StateMachine> Driver<S> {
     /// Returns why this leader must not raise the level of the formats yet. A follower does not
     /// check this, and refers the client to the leader.
     fn obstacle_to_upgrade(&self) -> Option<String> {
-        let (node, wanted) = (self.replica.node(), self.outlets.identity.supported());
+        let (node, wanted) = (self.replica.node(), self.outputs.identity.supported());
         if node.leader() != Some(self.me) || used(&self.replica).covers(wanted) {
             return None;
         }
         let others = node.membership().members().into_iter().filter(|&id| id != self.me);
-        self.outlets.identity.obstacle(wanted, others)
+        self.outputs.identity.obstacle(wanted, others)
     }
 
     /// Submits the requests that waited for a leader. Returns whether there were any.
@@ -138,12 +140,12 @@ impl<S: StateMachine> Driver<S> {
     /// Refuses all requests that the replica has not received. They had no effect.
     pub(super) fn stop_waiting(&mut self) {
         while let Some(request) = self.delayed.take_any() {
-            request.reply_channel.tell(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(Rejection::Stopping));
         }
         self.requests.stop_parked();
     }
 
-    pub(super) fn clients_may(&self) -> bool {
+    pub(super) fn accepts_requests(&self) -> bool {
         self.watchdog.backlog() < BACKLOG_MAX
     }
 }

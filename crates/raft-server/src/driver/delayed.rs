@@ -79,7 +79,7 @@ pub(super) fn large_bytes(operation: &Operation) -> usize {
 
 impl DelayedWrites {
     /// Begins a turn. Learns the time, and how much the log may grow now.
-    pub(super) fn look(&mut self, now: Instant, budget: &MemoryBudget) {
+    pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget) {
         (self.now, self.in_turn) = (now, 0);
         self.room = [budget.room(true), budget.room(false)];
     }
@@ -144,7 +144,7 @@ impl DelayedWrites {
                 self.take_large()
             };
             if let Some(request) = request {
-                request.reply_channel.tell(Err(Rejection::Replica(Refused::Overloaded)));
+                request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
             }
         }
     }
@@ -255,7 +255,7 @@ mod tests {
         }
         let mut turns = Vec::new();
         while !writes.is_empty() {
-            writes.look(Instant(0), &budget);
+            writes.begin_turn(Instant(0), &budget);
             let sizes = std::iter::from_fn(|| {
                 let bytes = writes.take(0)?.operation.bytes();
                 writes.note_appended(bytes, 0);

@@ -47,7 +47,7 @@ pub(super) struct Reporter {
     /// election several times a second.
     campaigns: LogThrottle<(Term, &'static str)>,
     /// The commands with which this node can become a member again if its data directory is lost.
-    way_back: String,
+    rejoin_commands: String,
 }
 
 impl Counters {
@@ -59,7 +59,7 @@ impl Counters {
 }
 
 impl Reporter {
-    pub(super) fn new(me: NodeId, counters: Arc<Counters>, way_back: String) -> Self {
+    pub(super) fn new(me: NodeId, counters: Arc<Counters>, rejoin_commands: String) -> Self {
         Self {
             me,
             complained: BTreeSet::new(),
@@ -70,7 +70,7 @@ impl Reporter {
             replaced: BTreeSet::new(),
             is_waiting_logged: false,
             campaigns: LogThrottle::default(),
-            way_back,
+            rejoin_commands,
         }
     }
 
@@ -188,7 +188,7 @@ impl Reporter {
             Event::MembershipChanged { membership } => {
                 tracing::info!(%node, members = %membership, "membership changed");
             }
-            Event::Dropped { from, reason } => self.on_dropped((from, view.term), reason),
+            Event::Dropped { from, reason } => self.on_dropped(from, view.term, reason),
             Event::Stranger { by, known } => self.on_stranger(by, known),
             Event::SnapshotStarted { .. } | Event::SnapshotInstalled { .. } => {
                 self.on_snapshot(&event);
@@ -218,7 +218,7 @@ impl Reporter {
         }
     }
 
-    fn on_dropped(&mut self, (from, term): (NodeId, Term), reason: DropReason) {
+    fn on_dropped(&mut self, from: NodeId, term: Term, reason: DropReason) {
         let node = self.me;
         self.counters.messages_dropped.fetch_add(1, Ordering::Relaxed);
         if reason == DropReason::WrongIncarnation && self.replaced.insert(from) {
@@ -237,7 +237,7 @@ impl Reporter {
                  or a new one, or the end of its log was damaged. The node ignores this leader and does not \
                  count for majorities. Stop it, and restore its last data directory. If that is lost, add the \
                  node again as a new member: {}",
-                self.way_back
+                self.rejoin_commands
             );
         } else if let DropReason::OtherDisk { of } = reason
             && self.disputed != Some((from, term))
@@ -262,7 +262,7 @@ impl Reporter {
                 "a peer knows another data directory of this node (incarnation {known}), and ignores this one, \
                  because it may lack votes and log entries. Restore the old directory. If it is lost, add the \
                  node again as a new member: {}",
-                self.way_back
+                self.rejoin_commands
             );
         }
     }

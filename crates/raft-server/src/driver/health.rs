@@ -5,17 +5,17 @@ use raft_replica::{Reachability, StateMachine, Status};
 use tokio::sync::oneshot;
 
 use super::Driver;
-use super::requests::tell;
+use super::requests::send_reply;
 use crate::handle::NodeView;
 use crate::transport::PeerLink;
 
 /// A request to the driver for the state of the node.
-pub(crate) type Checkup = oneshot::Sender<Vitals>;
+pub(crate) type HealthQuery = oneshot::Sender<NodeHealth>;
 
 /// The state of the node, as reported by the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a reason not to be ready")]
-pub(crate) struct Vitals {
+pub(crate) struct NodeHealth {
     /// Whether the node is stopping.
     pub(crate) stopping: bool,
     /// Whether the node belongs to the cluster.
@@ -36,7 +36,7 @@ pub(crate) struct Vitals {
 
 /// The information from leaders about the end of the log.
 #[derive(Debug, Default)]
-pub(super) struct Hearsay {
+pub(super) struct LeaderCommit {
     /// The highest index that a leader has reported as committed. This node may not have the entry
     /// yet.
     committed: Index,
@@ -51,8 +51,8 @@ pub(super) struct Hearsay {
 /// has begun to send them.
 const HEARTBEATS_MIN: u32 = 4;
 
-impl Hearsay {
-    pub(super) fn hear(&mut self, message: &Message) {
+impl LeaderCommit {
+    pub(super) fn on_message(&mut self, message: &Message) {
         match &message.body {
             Body::Append(append) => self.committed = self.committed.max(append.commit),
             Body::SnapshotChunk(chunk) => {
@@ -87,30 +87,30 @@ impl Hearsay {
 }
 
 impl<S: StateMachine> Driver<S> {
-    pub(super) fn on_checkup(&self, checkup: Checkup) {
+    pub(super) fn on_health_query(&self, query: HealthQuery) {
         let status = self.replica.status(self.clock.now());
         let leads = status.leader == Some(self.me);
         let hears_node =
-            |leader| self.outlets.peers.reachability(leader) == Reachability::Connected;
-        let follows =
-            self.hearsay.heartbeats >= HEARTBEATS_MIN && status.leader.is_some_and(hears_node);
+            |leader| self.outputs.peers.reachability(leader) == Reachability::Connected;
+        let follows = self.leader_commit.heartbeats >= HEARTBEATS_MIN
+            && status.leader.is_some_and(hears_node);
         let NodeView { is_member, has_lost_data, .. } = self.view;
-        let vitals = Vitals {
+        let health = NodeHealth {
             stopping: self.stopping.is_some(),
             is_member,
-            is_ignored: has_lost_data || (is_member && self.hearsay.is_ignored()),
+            is_ignored: has_lost_data || (is_member && self.leader_commit.is_ignored()),
             has_leader: leads || follows,
             // Every leader appends an entry, so an empty state is never up to date.
             committed: status
                 .commit
-                .max(self.hearsay.committed)
+                .max(self.leader_commit.committed)
                 .max(Index(status.leader.is_some().into())),
             requests_waiting: self.requests.len()
                 + self.delayed.len()
                 + self.inbox.ends.requests.len(),
-            links: self.outlets.peers.links(),
+            links: self.outputs.peers.links(),
             status,
         };
-        tell(checkup, vitals);
+        send_reply(query, health);
     }
 }

@@ -56,7 +56,7 @@ impl HeldAppends {
 impl<S: StateMachine> Driver<S> {
     /// Learns how much the appends of the next turn may enlarge the replica.
     pub(super) fn look_for_room(&mut self) {
-        self.held_appends.room = self.outlets.budget.room(true);
+        self.held_appends.room = self.outputs.budget.room(true);
     }
 
     /// Passes an append with entries to the replica, or lets it wait.
@@ -64,7 +64,7 @@ impl<S: StateMachine> Driver<S> {
         if self.held_appends.is_empty() && self.held_appends.room != 0 {
             self.receive_entries(now, message);
         } else {
-            self.held_appends.push(message, self.outlets.budget.for_buffers());
+            self.held_appends.push(message, self.outputs.budget.for_buffers());
         }
     }
 

@@ -99,18 +99,18 @@ impl Requests {
                 if let Some(since) = open.since {
                     stages.commit.record_between(since, took.0);
                 }
-                return open.reply_channel.tell_applied(Ok(outcome), open.since.map(|_| took.1));
+                return open.reply_channel.send_applied(Ok(outcome), open.since.map(|_| took.1));
             }
             outcome @ (Outcome::Read { .. } | Outcome::Done) => Ok(outcome),
         };
-        open.reply_channel.tell(ended);
+        open.reply_channel.send_reply(ended);
     }
 
     /// Lets a request wait for a leader, or refuses it if too many requests wait.
     pub(super) fn park(&mut self, now: Instant, request: ClientRequest) {
         let bytes = request.operation.bytes();
         if self.parked.len() >= PARKED_MAX || self.parked_bytes + bytes > PARKED_BYTES_MAX {
-            request.reply_channel.tell(Err(Rejection::Replica(Refused::Overloaded)));
+            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
             return;
         }
         self.parked_bytes += bytes;
@@ -134,7 +134,7 @@ impl Requests {
         while self.parked.front().is_some_and(|parked| parked.until <= now) {
             if let Some(request) = self.unpark() {
                 let refused = Refused::NotLeader { leader: None };
-                request.reply_channel.tell(Err(Rejection::Replica(refused)));
+                request.reply_channel.send_reply(Err(Rejection::Replica(refused)));
             }
         }
     }
@@ -157,7 +157,7 @@ impl Requests {
     /// Refuses all parked requests. They had no effect.
     pub(super) fn stop_parked(&mut self) {
         while let Some(request) = self.unpark() {
-            request.reply_channel.tell(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(Rejection::Stopping));
         }
     }
 
@@ -167,13 +167,13 @@ impl Requests {
         self.large_bytes = 0;
         for OpenRequest { reply_channel, cut_short, .. } in mem::take(&mut self.open).into_values()
         {
-            reply_channel.tell(Err(cut_short));
+            reply_channel.send_reply(Err(cut_short));
         }
     }
 }
 
 /// Sends an answer. An error is ignored, because it means that the receiver no longer waits.
-pub(super) fn tell<T>(answer: oneshot::Sender<T>, value: T) {
+pub(super) fn send_reply<T>(answer: oneshot::Sender<T>, value: T) {
     drop(answer.send(value));
 }
 

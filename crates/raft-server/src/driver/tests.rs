@@ -43,15 +43,15 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
     let replica = opened.unwrap().replica;
     let stages = Arc::new(WriteLatency::default());
     let (_, ends) =
-        Handle::new(NodeView::of(replica.node()), (1 << 20, usize::MAX), Arc::clone(&stages));
-    let ((_, peers), (_, completions), (_, gone), (_, checkups)) =
+        Handle::new(NodeView::of(replica.node()), 1 << 20, usize::MAX, Arc::clone(&stages));
+    let ((_, peers), (_, completions), (_, gone), (_, health_queries)) =
         (mpsc::channel(1), mpsc::channel(1), mpsc::channel(1), mpsc::channel(1));
-    let outlets = Outlets {
+    let outputs = Outputs {
         peers: Peers::default(),
         jobs: Arc::new(Queue::new(1)),
         snapshots: Arc::new(Queue::new(1)),
         budget: Arc::new(MemoryBudget::new(u64::MAX, u64::MAX)),
-        address_books: Arc::new(SharedAddressBook::new(
+        address_book: Arc::new(SharedAddressBook::new(
             &config,
             &config.nodes[0],
             std::collections::BTreeMap::new(),
@@ -59,13 +59,14 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
         identity: Arc::new(ClusterIdentity::of_new_process()),
         stages,
     };
-    let stop = CancellationToken::new();
     Driver::new(
-        (replica, me),
-        Inbox { ends, peers, completions, gone, checkups },
-        outlets,
-        (clock, Arc::default(), String::new()),
-        (stop.clone(), stop),
+        replica,
+        Inbox { ends, peers, completions, gone, health_queries },
+        outputs,
+        clock,
+        Arc::default(),
+        String::new(),
+        CancellationToken::new(),
     )
 }
 
@@ -76,7 +77,7 @@ async fn a_driver_without_a_deadline_sleeps() {
     let learner = Membership { learners: [NodeId(1)].into(), ..Membership::of_voters([NodeId(2)]) };
     for (who, bootstrap) in [("newcomer", Membership::default()), ("learner", learner)] {
         let dir = tempfile::tempdir().unwrap();
-        let mut driver = pin!(lonely(dir.path(), bootstrap).run());
+        let mut driver = pin!(lonely(dir.path(), bootstrap).run(CancellationToken::new()));
         let mut wakes = 0;
         let counted = poll_fn(|context| {
             wakes += 1;
@@ -102,7 +103,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     let dir = tempfile::tempdir().unwrap();
     let mut driver = lonely(dir.path(), Membership::default());
     driver.view.leader = Some(driver.me);
-    let budget = Arc::clone(&driver.outlets.budget);
+    let budget = Arc::clone(&driver.outputs.budget);
     let write = |key: &'static [u8]| {
         let command = Bytes::from_static(key);
         Operation::Propose(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)

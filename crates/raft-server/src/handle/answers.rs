@@ -21,9 +21,9 @@ const KINDS: [(OperationKind, &str); 3] = [
 const ENDS: [&str; 4] = ["done", "refused", "overloaded", "unknown"];
 
 impl AnswerCounters {
-    /// Counts an answer. `declined` is the reason why the request was not served.
-    pub(crate) fn count(&self, kind: OperationKind, declined: Option<&Rejection>) {
-        let end = match declined {
+    /// Counts an answer. `rejection` is the reason why the request was not served.
+    pub(crate) fn count(&self, kind: OperationKind, rejection: Option<&Rejection>) {
+        let end = match rejection {
             None => 0,
             Some(Rejection::Replica(Refused::Overloaded)) => 2,
             Some(Rejection::Replica(Refused::OutcomeUnknown)) => 3,

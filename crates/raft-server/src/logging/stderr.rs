@@ -15,7 +15,7 @@ use raft_console::queued_writer::QueuedWriter;
 const LAST_LINES_MAX: Duration = Duration::from_secs(1);
 
 /// The outlet of this process. It is set once the outlet's thread runs.
-static OUTLET: OnceLock<QueuedWriter> = OnceLock::new();
+static WRITER: OnceLock<QueuedWriter> = OnceLock::new();
 
 thread_local! {
     /// Whether this is the thread of the outlet. It writes its own lines directly.
@@ -44,7 +44,7 @@ pub(super) fn start() {
         );
     });
     if let Ok(outlet) = outlet {
-        drop(OUTLET.set(outlet));
+        drop(WRITER.set(outlet));
         LAST_LINES.with(|_| ());
     }
 }
@@ -52,7 +52,7 @@ pub(super) fn start() {
 /// Waits until all lines so far are written, but not longer than [`LAST_LINES_MAX`], because stderr
 /// may have no active reader.
 pub(crate) fn flush() {
-    if let Some(outlet) = OUTLET.get() {
+    if let Some(outlet) = WRITER.get() {
         outlet.flush(LAST_LINES_MAX);
     }
 }
@@ -63,7 +63,7 @@ pub(crate) struct Lines;
 
 impl Write for Lines {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        match OUTLET.get().filter(|_| !WRITES.get()) {
+        match WRITER.get().filter(|_| !WRITES.get()) {
             Some(outlet) => outlet.push(line),
             None => stderr().write_all(line)?,
         }

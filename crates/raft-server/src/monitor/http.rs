@@ -27,10 +27,10 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
-use super::metrics::{Instruments, Surroundings};
-use crate::driver::{Checkup, Vitals};
-use crate::transport::connection_limit::{Place, Places};
-use crate::transport::ports::Listeners;
+use super::metrics::{HostStats, Instruments};
+use crate::driver::{HealthQuery, NodeHealth};
+use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
+use crate::transport::ports::OpenPort;
 
 /// The maximum number of open connections. Further connections wait for a place.
 const CONNECTIONS_MAX: usize = 32;
@@ -65,18 +65,18 @@ const ASK_AGAIN: Duration = Duration::from_millis(50);
 /// The pause after a failed attempt to listen, and the time after which the failure is logged. The
 /// previous process may still be exiting.
 const LISTEN_AGAIN: Duration = Duration::from_millis(500);
-const SAY_AFTER: Duration = Duration::from_secs(2);
+const WARN_AFTER: Duration = Duration::from_secs(2);
 
 /// The connection to the driver, and information about the driver.
-struct Patient {
-    driver: mpsc::Sender<Checkup>,
+struct HealthService {
+    driver: mpsc::Sender<HealthQuery>,
     /// Whether the driver has ever answered. Before that, the node is starting.
     started: Cell<bool>,
     /// The number of consecutive questions that the driver has not answered in time.
     missed: Cell<u32>,
     /// The parts of the node that monitoring reads. Set when the node has started.
     instruments: Arc<OnceLock<Instruments>>,
-    surroundings: Surroundings,
+    host: HostStats,
 }
 
 const STARTING: &str = "the node is starting";
@@ -96,43 +96,43 @@ pub(crate) fn start(
     node: NodeId,
     address: String,
     instruments: Arc<OnceLock<Instruments>>,
-) -> io::Result<(DropGuard, mpsc::Receiver<Checkup>)> {
-    let (driver, checkups) = mpsc::channel(CONNECTIONS_MAX + 1);
+) -> io::Result<(DropGuard, mpsc::Receiver<HealthQuery>)> {
+    let (driver, health_queries) = mpsc::channel(CONNECTIONS_MAX + 1);
     let stop = CancellationToken::new();
     let guard = stop.clone().drop_guard();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     thread::Builder::new().name("http".to_owned()).spawn(move || {
-        let patient = Patient {
+        let service = HealthService {
             driver,
             started: Cell::new(false),
             missed: Cell::new(0),
             instruments,
-            surroundings: Surroundings::of_this_process(),
+            host: HostStats::of_this_process(),
         };
         runtime.block_on(stop.run_until_cancelled(async {
-            tokio::join!(serve(node, &address, &patient), patient.watch());
+            tokio::join!(serve(node, &address, &service), service.watch());
         }));
     })?;
-    Ok((guard, checkups))
+    Ok((guard, health_queries))
 }
 
-async fn serve(node: NodeId, address: &str, patient: &Patient) {
+async fn serve(node: NodeId, address: &str, service: &HealthService) {
     let listener = listen(node, address).await;
-    let places = Places::with_grace(CONNECTIONS_MAX, REQUEST_GRACE);
-    let accepted = stream::repeat(()).then(|()| accept(&listener, &places));
-    let conversations = accepted.for_each_concurrent(None, async |(stream, place)| {
+    let limit = ConnectionLimit::with_grace(CONNECTIONS_MAX, REQUEST_GRACE);
+    let accepted = stream::repeat(()).then(|()| accept(&listener, &limit));
+    let connections = accepted.for_each_concurrent(None, async |(stream, slot)| {
         tokio::select! {
             biased;
-            () = converse(stream, &place, patient) => (),
-            () = place.needed() => (),
+            () = serve_connection_once(stream, &slot, service) => (),
+            () = slot.needed() => (),
             () = sleep(CONNECTION_MAX) => (),
         }
     });
-    conversations.await;
+    connections.await;
 }
 
 /// Returns the next connection as soon as it has a place.
-async fn accept(listener: &Listeners, places: &Arc<Places>) -> (TcpStream, Place) {
+async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream, ConnectionSlot) {
     let stream = loop {
         match listener.accept().await {
             Ok((stream, _)) => break stream,
@@ -141,26 +141,26 @@ async fn accept(listener: &Listeners, places: &Arc<Places>) -> (TcpStream, Place
         }
     };
     loop {
-        match places.take().await {
-            Some(place) => return (stream, place),
+        match limit.take().await {
+            Some(slot) => return (stream, slot),
             None => sleep(REQUEST_GRACE).await,
         }
     }
 }
 
 /// Opens the port, and tries again until it succeeds.
-async fn listen(node: NodeId, address: &str) -> Listeners {
-    let (began, mut said) = (Instant::now(), false);
+async fn listen(node: NodeId, address: &str) -> OpenPort {
+    let (began, mut has_warned) = (Instant::now(), false);
     loop {
-        match Listeners::bind(address).await {
+        match OpenPort::bind(address).await {
             Ok(listener) => {
-                if said {
+                if has_warned {
                     tracing::info!(%node, address, "serving health checks and metrics");
                 }
                 return listener;
             }
-            Err(error) if !said && began.elapsed() >= SAY_AFTER => {
-                said = true;
+            Err(error) if !has_warned && began.elapsed() >= WARN_AFTER => {
+                has_warned = true;
                 tracing::warn!(
                     %node, address, %error,
                     "could not open the port for HTTP: continuing without health checks and metrics"
@@ -173,10 +173,10 @@ async fn listen(node: NodeId, address: &str) -> Listeners {
 }
 
 /// Serves a connection with a single request.
-async fn converse(stream: TcpStream, place: &Place, patient: &Patient) {
+async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service: &HealthService) {
     let service = service_fn(async |request: hyper::Request<hyper::body::Incoming>| {
-        place.keep();
-        Ok::<_, Infallible>(patient.respond(request.method(), request.uri().path()).await)
+        slot.keep();
+        Ok::<_, Infallible>(service.respond(request.method(), request.uri().path()).await)
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(CONNECTION_MAX);
@@ -185,7 +185,7 @@ async fn converse(stream: TcpStream, place: &Place, patient: &Patient) {
     drop(server.serve_connection(TokioIo::new(stream), service).await);
 }
 
-impl Patient {
+impl HealthService {
     async fn respond(&self, method: &Method, path: &str) -> Response<String> {
         let (status, kind, text) = match path {
             // Some load balancers and monitors use HEAD.
@@ -227,34 +227,34 @@ impl Patient {
 
     /// Checks that the node can serve clients as well as the other nodes can.
     async fn check_ready(&self) -> Result<(), String> {
-        if let Some(tls) = self.instruments.get().and_then(|it| it.front.node.security.tls()) {
+        if let Some(tls) = self.instruments.get().and_then(|it| it.context.node.security.tls()) {
             tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
         }
         let until = Instant::now() + ANSWER_MAX;
         let mut goal = None;
         loop {
-            let vitals = self.examine(until).await?;
-            if vitals.stopping {
+            let health = self.query_until(until).await?;
+            if health.stopping {
                 return Err(STOPPING.to_owned());
             }
-            if !vitals.is_member {
+            if !health.is_member {
                 return Err("the node is not a member of the cluster".to_owned());
             }
-            if vitals.is_ignored {
+            if health.is_ignored {
                 return Err("the node has lost data, and counts for no majority".to_owned());
             }
-            if !vitals.has_leader {
+            if !health.has_leader {
                 return Err("the node knows no leader".to_owned());
             }
             // The goal stays the same during the loop, because under load there are always newly
             // committed entries.
-            let goal = *goal.get_or_insert(vitals.committed);
-            let applied = vitals.status.applied;
+            let goal = *goal.get_or_insert(health.committed);
+            let applied = health.status.applied;
             if goal <= applied {
                 return Ok(());
             }
             if until <= Instant::now() + ASK_AGAIN {
-                let behind = vitals.committed.0.saturating_sub(applied.0);
+                let behind = health.committed.0.saturating_sub(applied.0);
                 return Err(format!("the node is {behind} entries behind"));
             }
             sleep(ASK_AGAIN).await;
@@ -263,43 +263,43 @@ impl Patient {
 
     async fn metrics(&self) -> Result<HttpAnswer, String> {
         let until = Instant::now() + REPORT_MAX;
-        let (instruments, vitals) = self.report(until).await?;
-        let disk = &self.surroundings.disk;
-        let disk = disk.size(&instruments.front.node.data_dir, until).await;
-        let text = instruments.metrics(&vitals, &self.surroundings, disk);
+        let (instruments, health) = self.report(until).await?;
+        let disk = &self.host.disk;
+        let disk = disk.size(&instruments.context.node.data_dir, until).await;
+        let text = instruments.metrics(&health, &self.host, disk);
         Ok((StatusCode::OK, METRICS, text))
     }
 
     async fn status(&self) -> Result<HttpAnswer, String> {
-        let (instruments, vitals) = self.report(Instant::now() + REPORT_MAX).await?;
-        let text = format!("{}\n", status_page(instruments, &vitals));
+        let (instruments, health) = self.report(Instant::now() + REPORT_MAX).await?;
+        let text = format!("{}\n", status_page(instruments, &health));
         Ok((StatusCode::OK, JSON, text))
     }
 
     /// Returns what monitoring reads, if the node has started.
-    async fn report(&self, until: Instant) -> Result<(&Instruments, Vitals), String> {
-        let vitals = self.examine(until).await?;
+    async fn report(&self, until: Instant) -> Result<(&Instruments, NodeHealth), String> {
+        let health = self.query_until(until).await?;
         let instruments = self.instruments.get().ok_or_else(|| STARTING.to_owned())?;
-        Ok((instruments, vitals))
+        Ok((instruments, health))
     }
 
     /// Asks the driver, and returns the reason if it does not answer before `until`.
-    async fn examine(&self, until: Instant) -> Result<Vitals, String> {
+    async fn query_until(&self, until: Instant) -> Result<NodeHealth, String> {
         if !self.started.get() {
             return Err(STARTING.to_owned());
         }
         let asked = tokio::time::timeout_at(until, self.ask()).await;
         match asked {
-            Ok(vitals) => vitals.ok_or_else(|| STOPPING.to_owned()),
+            Ok(health) => health.ok_or_else(|| STOPPING.to_owned()),
             Err(_) => Err("the node's main thread is busy".to_owned()),
         }
     }
 
     /// Asks the driver. Returns `None` if the driver has ended.
-    async fn ask(&self) -> Option<Vitals> {
-        let (answer, vitals) = oneshot::channel();
+    async fn ask(&self) -> Option<NodeHealth> {
+        let (answer, health) = oneshot::channel();
         self.driver.send(answer).await.ok()?;
-        vitals.await.ok()
+        health.await.ok()
     }
 
     /// Asks the driver at intervals whether it still works, until the driver ends.

@@ -2,7 +2,7 @@
 //!
 //! They come from counters that the node keeps anyway. Only the thread of [`super::http`] runs this
 //! code, and it takes no lock that a write could need. What only the driver knows arrives in
-//! [`Vitals`].
+//! [`NodeHealth`].
 //!
 //! Every metric exists from the start. No label contains an address, a key or the name of a client.
 
@@ -18,31 +18,31 @@ use raft_replica::PeerStatus;
 
 pub(crate) use self::file_system::{DiskSize, FileSystem};
 use self::text::{Labels, MetricsText};
-use crate::driver::Vitals;
+use crate::driver::NodeHealth;
 use crate::latency::{BucketCounts, LIMITS};
 use crate::security::access;
 use crate::service::ServiceContext;
 use crate::transport::PeerLink;
-use crate::transport::connection_limit::Places;
+use crate::transport::connection_limit::ConnectionLimit;
 use crate::transport::inbound::InboundCounters;
 
 /// The parts of a running node that monitoring reads.
 #[derive(Debug)]
 pub(crate) struct Instruments {
-    pub(crate) front: ServiceContext,
+    pub(crate) context: ServiceContext,
     pub(crate) inbound: Arc<InboundCounters>,
     /// The ports for gRPC and their names.
-    pub(crate) ports: [(&'static str, Arc<Places>); 2],
+    pub(crate) ports: [(&'static str, Arc<ConnectionLimit>); 2],
 }
 
 /// What the thread for HTTP finds out itself.
 #[derive(Debug)]
-pub(crate) struct Surroundings {
+pub(crate) struct HostStats {
     start_time: f64,
     pub(crate) disk: FileSystem,
 }
 
-impl Surroundings {
+impl HostStats {
     pub(crate) fn of_this_process() -> Self {
         Self { start_time: process::start_time(), disk: FileSystem::default() }
     }
@@ -50,43 +50,38 @@ impl Surroundings {
 
 impl Instruments {
     /// Returns all metrics as text.
-    pub(crate) fn metrics(
-        &self,
-        vitals: &Vitals,
-        surroundings: &Surroundings,
-        disk: DiskSize,
-    ) -> String {
+    pub(crate) fn metrics(&self, health: &NodeHealth, host: &HostStats, disk: DiskSize) -> String {
         let mut text = MetricsText::default();
         self.write_identity(&mut text);
-        self.write_consensus(&mut text, vitals);
-        self.write_requests(&mut text, vitals);
-        self.write_log(&mut text, vitals);
-        self.write_peers(&mut text, vitals);
-        self.write_state(&mut text, vitals);
+        self.write_consensus(&mut text, health);
+        self.write_requests(&mut text, health);
+        self.write_log(&mut text, health);
+        self.write_peers(&mut text, health);
+        self.write_state(&mut text, health);
         self.write_disk(&mut text, disk);
         self.write_connections(&mut text);
-        process::write(&mut text, surroundings.start_time);
+        process::write(&mut text, host.start_time);
         text.0
     }
 
     fn write_identity(&self, text: &mut MetricsText) {
-        let node = &self.front.node;
+        let node = &self.context.node;
         let build = Labels::new("version", env!("CARGO_PKG_VERSION"));
         let build = build.and("level", node.identity.used().level);
-        let what = ("raft_build_info", "The program's version and the cluster's level. Always 1.");
-        text.gauges(what, [(build, 1)]);
+        let help = "The program's version and the cluster's level. Always 1.";
+        text.gauges("raft_build_info", help, [(build, 1)]);
         let identity = Labels::new("cluster", &node.config.name).and("node", node.id.0);
-        let what = ("raft_node_info", "The cluster's name and the node's id. Always 1.");
-        text.gauges(what, [(identity, 1)]);
+        let help = "The cluster's name and the node's id. Always 1.";
+        text.gauges("raft_node_info", help, [(identity, 1)]);
     }
 
-    fn write_consensus(&self, text: &mut MetricsText, vitals: &Vitals) {
-        let (status, counters) = (&vitals.status, &self.front.node.counters);
-        let has_leader = u8::from(status.leader.is_some() && !vitals.is_ignored);
+    fn write_consensus(&self, text: &mut MetricsText, health: &NodeHealth) {
+        let (status, counters) = (&health.status, &self.context.node.counters);
+        let has_leader = u8::from(status.leader.is_some() && !health.is_ignored);
         text.gauge("raft_has_leader", "1 if the node knows a leader.", has_leader);
         let leads = status.leader == Some(status.id);
         text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(leads));
-        let votes = vitals.is_member && !vitals.is_ignored && !status.is_learner;
+        let votes = health.is_member && !health.is_ignored && !status.is_learner;
         text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(votes));
         text.gauge("raft_term", "The current term.", status.term.0);
         text.counter(
@@ -100,7 +95,8 @@ impl Instruments {
             ("transfer", &counters.campaigns_transfer),
         ];
         text.counters(
-            ("raft_campaigns_total", "The elections that the node has started, by their cause."),
+            "raft_campaigns_total",
+            "The elections that the node has started, by their cause.",
             causes.map(|(cause, count)| (Labels::new("cause", cause), read(count))),
         );
         for (name, help, index) in [
@@ -122,38 +118,39 @@ impl Instruments {
         }
     }
 
-    fn write_requests(&self, text: &mut MetricsText, vitals: &Vitals) {
+    fn write_requests(&self, text: &mut MetricsText, health: &NodeHealth) {
         let answers = self
-            .front
+            .context
             .handle
             .answers()
             .all()
             .map(|(kind, end, count)| (Labels::new("kind", kind).and("end", end), count));
         text.counters(
-            ("raft_requests_total", "The answered requests of clients, by their kind and end."),
+            "raft_requests_total",
+            "The answered requests of clients, by their kind and end.",
             answers,
         );
         text.gauge(
             "raft_requests_waiting",
             "The requests of clients that wait for their answer.",
-            vitals.requests_waiting,
+            health.requests_waiting,
         );
         let name = "raft_stage_seconds";
         text.begin(name, "histogram", "The time that each stage of a write takes.");
-        for (stage, times) in self.front.node.stages.buckets() {
+        for (stage, times) in self.context.node.stages.buckets() {
             write_histogram(text, name, &stage.replace(' ', "_"), &times);
         }
     }
 
-    fn write_log(&self, text: &mut MetricsText, vitals: &Vitals) {
-        let (stats, counters) = (&self.front.node.stats, &self.front.node.counters);
+    fn write_log(&self, text: &mut MetricsText, health: &NodeHealth) {
+        let (stats, counters) = (&self.context.node.stats, &self.context.node.counters);
         text.counter(
             "raft_wal_entries_total",
             "The entries that the node has written to its log.",
             stats.entries(),
         );
         text.counter("raft_wal_syncs_total", "The syncs of the log.", stats.syncs());
-        let slow = u8::from(vitals.status.disk_slow);
+        let slow = u8::from(health.status.disk_slow);
         let help =
             "1 if a write to the log takes longer than an election timeout, or did recently.";
         text.gauge("raft_disk_slow", help, slow);
@@ -163,60 +160,53 @@ impl Instruments {
             ("installed", &counters.snapshots_installed),
         ];
         text.counters(
-            (
-                "raft_snapshots_total",
-                "The snapshots that the node has built, begun to send, or installed.",
-            ),
+            "raft_snapshots_total",
+            "The snapshots that the node has built, begun to send, or installed.",
             snapshots.map(|(what, count)| (Labels::new("what", what), read(count))),
         );
     }
 
-    fn write_peers(&self, text: &mut MetricsText, vitals: &Vitals) {
-        let status = &vitals.status;
+    fn write_peers(&self, text: &mut MetricsText, health: &NodeHealth) {
+        let status = &health.status;
         let members = status.membership.members();
         let peers: Vec<ObservedPeer<'_>> = members
             .into_iter()
             .filter(|&id| id != status.id)
             .map(|id| ObservedPeer {
                 id,
-                link: vitals.links.iter().find(|link| link.peer == id),
+                link: health.links.iter().find(|link| link.peer == id),
                 progress: status.peers.iter().find(|peer| peer.id == id),
             })
             .collect();
         text.gauges(
-            ("raft_peer_connected", "1 if the node's connection to this peer works."),
+            "raft_peer_connected",
+            "1 if the node's connection to this peer works.",
             peers.iter().map(|peer| {
                 (peer.label(), u8::from(peer.link.is_some_and(|link| link.is_connected)))
             }),
         );
         text.gauges(
-            (
-                "raft_peer_heard_seconds",
-                "At the leader, the time since the last answer of this peer. Otherwise 0.",
-            ),
+            "raft_peer_heard_seconds",
+            "At the leader, the time since the last answer of this peer. Otherwise 0.",
             peers.iter().map(|peer| {
                 let millis = peer.progress.map_or(0, |peer| peer.heard_ms);
                 (peer.label(), std::time::Duration::from_millis(millis).as_secs_f64())
             }),
         );
         text.gauges(
-            (
-                "raft_peer_behind_entries",
-                "At the leader, the entries that this peer does not have on disk yet. Otherwise 0.",
-            ),
+            "raft_peer_behind_entries",
+            "At the leader, the entries that this peer does not have on disk yet. Otherwise 0.",
             peers.iter().map(|peer| {
                 let behind = |peer: &PeerStatus| status.last.0.saturating_sub(peer.matched.0);
                 (peer.label(), peer.progress.map_or(0, behind))
             }),
         );
         text.counters(
-            (
-                "raft_peer_messages_dropped_total",
-                "The messages to this peer that could not be sent.",
-            ),
+            "raft_peer_messages_dropped_total",
+            "The messages to this peer that could not be sent.",
             peers.iter().map(|peer| (peer.label(), peer.link.map_or(0, |link| link.dropped))),
         );
-        let refused = read(&self.front.node.counters.messages_dropped)
+        let refused = read(&self.context.node.counters.messages_dropped)
             + self.inbound.refused()
             + self.inbound.unreadable();
         text.counter(
@@ -226,9 +216,9 @@ impl Instruments {
         );
     }
 
-    fn write_state(&self, text: &mut MetricsText, vitals: &Vitals) {
-        let budget = &self.front.node.budget;
-        text.gauge("raft_keys", "The number of keys.", vitals.status.items);
+    fn write_state(&self, text: &mut MetricsText, health: &NodeHealth) {
+        let budget = &self.context.node.budget;
+        text.gauge("raft_keys", "The number of keys.", health.status.items);
         let [state, log, snapshot] = budget.parts();
         text.gauge("raft_data_bytes", "The length of all keys and values.", budget.data());
         text.gauge("raft_state_bytes", "The memory for all keys and values.", state);
@@ -243,7 +233,7 @@ impl Instruments {
             "The maximum memory for all keys and values.",
             budget.quota,
         );
-        text.gauge("raft_sessions", "The number of open sessions.", vitals.status.sessions);
+        text.gauge("raft_sessions", "The number of open sessions.", health.status.sessions);
     }
 
     fn write_disk(&self, text: &mut MetricsText, disk: DiskSize) {
@@ -260,26 +250,25 @@ impl Instruments {
         text.gauge(
             "raft_disk_short",
             "1 if the node rejects writes because its disk is full, 2 if even votes find no space.",
-            self.front.node.stats.space() as u8,
+            self.context.node.stats.space() as u8,
         );
     }
 
     fn write_connections(&self, text: &mut MetricsText) {
         text.gauges(
-            ("raft_connections", "The open connections to this port."),
-            self.ports.iter().map(|(port, places)| (Labels::new("port", port), places.taken())),
+            "raft_connections",
+            "The open connections to this port.",
+            self.ports.iter().map(|(port, limit)| (Labels::new("port", port), limit.open_count())),
         );
         text.counters(
-            (
-                "raft_connections_refused_total",
+            "raft_connections_refused_total",
                 "The connections that the node has closed, because there were too many, because the other end \
                  was silent, or because the TLS handshake failed.",
-            ),
-            self.ports.iter().flat_map(|(port, places)| {
+            self.ports.iter().flat_map(|(port, limit)| {
                 [
-                    ("full", places.refused()),
-                    ("silent", places.silent()),
-                    ("tls", places.untrusted()),
+                    ("full", limit.refused()),
+                    ("silent", limit.silent()),
+                    ("tls", limit.untrusted()),
                 ]
                 .map(|(why, count)| (Labels::new("port", port).and("why", why), count))
             }),
@@ -289,7 +278,7 @@ impl Instruments {
             "The requests from clients without the necessary right.",
             access::denied_so_far(),
         );
-        let tls = self.front.node.security.tls();
+        let tls = self.context.node.security.tls();
         text.gauge(
             "raft_tls_files_unusable",
             "1 if the node keeps old certificates or rights, because it cannot use their files.",
@@ -305,10 +294,8 @@ impl Instruments {
         let expiry =
             expiry.map_or([0; 2], |it| it.map(|at| at.unix_timestamp().max(1).unsigned_abs()));
         text.gauges(
-            (
-                "raft_certificate_expiry_seconds",
-                "The Unix time at which a certificate in use expires, or 0 without TLS.",
-            ),
+            "raft_certificate_expiry_seconds",
+            "The Unix time at which a certificate in use expires, or 0 without TLS.",
             ["node", "ca"].into_iter().zip(expiry).map(|(of, at)| (Labels::new("of", of), at)),
         );
     }

@@ -10,7 +10,7 @@ const NICER: i32 = 10;
 /// Writing the snapshot of a large state costs as much as thousands of requests. Without the lower
 /// priority, nodes that shared two processors delayed each other's heartbeats, and followers
 /// replaced healthy leaders.
-pub(crate) fn step_back() {
+pub(crate) fn lower_priority() {
     // On Linux, each thread has its own nice value.
     if let Err(error) = rustix::process::nice(NICER) {
         tracing::debug!(%error, "could not lower the priority of a background thread");

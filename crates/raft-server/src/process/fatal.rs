@@ -142,13 +142,13 @@ pub(crate) fn end(cause: impl Into<Cause>, what: impl Display) -> ! {
     let cause = cause.into();
     tracing::error!(cause = %cause.name(), "{what}; exiting");
     report_exit(cause, what);
-    last_words();
+    flush_before_exit();
     std::process::exit(1)
 }
 
 /// Writes the last lines of the recording and the log. Both wait only for a short time, because
 /// they may be on the failed disk that ends the process.
-pub(crate) fn last_words() {
+pub(crate) fn flush_before_exit() {
     recording::flush();
     logging::flush();
 }

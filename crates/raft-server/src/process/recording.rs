@@ -33,11 +33,11 @@ const BUFFER_MAX: usize = 256 << 20;
 
 /// How long a process waits for the end of its recording: if a bug ends the process, and if the
 /// node stops cleanly.
-const LAST_WORDS_MAX: Duration = Duration::from_secs(1);
+const EXIT_FLUSH_MAX: Duration = Duration::from_secs(1);
 const FINISH_MAX: Duration = Duration::from_secs(3);
 
 /// The recording of this process, so that a panic can write its end.
-static LAST_WORDS: OnceLock<Arc<Shared>> = OnceLock::new();
+static EXIT_FLUSH: OnceLock<Arc<Shared>> = OnceLock::new();
 
 /// A running recording.
 #[derive(Debug)]
@@ -72,7 +72,7 @@ impl Recording {
         let file = File::options().write(true).create_new(true).mode(FILE_MODE).open(&path)?;
         tracing::info!(node = %id, file = %path.display(), "recording");
         let shared = Shared::write_into(path, file)?;
-        drop(LAST_WORDS.set(Arc::clone(&shared)));
+        drop(EXIT_FLUSH.set(Arc::clone(&shared)));
         Ok(Self { shared })
     }
 
@@ -92,8 +92,8 @@ impl Recording {
 
 /// Writes the buffer to the file, because the process is about to end.
 pub(crate) fn flush() {
-    if let Some(shared) = LAST_WORDS.get() {
-        shared.flush(LAST_WORDS_MAX);
+    if let Some(shared) = EXIT_FLUSH.get() {
+        shared.flush(EXIT_FLUSH_MAX);
     }
 }
 

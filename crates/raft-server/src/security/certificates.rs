@@ -25,7 +25,7 @@ use raft_core::NodeId;
 use raft_rpc::tls::Credentials;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
+    KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
 };
 use time::{Duration, OffsetDateTime};
 
@@ -46,7 +46,7 @@ const CLOCKS_DIFFER: Duration = Duration::hours(1);
 
 /// The certificates that a cluster needs.
 #[derive(Debug)]
-pub(crate) struct Wanted {
+pub(crate) struct CertificatePlan {
     /// The directory with all files.
     pub(crate) dir: PathBuf,
     /// The name of the cluster in its certificates.
@@ -71,7 +71,7 @@ pub(crate) enum Change {
 
 /// The result of a change.
 #[derive(Debug, Default)]
-pub(crate) struct Done {
+pub(crate) struct IssueReport {
     /// The files that were written.
     pub(crate) written: Vec<PathBuf>,
     /// Whether there is a new authority that has issued no certificates yet, although others have.
@@ -88,8 +88,8 @@ const CA: &str = "ca.crt";
 const CA_KEY: &str = "ca.key";
 
 /// The trusted authorities and the directory.
-struct Office<'a> {
-    wanted: &'a Wanted,
+struct Issuer<'a> {
+    wanted: &'a CertificatePlan,
     dir: Directory,
     now: OffsetDateTime,
     /// The newest one comes first.
@@ -100,7 +100,7 @@ struct Office<'a> {
     issued: Vec<Issued>,
     /// The certificates that this command created earlier. It may replace their keys.
     own: Vec<StoredCertificate>,
-    done: Done,
+    done: IssueReport,
 }
 
 /// The existing certificate of a node or a client.
@@ -113,75 +113,76 @@ struct Issued {
 }
 
 /// Creates or renews the certificates.
-pub(crate) fn issue(wanted: &Wanted, change: Change) -> Result<Done, IssueError> {
-    let mut office = Office::open(wanted)?;
-    let is_first = office.authorities.is_empty();
-    let is_new = office.complete_authority()?;
-    let old = office.authorities.first().filter(|it| it.expires < office.now + RENEWED_BEFORE);
+pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueReport, IssueError> {
+    let mut issuer = Issuer::open(wanted)?;
+    let is_first = issuer.authorities.is_empty();
+    let is_new = issuer.complete_authority()?;
+    let old = issuer.authorities.first().filter(|it| it.expires < issuer.now + RENEWED_BEFORE);
     match change {
         // A new authority would cut the owners of these certificates off from their cluster.
-        _ if is_first && !is_new && !office.issued.is_empty() && change != Change::AddAuthority => {
-            return Err(IssueError::NoKey { path: office.dir.path(CA_KEY) });
+        _ if is_first && !is_new && !issuer.issued.is_empty() && change != Change::AddAuthority => {
+            return Err(IssueError::NoKey { path: issuer.dir.path(CA_KEY) });
         }
         _ if is_first => {
             if !is_new {
-                office.add_authority()?;
+                issuer.add_authority()?;
             }
-            office.renew()?;
+            issuer.renew()?;
         }
-        _ if is_new => office.done.waits = true,
-        Change::Renew if old.is_none() => office.renew()?,
+        _ if is_new => issuer.done.waits = true,
+        Change::Renew if old.is_none() => issuer.renew()?,
         // Only the operator can decide to leave the authority of somebody else.
-        Change::Renew if old.is_some_and(|old| !office.own.contains(old)) => {
-            return Err(IssueError::OldAuthority { path: office.dir.path(CA) });
+        Change::Renew if old.is_some_and(|old| !issuer.own.contains(old)) => {
+            return Err(IssueError::OldAuthority { path: issuer.dir.path(CA) });
         }
         Change::Renew | Change::AddAuthority => {
-            office.add_authority()?;
-            office.done.waits = true;
+            issuer.add_authority()?;
+            issuer.done.waits = true;
         }
-        Change::RemoveOldAuthorities => office.remove_old_authorities()?,
+        Change::RemoveOldAuthorities => issuer.remove_old_authorities()?,
     }
-    office.update_clients()?;
-    let Office { dir, own, authorities, done, .. } = office;
-    Ok(Done { written: dir.commit(&own)?, authorities: authorities.len(), ..done })
+    issuer.update_clients()?;
+    let Issuer { dir, own, authorities, done, .. } = issuer;
+    Ok(IssueReport { written: dir.commit(&own)?, authorities: authorities.len(), ..done })
 }
 
-impl<'a> Office<'a> {
+impl<'a> Issuer<'a> {
     /// Reads the certificates in the directory.
-    fn open(wanted: &'a Wanted) -> Result<Self, IssueError> {
+    fn open(wanted: &'a CertificatePlan) -> Result<Self, IssueError> {
         let dir = Directory::open(&wanted.dir)?;
         let authorities = dir.certificates(CA)?;
         let mut clients = wanted.clients.clone();
         clients.insert("admin".to_owned());
-        let (now, done) = (OffsetDateTime::now_utc(), Done::default());
-        let (issued, own) = (Vec::new(), Vec::new());
-        let mut office = Self { wanted, dir, now, authorities, clients, issued, own, done };
-        let in_key = office.dir.certificates(CA_KEY).unwrap_or_default();
-        let authorities = office.authorities.iter().cloned().chain(in_key);
-        office.own = authorities.filter(|it| office.is_own_authority(it)).collect();
-        for name in office.dir.names_before(".crt")? {
+        let (now, done) = (OffsetDateTime::now_utc(), IssueReport::default());
+        let own = Vec::new();
+        let mut issuer =
+            Self { wanted, dir, now, authorities, clients, issued: Vec::new(), own, done };
+        let in_key = issuer.dir.certificates(CA_KEY).unwrap_or_default();
+        let authorities = issuer.authorities.iter().cloned().chain(in_key);
+        issuer.own = authorities.filter(|it| issuer.is_own_authority(it)).collect();
+        for name in issuer.dir.names_before(".crt")? {
             let id = name.strip_prefix('n').and_then(|id| id.parse().ok()).map(NodeId);
             let Some(id) = id.filter(|id| id.to_string() == name) else { continue };
-            office.note_issued(&name, Some(id))?;
+            issuer.note_issued(&name, Some(id))?;
             if wanted.nodes.iter().all(|(listed, _)| *listed != id) {
-                office.done.unlisted.push(id);
+                issuer.done.unlisted.push(id);
             }
         }
-        for name in office.dir.names_before(".pem")? {
+        for name in issuer.dir.names_before(".pem")? {
             let file = format!("{name}.pem");
             let is_client = |it: &String| {
                 client_and_cluster(it).is_some_and(|(client, _)| client.eq_ignore_ascii_case(&name))
             };
-            let found = office.dir.certificates(&file).unwrap_or_default();
+            let found = issuer.dir.certificates(&file).unwrap_or_default();
             let has_name = found.first().is_some_and(|first| first.names.iter().any(is_client));
-            if has_name || office.clients.contains(&name) {
-                office.note_issued(&name, None)?;
-                office.clients.insert(name);
+            if has_name || issuer.clients.contains(&name) {
+                issuer.note_issued(&name, None)?;
+                issuer.clients.insert(name);
             } else {
-                office.done.ignored.push(file);
+                issuer.done.ignored.push(file);
             }
         }
-        Ok(office)
+        Ok(issuer)
     }
 
     /// Reads the certificate of a node or a client. It must belong to this cluster, because a renewal
@@ -262,30 +263,30 @@ impl<'a> Office<'a> {
     }
 
     fn renew(&mut self) -> Result<(), IssueError> {
-        let Wanted { cluster, nodes, .. } = self.wanted;
+        let CertificatePlan { cluster, nodes, .. } = self.wanted;
         // The operator should learn of a damaged key now, and not when the certificates expire.
         if self.dir.read(CA_KEY)?.is_some() {
-            self.issuer()?;
+            self.signing_authority()?;
         }
         for (id, hosts) in nodes {
             let (file, key_file) = (format!("{id}.crt"), format!("{id}.key"));
             let mut names = BTreeSet::from([of_node(cluster, id.0), of_any_node(cluster)]);
             names.extend(hosts.iter().cloned());
-            if self.is_good((&file, &key_file), &names)? {
+            if self.is_good(&file, &key_file, &names)? {
                 continue;
             }
             // The certificates of a majority never expire on the same day.
             let weeks = i64::try_from(id.0 % 52).expect("it is small");
             let until = self.now + LEAF_VALID - Duration::weeks(weeks);
-            let (certificate, key) = self.leaf((&id.to_string(), Some(*id)), names, until)?;
+            let (certificate, key) = self.leaf(&id.to_string(), Some(*id), names, until)?;
             self.dir.plan(&key_file, key);
             self.dir.plan(&file, certificate);
         }
         for client in &self.clients {
             let file = format!("{client}.pem");
             let names = BTreeSet::from([of_client(cluster, client)]);
-            if !self.is_good((&file, &file), &names)? {
-                let (certificate, key) = self.leaf((client, None), names, self.now + LEAF_VALID)?;
+            if !self.is_good(&file, &file, &names)? {
+                let (certificate, key) = self.leaf(client, None, names, self.now + LEAF_VALID)?;
                 self.dir.plan(&file, format!("{certificate}{key}{}", self.roots()));
             }
         }
@@ -294,11 +295,7 @@ impl<'a> Office<'a> {
 
     /// Whether a certificate has these names, comes from the newest authority, is valid for long enough,
     /// and works with its key.
-    fn is_good(
-        &self,
-        (file, key): (&str, &str),
-        names: &BTreeSet<String>,
-    ) -> Result<bool, IssueError> {
+    fn is_good(&self, file: &str, key: &str, names: &BTreeSet<String>) -> Result<bool, IssueError> {
         let issued = self.issued.iter().find(|issued| issued.file == file);
         let (Some(issued), Some(chain), Some(key)) =
             (issued, self.dir.read(file)?, self.dir.read(key)?)
@@ -329,12 +326,12 @@ impl<'a> Office<'a> {
     }
 
     /// The newest authority with its key.
-    fn issuer(&self) -> Result<Issuer<'static, Key>, IssueError> {
+    fn signing_authority(&self) -> Result<rcgen::Issuer<'static, Key>, IssueError> {
         let (path, newest) = (self.dir.path(CA_KEY), &self.authorities[0]);
         let Some(pem) = self.dir.read(CA_KEY)? else { return Err(IssueError::NoKey { path }) };
         match Key::read(&pem) {
             Ok(key) if key.belongs_to(newest) => {
-                Ok(Issuer::from_ca_cert_der(&newest.der[..].into(), key)?)
+                Ok(rcgen::Issuer::from_ca_cert_der(&newest.der[..].into(), key)?)
             }
             Ok(_) => Err(IssueError::WrongKey { path }),
             Err(why) => Err(IssueError::UnusableKey { path, why }),
@@ -344,7 +341,8 @@ impl<'a> Office<'a> {
     /// Issues the certificate of a node or a client. Returns it with its key.
     fn leaf(
         &self,
-        (owner, node): (&str, Option<NodeId>),
+        owner: &str,
+        node: Option<NodeId>,
         names: BTreeSet<String>,
         until: OffsetDateTime,
     ) -> Result<(String, String), IssueError> {
@@ -358,7 +356,7 @@ impl<'a> Office<'a> {
         params.not_before = self.now - CLOCKS_DIFFER;
         params.not_after = until.min(self.authorities[0].expires);
         let (certificate, key) =
-            (params.signed_by(&key, &self.issuer()?)?.pem(), key.serialize_pem());
+            (params.signed_by(&key, &self.signing_authority()?)?.pem(), key.serialize_pem());
         let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
         let flaw = if signed.iter().all(|it| self.authorities[0].has_issued(it)) {
             self.flaw(node, certificate.clone().into(), key.clone().into())

@@ -30,7 +30,7 @@ const PART_PAUSE: Duration = Duration::from_millis(4);
 const PARTS_MAX: usize = 2;
 
 /// The interval of empty responses, while the node prepares the snapshot.
-const SIGN_OF_LIFE: Duration = Duration::from_secs(1);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How long the node may take to apply the writes that were acknowledged before the request. After
 /// this time, the client asks another node.
@@ -66,18 +66,18 @@ impl BackupSender {
     }
 
     /// Starts a backup, and returns the responses for the client.
-    pub(super) fn send(&self, front: ServiceContext) -> BoxStream<pb::BackupResponse> {
+    pub(super) fn send(&self, context: ServiceContext) -> BoxStream<pb::BackupResponse> {
         let (parts, mut received) = mpsc::channel(PARTS_MAX);
         let (place, stop) = (Arc::clone(&self.place).try_acquire_owned(), self.stop.clone());
         let mut task = JoinSet::new();
         task.spawn(async move {
             let sending = async {
-                let Ok(_place) = place else { return Err(BackupEnd::Refused(busy(&front))) };
-                send_file(&front, &parts).await
+                let Ok(_place) = place else { return Err(BackupEnd::Refused(busy(&context))) };
+                send_file(&context, &parts).await
             };
             let ended = tokio::select! {
                 biased;
-                () = stop.cancelled() => Err(BackupEnd::Refused(front.refused(Rejection::Stopping))),
+                () = stop.cancelled() => Err(BackupEnd::Refused(context.refused(Rejection::Stopping))),
                 ended = sending => ended,
             };
             let last = match ended {
@@ -88,7 +88,7 @@ impl BackupSender {
                 Err(BackupEnd::Failed(status)) => Err(status),
             };
             // If the client does not read it, the stream ends without a checksum.
-            drop(parts.send_timeout(last, SIGN_OF_LIFE).await);
+            drop(parts.send_timeout(last, KEEPALIVE_INTERVAL).await);
         });
         // The task ends when the client no longer needs the responses.
         Box::pin(stream::poll_fn(move |context| {
@@ -99,20 +99,20 @@ impl BackupSender {
 }
 
 /// The refusal if the node is sending another backup.
-fn busy(front: &ServiceContext) -> pb::Header {
-    let header = front.refused(Rejection::Replica(Refused::Overloaded));
-    pb::Header { message: format!("{} is sending another backup", front.node.id), ..header }
+fn busy(context: &ServiceContext) -> pb::Header {
+    let header = context.refused(Rejection::Replica(Refused::Overloaded));
+    pb::Header { message: format!("{} is sending another backup", context.node.id), ..header }
 }
 
-async fn send_file(front: &ServiceContext, parts: &Parts) -> Result<(), BackupEnd> {
-    let mut file = prepare(front, parts).await?;
-    let header = Some(front.header(file.last()));
+async fn send_file(context: &ServiceContext, parts: &Parts) -> Result<(), BackupEnd> {
+    let mut file = prepare(context, parts).await?;
+    let header = Some(context.header(file.last()));
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
     send(parts, first).await?;
     loop {
         let (read, returned) = read(file).await;
         file = returned;
-        let data = read.map_err(|error| failed(front, &error))?;
+        let data = read.map_err(|error| failed(context, &error))?;
         if data.is_empty() {
             let checksum = Some(file.checksum());
             return send(parts, pb::BackupResponse { checksum, ..Default::default() }).await;
@@ -123,39 +123,39 @@ async fn send_file(front: &ServiceContext, parts: &Parts) -> Result<(), BackupEn
 }
 
 /// Waits until the snapshot is written.
-async fn prepare(front: &ServiceContext, parts: &Parts) -> Result<BackupFile, BackupEnd> {
+async fn prepare(context: &ServiceContext, parts: &Parts) -> Result<BackupFile, BackupEnd> {
     let (backup, began) = (Backup::default(), Instant::now());
-    let refused = |declined| BackupEnd::Refused(refusal(front, declined));
-    let mut pending = front.handle.back_up(backup.clone()).map_err(refused)?;
+    let refused = |rejection| BackupEnd::Refused(refusal(context, rejection));
+    let mut pending = context.handle.back_up(backup.clone()).map_err(refused)?;
     let ended = loop {
-        if let Ok(ended) = timeout(SIGN_OF_LIFE, &mut pending).await {
+        if let Ok(ended) = timeout(KEEPALIVE_INTERVAL, &mut pending).await {
             break ended;
         }
         let max = if backup.is_up_to_date() { SNAPSHOT_MAX } else { CATCH_UP_MAX };
         if max <= began.elapsed() {
-            let why = format!("{} did not have a recent state in time", front.node.id);
+            let why = format!("{} did not have a recent state in time", context.node.id);
             return Err(BackupEnd::Failed(Status::unavailable(why)));
         }
         send(parts, pb::BackupResponse::default()).await?;
     };
     ended.map_err(refused)?;
     let file = backup.into_file().expect("the request was answered");
-    file.map_err(|error| failed(front, &error))
+    file.map_err(|error| failed(context, &error))
 }
 
 /// The header of a refusal. The usual message for a full disk is about writes.
-fn refusal(front: &ServiceContext, declined: Rejection) -> pb::Header {
-    let is_full = declined == Rejection::Replica(Refused::DiskFull);
-    let header = front.refused(declined);
+fn refusal(context: &ServiceContext, rejection: Rejection) -> pb::Header {
+    let is_full = rejection == Rejection::Replica(Refused::DiskFull);
+    let header = context.refused(rejection);
     if !is_full {
         return header;
     }
-    let message = format!("the disk of {} has no space for a snapshot", front.node.id);
+    let message = format!("the disk of {} has no space for a snapshot", context.node.id);
     pb::Header { message, ..header }
 }
 
-fn failed(front: &ServiceContext, error: &StorageError) -> BackupEnd {
-    let node = front.node.id;
+fn failed(context: &ServiceContext, error: &StorageError) -> BackupEnd {
+    let node = context.node.id;
     tracing::error!(%node, %error, "could not read a snapshot for a backup");
     BackupEnd::Failed(Status::data_loss(format!("{node} cannot read its snapshot: {error}")))
 }

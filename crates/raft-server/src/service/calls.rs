@@ -26,7 +26,7 @@ use crate::transport::security::Remote;
 /// Serves the calls that only involve the replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Calls {
-    pub(crate) front: ServiceContext,
+    pub(crate) context: ServiceContext,
     pub(crate) remote: Remote,
     /// The rights of the client when it connected.
     pub(crate) access: Access,
@@ -55,8 +55,8 @@ impl Handler for Calls {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
-            let Self { front, client, stop, .. } = self.clone();
-            StreamHandler::new(|stream| Proposals::new((front, client), stream, stop).serve())
+            let Self { context, client, stop, .. } = self.clone();
+            StreamHandler::new(|stream| Proposals::new(context, client, stream, stop).serve())
         })
     }
 
@@ -71,8 +71,8 @@ impl Handler for Calls {
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
         // Without a certificate, the rights never change.
         self.remote.names.as_ref()?;
-        let Self { front, remote, access, .. } = self.clone();
-        Some(Box::pin(async move { front.access_ends(&remote, &access).await }))
+        let Self { context, remote, access, .. } = self.clone();
+        Some(Box::pin(async move { context.access_ends(&remote, &access).await }))
     }
 
     fn describe(&self, call: &mut Extensions) {
@@ -118,9 +118,9 @@ impl Handler for Calls {
             }
         };
         Ok(match operation {
-            Ok(operation) => self.front.handle.call(operation, responder),
-            Err(declined) => {
-                responder.tell(ReplyMessage { ended: Err(declined), applied: None });
+            Ok(operation) => self.context.handle.call(operation, responder),
+            Err(rejection) => {
+                responder.tell(ReplyMessage { ended: Err(rejection), applied: None });
                 None
             }
         })
@@ -129,30 +129,31 @@ impl Handler for Calls {
     fn answer(
         &self,
         method: Method,
-        told: Option<ReplyMessage>,
+        reply: Option<ReplyMessage>,
         out: &mut BytesMut,
     ) -> Result<(), Status> {
-        let (ended, applied) = told.map(|ReplyMessage { ended, applied }| (ended, applied)).unzip();
+        let (ended, applied) =
+            reply.map(|ReplyMessage { ended, applied }| (ended, applied)).unzip();
         match method {
             Method::Propose => {
                 // If the answer of the replica is lost, it is unknown whether the command takes
                 // effect.
                 let ended = ended.unwrap_or(Err(Rejection::Replica(Refused::OutcomeUnknown)));
                 self.count(OperationKind::Write, &ended);
-                raft_rpc::put(&self.front.proposed(ended)?, out);
+                raft_rpc::put(&self.context.proposed(ended)?, out);
                 if let Some(applied) = applied.flatten() {
-                    self.front.node.stages.reply.record(applied.elapsed());
+                    self.context.node.stages.reply.record(applied.elapsed());
                 }
             }
             Method::ForwardedOpening => {
                 let ended = ended.unwrap_or(Err(Rejection::Replica(Refused::OutcomeUnknown)));
                 self.count(OperationKind::Write, &ended);
-                raft_rpc::put(&self.front.opened(ended)?, out);
+                raft_rpc::put(&self.context.opened(ended)?, out);
             }
             Method::Query => {
                 let ended = ended.unwrap_or(Err(Rejection::Stopping));
                 self.count(OperationKind::Read, &ended);
-                raft_rpc::put(&self.front.queried(ended)?, out);
+                raft_rpc::put(&self.context.queried(ended)?, out);
             }
         }
         Ok(())
@@ -165,7 +166,7 @@ impl Handler for Calls {
 
 impl Calls {
     fn count(&self, kind: OperationKind, ended: &RequestResult) {
-        self.front.handle.answers().count(kind, ended.as_ref().err());
+        self.context.handle.answers().count(kind, ended.as_ref().err());
     }
 }
 

@@ -15,9 +15,9 @@ use crate::process::clock::wall_ms;
 impl Management {
     /// Returns the memory that this node uses, and its limits.
     pub(crate) fn memory(&self) -> pb::GetMemoryResponse {
-        let budget = &self.front.node.budget;
+        let budget = &self.context.node.budget;
         let [state_bytes, log_bytes, snapshot_bytes] = budget.parts();
-        let request_bytes = self.front.handle.bytes_in_progress();
+        let request_bytes = self.context.handle.bytes_in_progress();
         pb::GetMemoryResponse {
             process_bytes: available::resident(),
             state_bytes,
@@ -39,7 +39,7 @@ impl ClusterRpc for Management {
         _request: Request<pb::GetIdentityRequest>,
     ) -> Result<Response<pb::GetIdentityResponse>, Status> {
         let status = self.status_of_replica().await?;
-        let node = &self.front.node;
+        let node = &self.context.node;
         let (used, supported) = (node.identity.used(), node.identity.supported());
         let certificates = node.security.tls().map(|tls| tls.certificates());
         let expiring = certificates.as_ref().and_then(|it| it.expires_soon());
@@ -79,8 +79,9 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::GetDigestRequest>,
     ) -> Result<Response<pb::GetDigestResponse>, Status> {
-        let stopping = || Status::unavailable(format!("{} is shutting down", self.front.node.id));
-        let (status, digest) = self.front.handle.status_and_digest().await.ok_or_else(stopping)?;
+        let stopping = || Status::unavailable(format!("{} is shutting down", self.context.node.id));
+        let (status, digest) =
+            self.context.handle.status_and_digest().await.ok_or_else(stopping)?;
         let (applied_index, state_hash) = (status.applied.0, status.state_hash);
         Ok(Response::new(pb::GetDigestResponse { applied_index, state_hash, digest }))
     }
@@ -89,20 +90,20 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::BackupRequest>,
     ) -> Result<Response<BoxStream<pb::BackupResponse>>, Status> {
-        Ok(Response::new(self.front.node.backups.send(self.front.clone())))
+        Ok(Response::new(self.context.node.backups.send(self.context.clone())))
     }
 
     async fn upgrade(
         &self,
         _request: Request<pb::UpgradeRequest>,
     ) -> Result<Response<pb::UpgradeResponse>, Status> {
-        let identity = &self.front.node.identity;
+        let identity = &self.context.node.identity;
         let before = identity.used();
-        let header = match self.front.handle.upgrade().await {
-            Ok(Outcome::Done) => self.front.header(Index(0)),
-            Ok(Outcome::Applied { id, .. }) => self.front.header(id.index),
+        let header = match self.context.handle.upgrade().await {
+            Ok(Outcome::Done) => self.context.header(Index(0)),
+            Ok(Outcome::Applied { id, .. }) => self.context.header(id.index),
             Ok(other) => return Err(mismatch(&other)),
-            Err(declined) => self.front.refused(declined),
+            Err(rejection) => self.context.refused(rejection),
         };
         let now = identity.used();
         Ok(Response::new(pb::UpgradeResponse {

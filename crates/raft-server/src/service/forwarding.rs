@@ -40,17 +40,17 @@ const HEADER_KEY: &str = "raft-header-bin";
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// The maximum time for a request with a longer timeout.
-const PATIENCE_MAX: Duration = Duration::from_hours(1);
+const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
 /// The node gives up a request this time before its timeout, or a tenth of the timeout before it,
 /// so that the caller still learns the reason.
 const MARGIN_MAX: Duration = Duration::from_millis(100);
 
 /// How long the node still tries requests when it is stopping.
-const PATIENCE_AT_THE_END: Duration = Duration::from_millis(300);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How long a write waits for a leader with enough disk space.
-const PATIENCE_WITH_FULL_DISKS: Duration = Duration::from_secs(2);
+const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The pauses between two attempts. They end early when the leader changes.
 const PAUSE_MIN: Duration = Duration::from_millis(5);
@@ -62,7 +62,7 @@ const OVERHEAD: usize = 1 << 10;
 /// Serves requests on this node or on the leader.
 #[derive(Debug)]
 pub(crate) struct Forwarder {
-    pub(super) front: ServiceContext,
+    pub(super) context: ServiceContext,
     leader: LeaderChannel,
     sessions: OwnSessions,
     /// Locked while a session is being opened, because many simultaneous writes need only one
@@ -96,7 +96,7 @@ pub(super) struct Served {
 
 /// Why a request was not served.
 #[derive(Debug)]
-pub(super) struct Setback {
+pub(super) struct ForwardError {
     header: pb::Header,
     reason: Reason,
     /// Whether the request is a write that may still take effect.
@@ -108,7 +108,7 @@ pub(super) fn until_of<T>(request: &Request<T>) -> Instant {
     let received = request.extensions().get::<Received>();
     let received = received.map_or_else(Instant::now, |received| received.0.into());
     let time_limit = timeout_of(request.metadata().as_ref()).map_or(TIME_LIMIT, |timeout| {
-        let timeout = timeout.min(PATIENCE_MAX);
+        let timeout = timeout.min(TIMEOUT_MAX);
         timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
     });
     received + time_limit
@@ -118,13 +118,13 @@ impl Forwarder {
     /// Creates a forwarder. It still works for a short time after `stop`. No message may be larger
     /// than `message_bytes_max`.
     pub(crate) fn new(
-        front: ServiceContext,
+        context: ServiceContext,
         message_bytes_max: usize,
         stop: CancellationToken,
     ) -> Self {
-        let room = Arc::new(Semaphore::new(front.handle.bytes_max()));
+        let room = Arc::new(Semaphore::new(context.handle.bytes_max()));
         Self {
-            front,
+            context,
             leader: LeaderChannel::default(),
             sessions: OwnSessions::default(),
             opening: tokio::sync::Mutex::default(),
@@ -143,8 +143,8 @@ impl Forwarder {
         session: Option<pb::Session>,
         client: Owner,
         until: Instant,
-    ) -> Result<Served, Setback> {
-        let (bytes, max) = (command.len(), self.front.handle.command_bytes_max());
+    ) -> Result<Served, ForwardError> {
+        let (bytes, max) = (command.len(), self.context.handle.command_bytes_max());
         if max < bytes {
             return Err(self.refused(Rejection::TooLarge { bytes, max }));
         }
@@ -159,7 +159,7 @@ impl Forwarder {
             match self.execute(&task, until).await {
                 // The session has expired, or the cluster closed it to make space for new sessions.
                 // The write had no effect.
-                Err(Setback { header, in_doubt: false, .. })
+                Err(ForwardError { header, in_doubt: false, .. })
                     if header.refusal() == pb::Refusal::SessionUnknown && !self.is_over(until) =>
                 {
                     self.sessions.remove(session.id);
@@ -178,21 +178,23 @@ impl Forwarder {
         consistency: Consistency,
         until: Instant,
         room: Option<ResponseBudget>,
-    ) -> Result<(Served, Option<Reservation>), Setback> {
+    ) -> Result<(Served, Option<Reservation>), ForwardError> {
         let _permit = self.take_room(query.len())?;
         let task = Task::Read { query, consistency };
-        let mut place: Option<Reservation> = None;
+        let mut reservation: Option<Reservation> = None;
         loop {
             let served = self.execute(&task, until).await?;
             let Some(room) = &room else { return Ok((served, None)) };
             let bytes = served.result.len();
-            place = place.filter(|place| place.fits(bytes)).or_else(|| room.try_take(bytes));
-            if place.is_some() {
-                return Ok((served, place));
+            reservation = reservation
+                .filter(|reservation| reservation.fits(bytes))
+                .or_else(|| room.try_take(bytes));
+            if reservation.is_some() {
+                return Ok((served, reservation));
             }
             drop(served);
-            place = tokio::select! {
-                place = room.take(bytes) => Some(place),
+            reservation = tokio::select! {
+                reservation = room.take(bytes) => Some(reservation),
                 () = self.time_is_over(until) => return Err(self.unread()),
             };
         }
@@ -203,32 +205,32 @@ impl Forwarder {
         &self,
         client: Owner,
         until: Instant,
-    ) -> Result<(Index, u64), Setback> {
+    ) -> Result<(Index, u64), ForwardError> {
         let opened = self.execute(&Task::OpenSession { client }, until).await;
         // An unused session does no harm, so the outcome does not matter.
-        let opened = opened.map_err(|setback| self.without_doubt(setback))?;
+        let opened = opened.map_err(|failure| self.without_doubt(failure))?;
         Ok((opened.index, opened.session))
     }
 
     /// The error for a request that the store rejects as invalid.
-    pub(super) fn invalid(&self, why: &str) -> Setback {
+    pub(super) fn invalid(&self, why: &str) -> ForwardError {
         self.refused(Rejection::Replica(Refused::Invalid(why.to_owned())))
     }
 
     /// The error if the unread responses of a client leave no memory for another response.
-    pub(super) fn unread(&self) -> Setback {
+    pub(super) fn unread(&self) -> ForwardError {
         let message = "the client has not read its earlier responses".to_owned();
-        self.setback(pb::Refusal::Overloaded, message)
+        self.failure(pb::Refusal::Overloaded, message)
     }
 
-    fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Setback> {
+    fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
         let cost = u32::try_from(bytes.saturating_add(OVERHEAD)).ok();
         let permit = cost.and_then(|cost| Arc::clone(&self.room).try_acquire_many_owned(cost).ok());
         permit.ok_or_else(|| self.refused(Rejection::Replica(Refused::Overloaded)))
     }
 
     /// Returns a sequence number from one of this node's sessions.
-    async fn ticket(&self, until: Instant) -> Result<Ticket, Setback> {
+    async fn ticket(&self, until: Instant) -> Result<Ticket, ForwardError> {
         loop {
             if let Some(ticket) = self.sessions.ticket() {
                 return Ok(ticket);
@@ -250,11 +252,11 @@ impl Forwarder {
     }
 
     /// Repeats the request until the outcome is known or the time is over.
-    async fn execute(&self, task: &Task, until: Instant) -> Result<Served, Setback> {
+    async fn execute(&self, task: &Task, until: Instant) -> Result<Served, ForwardError> {
         let began = Instant::now();
         let (mut in_doubt, mut pause) = (false, PAUSE_MIN);
         loop {
-            let mut view = self.front.handle.watch();
+            let mut view = self.context.handle.watch();
             view.mark_unchanged();
             let is_sent = AtomicBool::new(false);
             let tried = tokio::select! {
@@ -262,12 +264,12 @@ impl Forwarder {
                 tried = self.attempt(task, &is_sent) => tried,
                 () = self.time_is_over(until) => Err(self.out_of_time(&is_sent)),
             };
-            let setback = match tried {
+            let failure = match tried {
                 Ok(served) => return Ok(served),
-                Err(setback) => setback,
+                Err(failure) => failure,
             };
-            in_doubt |= setback.in_doubt;
-            let may_pass = match setback.header.refusal() {
+            in_doubt |= failure.in_doubt;
+            let may_pass = match failure.header.refusal() {
                 pb::Refusal::NotLeader
                 | pb::Refusal::Transferring
                 | pb::Refusal::Stopping
@@ -287,57 +289,57 @@ impl Forwarder {
             }
             // An attempt without time for its answer would turn a refusal into an unknown outcome.
             if !may_pass || self.is_over(until) {
-                return Err(Setback { in_doubt, ..setback });
+                return Err(ForwardError { in_doubt, ..failure });
             }
             pause = PAUSE_MAX.min(pause * 2);
         }
     }
 
     fn waits_for_space(&self, began: Instant, until: Instant) -> bool {
-        began.elapsed() < PATIENCE_WITH_FULL_DISKS
+        began.elapsed() < FULL_DISK_TIMEOUT
             && Instant::now() + 2 * PAUSE_MAX < until
-            && !self.front.node.address_books.other_members().is_empty()
+            && !self.context.node.address_book.other_members().is_empty()
     }
 
     /// Tries the request once. A write or a linearizable read first waits until a leader is known.
     /// `is_sent` becomes true when the leader gets a write, because the write may take effect from
     /// then on.
-    async fn attempt(&self, task: &Task, is_sent: &AtomicBool) -> Result<Served, Setback> {
+    async fn attempt(&self, task: &Task, is_sent: &AtomicBool) -> Result<Served, ForwardError> {
         let (kind, client) = match task {
             Task::Read { query, consistency } => {
                 if *consistency == Consistency::Linearizable {
                     self.leader().await?;
                 }
-                let read = self.front.handle.query(query.clone(), *consistency).await;
+                let read = self.context.handle.query(query.clone(), *consistency).await;
                 return self.served(read);
             }
             Task::OpenSession { client } => (RequestKind::OpenSession, client),
             Task::Write { command: data, session, client } => {
                 let kind = command(data.clone(), Some(*session));
-                (kind.map_err(|declined| self.refused(declined))?, client)
+                (kind.map_err(|rejection| self.refused(rejection))?, client)
             }
         };
         match self.leader().await? {
-            Some(leader) if leader != self.front.node.id => {
-                self.forward(leader, (task, client), is_sent).await
+            Some(leader) if leader != self.context.node.id => {
+                self.forward(leader, task, client, is_sent).await
             }
             Some(_) | None => {
                 is_sent.store(true, Ordering::Relaxed);
-                self.served(self.front.handle.propose(kind, client.clone()).await)
+                self.served(self.context.handle.propose(kind, client.clone()).await)
             }
         }
     }
 
     /// Waits until a leader is known. Returns `None` if this node was removed, because it will not
     /// learn of any leader.
-    async fn leader(&self) -> Result<Option<NodeId>, Setback> {
-        let mut view = self.front.handle.watch();
+    async fn leader(&self) -> Result<Option<NodeId>, ForwardError> {
+        let mut view = self.context.handle.watch();
         let known = view.wait_for(|view| view.leader.is_some() || view.removed).await;
         let leader = known.map(|view| view.leader);
         leader.map_err(|_ended| self.refused(Rejection::Stopping))
     }
 
-    fn served(&self, ended: crate::handle::RequestResult) -> Result<Served, Setback> {
+    fn served(&self, ended: crate::handle::RequestResult) -> Result<Served, ForwardError> {
         match ended {
             Ok(Outcome::Applied { id, result, duplicate }) => {
                 Ok(Served { index: id.index, result, duplicate, session: 0 })
@@ -350,9 +352,9 @@ impl Forwarder {
             }
             Ok(other) => {
                 let status = mismatch(&other);
-                Err(self.setback(pb::Refusal::OutcomeUnknown, status.message().to_owned()))
+                Err(self.failure(pb::Refusal::OutcomeUnknown, status.message().to_owned()))
             }
-            Err(declined) => Err(self.refused(declined)),
+            Err(rejection) => Err(self.refused(rejection)),
         }
     }
 
@@ -361,13 +363,14 @@ impl Forwarder {
     async fn forward(
         &self,
         leader: NodeId,
-        (task, client): (&Task, &Owner),
+        task: &Task,
+        client: &Owner,
         is_sent: &AtomicBool,
-    ) -> Result<Served, Setback> {
-        let open = self.leader.get(&self.front, leader).await;
-        let open = open.map_err(|why| self.setback(pb::Refusal::NotLeader, why))?;
+    ) -> Result<Served, ForwardError> {
+        let open = self.leader.get(&self.context, leader).await;
+        let open = open.map_err(|why| self.failure(pb::Refusal::NotLeader, why))?;
         is_sent.store(true, Ordering::Relaxed);
-        let mut view = self.front.handle.watch();
+        let mut view = self.context.handle.watch();
         let succeeded = view.wait_for(|view| view.leader.is_some_and(|now| now != leader));
         let answer = tokio::select! {
             biased;
@@ -375,14 +378,14 @@ impl Forwarder {
             // An error means that this node is exiting. The leader can still answer.
             Ok(_) = succeeded => {
                 let message = format!("{leader} was replaced as the leader before it answered");
-                return Err(self.setback(pb::Refusal::OutcomeUnknown, message));
+                return Err(self.failure(pb::Refusal::OutcomeUnknown, message));
             }
         };
         match answer {
             Ok((header, _, served)) if header.success => Ok(served),
             Ok((header, reason, _)) => {
                 let in_doubt = header.refusal() == pb::Refusal::OutcomeUnknown;
-                Err(Setback { header, reason, in_doubt })
+                Err(ForwardError { header, reason, in_doubt })
             }
             Err(status) => {
                 let broken = status.source().and_then(|source| source.downcast_ref::<Broken>());
@@ -393,7 +396,7 @@ impl Forwarder {
                     Some(Broken::NotSent(_)) => pb::Refusal::NotLeader,
                     Some(_) | None => pb::Refusal::OutcomeUnknown,
                 };
-                Err(self.setback(refusal, format!("{leader}: {}", status.message())))
+                Err(self.failure(refusal, format!("{leader}: {}", status.message())))
             }
         }
     }
@@ -423,57 +426,61 @@ impl Forwarder {
         Ok((header, reason, served))
     }
 
-    fn refused(&self, declined: Rejection) -> Setback {
-        let in_doubt = declined == Rejection::Replica(Refused::OutcomeUnknown);
-        let (header, reason) = self.front.refused_with_reason(declined);
-        Setback { header, reason, in_doubt }
+    fn refused(&self, rejection: Rejection) -> ForwardError {
+        let in_doubt = rejection == Rejection::Replica(Refused::OutcomeUnknown);
+        let (header, reason) = self.context.refused_with_reason(rejection);
+        ForwardError { header, reason, in_doubt }
     }
 
-    fn setback(&self, refusal: pb::Refusal, message: String) -> Setback {
-        let header = self.front.header(Index(0));
+    fn failure(&self, refusal: pb::Refusal, message: String) -> ForwardError {
+        let header = self.context.header(Index(0));
         let header = pb::Header { success: false, refusal: refusal.into(), message, ..header };
-        Setback { header, reason: Reason::Other, in_doubt: refusal == pb::Refusal::OutcomeUnknown }
+        ForwardError {
+            header,
+            reason: Reason::Other,
+            in_doubt: refusal == pb::Refusal::OutcomeUnknown,
+        }
     }
 
     /// The error for an attempt that took too long. If a leader has received the write, the write
     /// may take effect even if that leader has lost its leadership.
-    fn out_of_time(&self, is_sent: &AtomicBool) -> Setback {
+    fn out_of_time(&self, is_sent: &AtomicBool) -> ForwardError {
         if is_sent.load(Ordering::Relaxed) {
             let message = "the leader did not answer in time".to_owned();
-            return self.setback(pb::Refusal::OutcomeUnknown, message);
+            return self.failure(pb::Refusal::OutcomeUnknown, message);
         }
         self.unsent()
     }
 
     /// The error for a request whose time was over before a leader received it.
-    fn unsent(&self) -> Setback {
-        let leader = self.front.handle.view().leader;
+    fn unsent(&self) -> ForwardError {
+        let leader = self.context.handle.view().leader;
         if leader.is_none() {
             return self.refused(Rejection::Replica(Refused::NotLeader { leader }));
         }
-        self.setback(pb::Refusal::NotLeader, "the leader did not answer in time".to_owned())
+        self.failure(pb::Refusal::NotLeader, "the leader did not answer in time".to_owned())
     }
 
     /// Converts the error for a session that may have been opened. No client knows the id of such a
     /// session, so the outcome does not matter.
-    fn without_doubt(&self, setback: Setback) -> Setback {
-        if !setback.in_doubt {
-            return setback;
+    fn without_doubt(&self, failure: ForwardError) -> ForwardError {
+        if !failure.in_doubt {
+            return failure;
         }
-        let message = format!("no session could be opened: {}", setback.header.message);
-        self.setback(pb::Refusal::NotLeader, message)
+        let message = format!("no session could be opened: {}", failure.header.message);
+        self.failure(pb::Refusal::NotLeader, message)
     }
 
     fn is_over(&self, until: Instant) -> bool {
         let now = Instant::now();
-        until <= now || self.ending.get().is_some_and(|since| *since + PATIENCE_AT_THE_END <= now)
+        until <= now || self.ending.get().is_some_and(|since| *since + SHUTDOWN_TIMEOUT <= now)
     }
 
     async fn time_is_over(&self, until: Instant) {
         let ended = async {
             self.stop.cancelled().await;
             let since = *self.ending.get_or_init(Instant::now);
-            sleep_until(since + PATIENCE_AT_THE_END).await;
+            sleep_until(since + SHUTDOWN_TIMEOUT).await;
         };
         tokio::select! {
             () = sleep_until(until) => (),
@@ -482,7 +489,7 @@ impl Forwarder {
     }
 }
 
-impl Setback {
+impl ForwardError {
     /// Returns the refusal. If any attempt may have taken effect, the outcome is unknown.
     pub(super) fn into_refusal(mut self) -> (pb::Header, Reason) {
         if self.in_doubt {

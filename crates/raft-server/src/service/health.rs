@@ -16,14 +16,14 @@ const LEADER_SERVICE: &str = "raft.Leader";
 
 /// A node serves all its services while it is a member, has its data and does not stop.
 #[derive(Clone, Debug)]
-pub(crate) struct HealthService {
+pub(crate) struct GrpcHealthService {
     /// The names of the node's services.
     pub(crate) services: Vec<&'static str>,
     pub(crate) view: watch::Receiver<NodeView>,
     pub(crate) stop: CancellationToken,
 }
 
-impl HealthService {
+impl GrpcHealthService {
     fn status(&self, service: &str) -> ServingStatus {
         let view = *self.view.borrow();
         let serves = match service {
@@ -40,12 +40,16 @@ impl HealthService {
         }
     }
 
-    /// Returns the status as soon as it differs from `told`, or `None` if it can no longer change.
-    async fn next(&mut self, service: &str, told: Option<ServingStatus>) -> Option<ServingStatus> {
+    /// Returns the status as soon as it differs from `reported`, or `None` if it can no longer change.
+    async fn next(
+        &mut self,
+        service: &str,
+        reported: Option<ServingStatus>,
+    ) -> Option<ServingStatus> {
         loop {
             let is_last = self.stop.is_cancelled();
             let status = self.status(service);
-            if told != Some(status) {
+            if reported != Some(status) {
                 return Some(status);
             }
             let changed = self.stop.run_until_cancelled(self.view.changed()).await;
@@ -57,7 +61,7 @@ impl HealthService {
 }
 
 #[tonic::async_trait]
-impl Health for HealthService {
+impl Health for GrpcHealthService {
     async fn check(
         &self,
         request: Request<HealthCheckRequest>,
@@ -75,8 +79,8 @@ impl Health for HealthService {
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         let state = (self.clone(), request.into_inner().service, None);
-        let changes = stream::unfold(state, |(mut health, service, told)| async move {
-            let status = health.next(&service, told).await?;
+        let changes = stream::unfold(state, |(mut health, service, reported)| async move {
+            let status = health.next(&service, reported).await?;
             let response = HealthCheckResponse { status: status.into() };
             Some((Ok(response), (health, service, Some(status))))
         });

@@ -29,7 +29,7 @@ impl Kv for KvService {
     ) -> Result<Response<pb::OpenSessionResponse>, Status> {
         let until = until_of(&request);
         let opened = self.0.open_session(owners::of_call(&request), until).await;
-        let (index, session_id) = opened.map_err(|setback| setback.into_status(until))?;
+        let (index, session_id) = opened.map_err(|failure| failure.into_status(until))?;
         Ok(Response::new(pb::OpenSessionResponse { header: Some(self.header(index)), session_id }))
     }
 
@@ -41,8 +41,8 @@ impl Kv for KvService {
         let client = owners::of_call(&request);
         let pb::PutRequest { key, value, session } = request.into_inner();
         let (header, reply) =
-            self.write(&Command::Put { key, value }, session, (until, client)).await?;
-        let Reply::Put { replaced } = reply else { return Err(strange(&reply)) };
+            self.write(&Command::Put { key, value }, session, until, client).await?;
+        let Reply::Put { replaced } = reply else { return Err(reply_mismatch(&reply)) };
         Ok(Response::new(pb::PutResponse { header: Some(header), replaced }))
     }
 
@@ -50,13 +50,13 @@ impl Kv for KvService {
         &self,
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
-        let (until, room) = (until_of(&request), room_of(&request));
+        let (until, room) = (until_of(&request), response_budget_of(&request));
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
-        let (header, answer, place) = self.read(&query, consistency, until, room).await?;
-        let Answer::Value(value) = answer else { return Err(strange(&answer)) };
+        let (header, answer, reservation) = self.read(&query, consistency, until, room).await?;
+        let Answer::Value(value) = answer else { return Err(reply_mismatch(&answer)) };
         let found = pb::GetResponse { header: Some(header), value };
-        Ok(response(fitted(found, |found| &mut found.header), place))
+        Ok(response(fit_message_limit(found, |found| &mut found.header), reservation))
     }
 
     async fn delete(
@@ -66,9 +66,8 @@ impl Kv for KvService {
         let until = until_of(&request);
         let client = owners::of_call(&request);
         let pb::DeleteRequest { key, session } = request.into_inner();
-        let (header, reply) =
-            self.write(&Command::Delete { key }, session, (until, client)).await?;
-        let Reply::Deleted { existed } = reply else { return Err(strange(&reply)) };
+        let (header, reply) = self.write(&Command::Delete { key }, session, until, client).await?;
+        let Reply::Deleted { existed } = reply else { return Err(reply_mismatch(&reply)) };
         Ok(Response::new(pb::DeleteResponse { header: Some(header), existed }))
     }
 
@@ -76,35 +75,35 @@ impl Kv for KvService {
         &self,
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
-        let (until, room) = (until_of(&request), room_of(&request));
+        let (until, room) = (until_of(&request), response_budget_of(&request));
         let client = owners::of_call(&request);
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
-        let (header, reply) = self.write(&command, session, (until, client)).await?;
-        let Reply::Cas { swapped, actual } = reply else { return Err(strange(&reply)) };
-        let place = match (&actual, room) {
+        let (header, reply) = self.write(&command, session, until, client).await?;
+        let Reply::Cas { swapped, actual } = reply else { return Err(reply_mismatch(&reply)) };
+        let reservation = match (&actual, room) {
             // The swap failed, so an error that means "not done" is correct.
             (Some(actual), Some(room)) => {
-                let place = room.try_take(actual.len());
-                Some(place.ok_or_else(|| self.0.unread().into_status(until))?)
+                let reservation = room.try_take(actual.len());
+                Some(reservation.ok_or_else(|| self.0.unread().into_status(until))?)
             }
             _ => None,
         };
         let done = pb::CasResponse { header: Some(header), swapped, actual };
-        Ok(response(fitted(done, |done| &mut done.header), place))
+        Ok(response(fit_message_limit(done, |done| &mut done.header), reservation))
     }
 
     async fn range(
         &self,
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
-        let (until, room) = (until_of(&request), room_of(&request));
+        let (until, room) = (until_of(&request), response_budget_of(&request));
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
-        let (header, answer, place) = self.read(&query, consistency, until, room).await?;
-        let Answer::Pairs { pairs, more } = answer else { return Err(strange(&answer)) };
+        let (header, answer, reservation) = self.read(&query, consistency, until, room).await?;
+        let Answer::Pairs { pairs, more } = answer else { return Err(reply_mismatch(&answer)) };
         let pairs = pairs.into_iter().map(|(key, value)| pb::KeyValue { key, value }).collect();
-        Ok(response(pb::RangeResponse { header: Some(header), pairs, more }, place))
+        Ok(response(pb::RangeResponse { header: Some(header), pairs, more }, reservation))
     }
 }
 
@@ -113,11 +112,12 @@ impl KvService {
         &self,
         change: &Command,
         session: Option<pb::Session>,
-        (until, client): (Instant, Owner),
+        until: Instant,
+        client: Owner,
     ) -> Result<(pb::Header, Reply), Status> {
         let command = change.encode();
         let written = self.0.write(command, session, client, until).await;
-        let written = written.map_err(|setback| setback.into_status(until))?;
+        let written = written.map_err(|failure| failure.into_status(until))?;
         match Reply::decode(&written.result).map_err(|error| unreadable(&error))? {
             Reply::Invalid(why) => Err(self.0.invalid(&why).into_status(until)),
             reply => Ok((self.header(written.index), reply)),
@@ -133,24 +133,24 @@ impl KvService {
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
         let query = query.encode();
         let read = self.0.read(query, consistency(wire), until, room).await;
-        let (read, place) = read.map_err(|setback| setback.into_status(until))?;
+        let (read, reservation) = read.map_err(|failure| failure.into_status(until))?;
         let answer = Answer::decode(&read.result).map_err(|error| unreadable(&error))?;
-        Ok((self.header(read.index), answer, place))
+        Ok((self.header(read.index), answer, reservation))
     }
 
     fn header(&self, index: Index) -> pb::Header {
-        self.0.front.header(index)
+        self.0.context.header(index)
     }
 }
 
 /// The memory for the responses of the call's connection.
-fn room_of<T>(request: &Request<T>) -> Option<ResponseBudget> {
+fn response_budget_of<T>(request: &Request<T>) -> Option<ResponseBudget> {
     request.extensions().get().cloned()
 }
 
 /// Shortens the header of a response if the response then fits into the default message limit of
 /// gRPC clients. So these clients can read every value that the default `command_max` allows.
-fn fitted<M>(message: M, header: impl Fn(&mut M) -> &mut Option<pb::Header>) -> M
+fn fit_message_limit<M>(message: M, header: impl Fn(&mut M) -> &mut Option<pb::Header>) -> M
 where
     M: Message + Clone,
 {
@@ -164,10 +164,10 @@ where
 }
 
 /// Creates a response that keeps its memory reserved until it is sent.
-fn response<T>(message: T, place: Option<Reservation>) -> Response<T> {
+fn response<T>(message: T, reservation: Option<Reservation>) -> Response<T> {
     let mut response = Response::new(message);
-    if let Some(place) = place {
-        response.extensions_mut().insert(place);
+    if let Some(reservation) = reservation {
+        response.extensions_mut().insert(reservation);
     }
     response
 }
@@ -178,7 +178,7 @@ fn unreadable(error: &impl ToString) -> Status {
 
 /// The error for a repeated sequence number with another kind of command. The session returns the
 /// reply to the first command.
-fn strange(reply: &impl Debug) -> Status {
+fn reply_mismatch(reply: &impl Debug) -> Status {
     Status::failed_precondition(format!(
         "the sequence number belongs to another command, whose reply was {reply:?}"
     ))

@@ -45,10 +45,10 @@ impl LeaderChannel {
     /// failed.
     pub(super) async fn get(
         &self,
-        front: &ServiceContext,
+        context: &ServiceContext,
         leader: NodeId,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let address = front.client_address(Some(leader));
+        let address = context.client_address(Some(leader));
         if address.is_empty() {
             return Err(format!("the client address of {leader} is unknown"));
         }
@@ -58,7 +58,7 @@ impl LeaderChannel {
         {
             return Ok(Arc::clone(open));
         }
-        let connecting = timeout(CONNECT_TIMEOUT, reach(front, leader, &address));
+        let connecting = timeout(CONNECT_TIMEOUT, reach(context, leader, &address));
         let channel = connecting.await.unwrap_or_else(|_| Err("timeout".to_owned()));
         let channel = channel.map_err(|why| format!("{leader} at {address}: {why}"))?;
         let opened = Arc::new(LeaderConnection { leader, address, channel });
@@ -73,21 +73,25 @@ impl LeaderChannel {
 }
 
 /// Connects to the leader, even if DNS does not know its present IP address.
-async fn reach(front: &ServiceContext, leader: NodeId, address: &str) -> Result<Channel, String> {
-    let by_name = Box::pin(connect(front, leader, address));
-    let Some((detour, _)) = front.node.address_books.detour(leader, address) else {
+async fn reach(context: &ServiceContext, leader: NodeId, address: &str) -> Result<Channel, String> {
+    let by_name = Box::pin(connect(context, leader, address));
+    let Some((detour, _)) = context.node.address_book.detour(leader, address) else {
         return by_name.await;
     };
     let by_detour = Box::pin(async {
         sleep(NAME_ALONE).await;
-        connect(front, leader, &detour.to_string()).await
+        connect(context, leader, &detour.to_string()).await
     });
     let reached = select_ok([by_name.left_future(), by_detour.right_future()]).await;
     reached.map(|(channel, _slower)| channel)
 }
 
-async fn connect(front: &ServiceContext, leader: NodeId, address: &str) -> Result<Channel, String> {
-    let connecting = front.node.security.connect(address, Some(leader));
+async fn connect(
+    context: &ServiceContext,
+    leader: NodeId,
+    address: &str,
+) -> Result<Channel, String> {
+    let connecting = context.node.security.connect(address, Some(leader));
     let socket = connecting.await.map_err(|error| error.to_string())?;
     let authority = Authority::try_from(address).map_err(|error| error.to_string())?;
     let options = client::Options {
@@ -98,13 +102,13 @@ async fn connect(front: &ServiceContext, leader: NodeId, address: &str) -> Resul
     };
     let channel = Channel::open(socket, authority, options).await;
     let channel = channel.map_err(|error| error.to_string())?;
-    check(front, leader, &channel).await?;
+    check(context, leader, &channel).await?;
     Ok(channel)
 }
 
 /// Checks that the process at the leader's address is the leader. Another node, or a node of
 /// another cluster, may have taken over the address.
-async fn check(front: &ServiceContext, leader: NodeId, channel: &Channel) -> Result<(), String> {
+async fn check(context: &ServiceContext, leader: NodeId, channel: &Channel) -> Result<(), String> {
     let request = pb::GetIdentityRequest {};
     let answer = channel.unary(GET_IDENTITY, &request, IDENTITY_BYTES_MAX).await;
     let (node_id, cluster, cluster_id) = match answer {
@@ -121,9 +125,9 @@ async fn check(front: &ServiceContext, leader: NodeId, channel: &Channel) -> Res
         }
         Err(status) => return Err(status.message().to_owned()),
     };
-    let ours = front.node.identity.cluster_id();
+    let ours = context.node.identity.cluster_id();
     let other_cluster = cluster_id != 0 && ours != 0 && cluster_id != ours;
-    if other_cluster || cluster != front.node.config.name {
+    if other_cluster || cluster != context.node.config.name {
         return Err("a node of another cluster answers there".to_owned());
     }
     if node_id != leader.0 {

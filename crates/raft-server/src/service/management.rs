@@ -18,7 +18,7 @@ use crate::storage::writer::Space;
 /// `raft.v1.ManagementRpc`.
 #[derive(Debug)]
 pub(crate) struct Management {
-    pub(crate) front: ServiceContext,
+    pub(crate) context: ServiceContext,
 }
 
 type Reply<T> = Result<Response<T>, Status>;
@@ -29,18 +29,18 @@ impl ManagementRpc for Management {
         &self,
         _request: Request<pb::GetLeaderRequest>,
     ) -> Reply<pb::GetLeaderResponse> {
-        let view = self.front.handle.view();
+        let view = self.context.handle.view();
         let others =
-            if view.removed { self.front.node.address_books.other_members() } else { Vec::new() };
+            if view.removed { self.context.node.address_book.other_members() } else { Vec::new() };
         let others = others.into_iter().filter(|(_, addr)| !addr.is_empty());
         Ok(Response::new(pb::GetLeaderResponse {
             leader_id: wire_id(view.leader),
-            leader_addr: self.front.client_address(view.leader),
+            leader_addr: self.context.client_address(view.leader),
             term: view.term.0,
-            node_id: self.front.node.id.0,
+            node_id: self.context.node.id.0,
             removed: view.removed,
             member_addrs: others.map(|(_, addr)| addr).collect(),
-            cluster: self.front.node.config.name.clone(),
+            cluster: self.context.node.config.name.clone(),
         }))
     }
 
@@ -50,15 +50,16 @@ impl ManagementRpc for Management {
     ) -> Reply<pb::GetConfigurationResponse> {
         let status = self.status_of_replica().await?;
         Ok(Response::new(pb::GetConfigurationResponse {
-            cluster: self.front.node.config.name.clone(),
+            cluster: self.context.node.config.name.clone(),
             members: self.members(&status.membership),
             joint: !status.membership.outgoing.is_empty(),
             leader_id: wire_id(status.leader),
             term: status.term.0,
-            node_id: self.front.node.id.0,
+            node_id: self.context.node.id.0,
             // The view also includes a removal that is in this node's log but not known to be
             // committed. As long as the node has a leader, such a removal can still be undone.
-            removed: status.removed || status.leader.is_none() && self.front.handle.view().removed,
+            removed: status.removed
+                || status.leader.is_none() && self.context.handle.view().removed,
         }))
     }
 
@@ -66,14 +67,14 @@ impl ManagementRpc for Management {
         &self,
         request: Request<pb::SetConfigurationRequest>,
     ) -> Reply<pb::SetConfigurationResponse> {
-        let ended = match wanted(request.into_inner()) {
-            Ok(change) => self.front.handle.change_membership(change).await,
-            Err(declined) => Err(declined),
+        let ended = match requested_change(request.into_inner()) {
+            Ok(change) => self.context.handle.change_membership(change).await,
+            Err(rejection) => Err(rejection),
         };
         let header = match ended {
-            Ok(Outcome::Done) => self.front.header(Index(0)),
+            Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(other) => return Err(mismatch(&other)),
-            Err(declined) => self.front.refused(declined),
+            Err(rejection) => self.context.refused(rejection),
         };
         let status = self.status_of_replica().await?;
         Ok(Response::new(pb::SetConfigurationResponse {
@@ -88,14 +89,14 @@ impl ManagementRpc for Management {
         request: Request<pb::TransferLeadershipRequest>,
     ) -> Reply<pb::TransferLeadershipResponse> {
         let to = Some(request.into_inner().to).filter(|&to| to != 0).map(NodeId);
-        let header = match self.front.handle.transfer(to).await {
-            Ok(Outcome::Done) => self.front.header(Index(0)),
+        let header = match self.context.handle.transfer(to).await {
+            Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(other) => return Err(mismatch(&other)),
             Err(Rejection::Replica(Refused::Transfer(why))) => {
-                let header = self.front.refused(Rejection::Replica(Refused::Transfer(why)));
+                let header = self.context.refused(Rejection::Replica(Refused::Transfer(why)));
                 pb::Header { message: transfer_refusal(why, to), ..header }
             }
-            Err(declined) => self.front.refused(declined),
+            Err(rejection) => self.context.refused(rejection),
         };
         Ok(Response::new(pb::TransferLeadershipResponse { header: Some(header) }))
     }
@@ -108,8 +109,8 @@ impl ManagementRpc for Management {
             return Ok(Response::new(relay::open_session(&forwarder, request).await));
         }
         let client = owners::of_call(&request);
-        let ended = self.front.handle.propose(RequestKind::OpenSession, client).await;
-        self.front.opened(ended).map(Response::new)
+        let ended = self.context.handle.propose(RequestKind::OpenSession, client).await;
+        self.context.opened(ended).map(Response::new)
     }
 
     async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
@@ -119,10 +120,10 @@ impl ManagementRpc for Management {
         let client = owners::of_call(&request);
         let pb::ProposeRequest { data, session } = request.into_inner();
         let ended = match command(data, session) {
-            Ok(kind) => self.front.handle.propose(kind, client).await,
-            Err(declined) => Err(declined),
+            Ok(kind) => self.context.handle.propose(kind, client).await,
+            Err(rejection) => Err(rejection),
         };
-        self.front.proposed(ended).map(Response::from)
+        self.context.proposed(ended).map(Response::from)
     }
 
     type ProposeStreamStream = futures_util::stream::Empty<Result<pb::ProposeResponse, Status>>;
@@ -138,23 +139,24 @@ impl ManagementRpc for Management {
 
     async fn query(&self, request: Request<pb::QueryRequest>) -> Reply<pb::QueryResponse> {
         let pb::QueryRequest { data, consistency: wire } = request.into_inner();
-        let ended = self.front.handle.query(data, consistency(wire)).await;
-        self.front.queried(ended).map(Response::new)
+        let ended = self.context.handle.query(data, consistency(wire)).await;
+        self.context.queried(ended).map(Response::new)
     }
 
     async fn status(&self, request: Request<pb::StatusRequest>) -> Reply<pb::StatusResponse> {
         let pb::StatusRequest { stages } = request.into_inner();
         let status = self.status_of_replica().await?;
-        let stages = if stages { self.front.node.stages.to_wire() } else { Vec::new() };
+        let stages = if stages { self.context.node.stages.to_wire() } else { Vec::new() };
         Ok(Response::new(pb::StatusResponse { stages, ..self.status_response(&status) }))
     }
 }
 
 impl Management {
     pub(super) async fn status_of_replica(&self) -> Result<raft_replica::Status, Status> {
-        let status = self.front.handle.status().await;
-        status
-            .ok_or_else(|| Status::unavailable(format!("{} is shutting down", self.front.node.id)))
+        let status = self.context.handle.status().await;
+        status.ok_or_else(|| {
+            Status::unavailable(format!("{} is shutting down", self.context.node.id))
+        })
     }
 
     pub(super) fn members(&self, membership: &Membership) -> Vec<pb::Member> {
@@ -162,7 +164,7 @@ impl Management {
         // If the cluster began with an older version, the log lacks some addresses that the cluster
         // file contains.
         for member in &mut members {
-            if let Some(node) = self.front.node.config.node(NodeId(member.id))
+            if let Some(node) = self.context.node.config.node(NodeId(member.id))
                 && member.peer_addr.is_empty()
             {
                 let NodeAddresses { peer, client, http } = node.contact();
@@ -174,7 +176,7 @@ impl Management {
 
     /// Returns the response to a request for the status, without the stages.
     pub(crate) fn status_response(&self, status: &raft_replica::Status) -> pb::StatusResponse {
-        let node = &self.front.node;
+        let node = &self.context.node;
         let peer = |peer: &raft_replica::PeerStatus| pb::PeerStatus {
             id: peer.id.0,
             match_index: peer.matched.0,
@@ -188,7 +190,7 @@ impl Management {
             role: role(status).into(),
             term: status.term.0,
             leader_id: wire_id(status.leader),
-            leader_addr: self.front.client_address(status.leader),
+            leader_addr: self.context.client_address(status.leader),
             first_index: status.first.0,
             last_index: status.last.0,
             durable_index: status.durable.0,
@@ -240,7 +242,7 @@ fn role(status: &raft_replica::Status) -> pb::Role {
 }
 
 /// Converts a request for a membership change. The driver replaces the token.
-fn wanted(request: pb::SetConfigurationRequest) -> Result<MembershipChange, Rejection> {
+fn requested_change(request: pb::SetConfigurationRequest) -> Result<MembershipChange, Rejection> {
     let pb::SetConfigurationRequest { members, expected, force } = request;
     let target = members_from_wire(members).map_err(invalid)?;
     let from = (!expected.is_empty()).then(|| roles_from_wire(expected));

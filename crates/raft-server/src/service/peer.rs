@@ -13,7 +13,7 @@ use crate::transport::security::Remote;
 
 /// `raft.v1.PeerRpc` for one connection.
 #[derive(Clone, Debug)]
-pub(crate) struct PeerDesk {
+pub(crate) struct PeerService {
     pub(crate) inbound: Inbound,
     pub(crate) remote: Remote,
     /// Ends the stream, so that the peer opens a new connection.
@@ -21,7 +21,7 @@ pub(crate) struct PeerDesk {
 }
 
 /// The stream is the only call of this service, so the other methods are never called.
-impl Handler for PeerDesk {
+impl Handler for PeerService {
     type Method = Infallible;
     type Ended = Infallible;
     type Held = Infallible;
@@ -45,7 +45,7 @@ impl Handler for PeerDesk {
         &self,
         method: Infallible,
         _message: Bytes,
-        _teller: Responder<Infallible>,
+        _responder: Responder<Infallible>,
     ) -> Result<Infallible, Status> {
         match method {}
     }

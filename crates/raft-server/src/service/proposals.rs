@@ -21,7 +21,7 @@ use crate::handle::{Pending, Rejection, RequestResult};
 
 /// The maximum number of writes of a stream that are in flight. At this limit, the task reads no
 /// further requests. One session may have the same number of writes in flight.
-const TAKEN_UP_MAX: usize = 4096;
+const IN_FLIGHT_MAX: usize = 4096;
 
 /// The number of rounds in one poll of the task. If all writes of a client are refused immediately,
 /// the task could otherwise run forever.
@@ -33,7 +33,7 @@ const UNSENT_MAX: usize = 64 << 10;
 
 /// A stream of writes and its answers.
 pub(crate) struct Proposals {
-    front: ServiceContext,
+    context: ServiceContext,
     /// The owner of the client's sessions.
     client: Owner,
     /// The number of the stream.
@@ -44,7 +44,7 @@ pub(crate) struct Proposals {
     /// A request that was read when the queue of the driver had no space for it.
     held: Option<pb::ProposeRequest>,
     /// The writes that were accepted and not answered, in the order of their arrival.
-    taken_up: VecDeque<Write>,
+    in_flight: VecDeque<Write>,
     /// The error that ended the requests. `None` if they ended normally.
     broken: Option<Status>,
     stop: Pin<Box<WaitForCancellationFutureOwned>>,
@@ -52,27 +52,28 @@ pub(crate) struct Proposals {
 
 /// An unanswered write.
 enum Write {
-    UnderWay(Pending),
+    InFlight(Pending),
     /// The write was refused before it reached the replica.
     Rejection(Rejection),
 }
 
 impl Proposals {
     pub(super) fn new(
-        (front, client): (ServiceContext, Owner),
+        context: ServiceContext,
+        client: Owner,
         stream: BidiStream,
         stop: CancellationToken,
     ) -> Self {
         /// The number of streams so far.
         static STREAMS: AtomicU64 = AtomicU64::new(0);
         Self {
-            front,
+            context,
             client,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
             read_all: false,
             held: None,
-            taken_up: VecDeque::new(),
+            in_flight: VecDeque::new(),
             broken: None,
             stop: Box::pin(stop.cancelled_owned()),
         }
@@ -100,9 +101,9 @@ impl Proposals {
             if let Poll::Ready(Err(gone)) = self.stream.poll_flush(context) {
                 return Poll::Ready(Err(gone));
             }
-            let before = (self.taken_up.len(), self.read_all);
-            self.take_up(context);
-            if !answered && before == (self.taken_up.len(), self.read_all) {
+            let before = (self.in_flight.len(), self.read_all);
+            self.accept_requests(context);
+            if !answered && before == (self.in_flight.len(), self.read_all) {
                 return Poll::Pending;
             }
         }
@@ -125,7 +126,7 @@ impl Proposals {
             if leads_no_longer(&ended) {
                 self.read_no_more();
             }
-            self.stream.put(&self.front.proposed(ended).map_err(Err)?);
+            self.stream.put(&self.context.proposed(ended).map_err(Err)?);
             any = true;
         }
         Ok(any)
@@ -133,31 +134,32 @@ impl Proposals {
 
     /// Returns the result of the first write, or `None` if there are no writes.
     fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<Option<RequestResult>> {
-        let ended = match self.taken_up.front_mut() {
+        let ended = match self.in_flight.front_mut() {
             None => return Poll::Ready(None),
-            Some(Write::UnderWay(pending)) => ready!(Pin::new(pending).poll(context)),
-            Some(Write::Rejection(declined)) => Err(declined.clone()),
+            Some(Write::InFlight(pending)) => ready!(Pin::new(pending).poll(context)),
+            Some(Write::Rejection(rejection)) => Err(rejection.clone()),
         };
-        self.taken_up.pop_front();
+        self.in_flight.pop_front();
         Poll::Ready(Some(ended))
     }
 
     /// Reads requests and passes them to the replica.
-    fn take_up(&mut self, context: &mut Context<'_>) {
+    fn accept_requests(&mut self, context: &mut Context<'_>) {
         if self.stop.as_mut().poll(context).is_ready() {
             self.read_no_more();
         }
-        while self.taken_up.len() < TAKEN_UP_MAX {
+        while self.in_flight.len() < IN_FLIGHT_MAX {
             let Some(request) = self.next_request(context) else { return };
             // The earlier writes of this stream free space when they complete, and wake this task.
-            if !self.taken_up.is_empty() && !self.front.handle.has_room_for(request.data.len()) {
+            if !self.in_flight.is_empty() && !self.context.handle.has_room_for(request.data.len()) {
                 self.held = Some(request);
                 return;
             }
             let pb::ProposeRequest { data, session } = request;
-            let submit = |kind| self.front.handle.submit(kind, self.client.clone(), Some(self.id));
+            let submit =
+                |kind| self.context.handle.submit(kind, self.client.clone(), Some(self.id));
             let pending = command(data, session).and_then(submit);
-            self.taken_up.push_back(pending.map_or_else(Write::Rejection, Write::UnderWay));
+            self.in_flight.push_back(pending.map_or_else(Write::Rejection, Write::InFlight));
         }
     }
 
@@ -180,7 +182,7 @@ impl Proposals {
             // An error status would end the stream, and the outcome of the earlier writes would be unknown.
             Some(Err(status)) if status.code() == Code::PermissionDenied => {
                 let denied = Rejection::Denied(status.message().to_owned());
-                self.taken_up.push_back(Write::Rejection(denied));
+                self.in_flight.push_back(Write::Rejection(denied));
                 return None;
             }
             Some(Err(status)) => self.broken = Some(status),
@@ -198,8 +200,8 @@ impl Proposals {
 
 /// Whether this node will also refuse all later writes.
 fn leads_no_longer(ended: &RequestResult) -> bool {
-    let Err(declined) = ended else { return false };
-    match declined {
+    let Err(rejection) = ended else { return false };
+    match rejection {
         Rejection::Stopping => true,
         Rejection::Replica(why) => {
             matches!(why, Refused::NotLeader { .. } | Refused::OutcomeUnknown)

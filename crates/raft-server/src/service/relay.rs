@@ -24,8 +24,8 @@ pub(super) async fn open_session(
 ) -> pb::OpenSessionResponse {
     let client = owners::of_call(&request);
     let (header, session_id) = match forwarder.open_session(client, until_of(&request)).await {
-        Ok((index, session)) => (forwarder.front.header(index), session),
-        Err(setback) => (setback.into_refusal().0, 0),
+        Ok((index, session)) => (forwarder.context.header(index), session),
+        Err(failure) => (failure.into_refusal().0, 0),
     };
     pb::OpenSessionResponse { header: Some(header), session_id }
 }
@@ -38,10 +38,10 @@ pub(super) async fn propose(
     let pb::ProposeRequest { data, session } = request.into_inner();
     match forwarder.write(data, session, client, until).await {
         Ok(Served { index, result, duplicate, .. }) => {
-            ProposeAnswer::done(forwarder.front.header(index), result, duplicate)
+            ProposeAnswer::done(forwarder.context.header(index), result, duplicate)
         }
-        Err(setback) => {
-            let (header, reason) = setback.into_refusal();
+        Err(failure) => {
+            let (header, reason) = failure.into_refusal();
             ProposeAnswer::refused(header, reason)
         }
     }

@@ -18,15 +18,13 @@ use tonic_reflection::pb::v1alpha::server_reflection_server::SERVICE_NAME as REF
 
 use crate::service::calls::Calls;
 use crate::service::forwarding::Forwarder;
-use crate::service::health::HealthService;
+use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
 use crate::service::management::Management;
-use crate::service::peer::PeerDesk;
+use crate::service::peer::PeerService;
 use crate::service::{ServiceContext, Services};
-use crate::transport::accept::accepted;
-use crate::transport::connection_limit::Places;
+use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
-use crate::transport::ports::Listeners;
 use crate::transport::security::Security;
 use crate::transport::socket::Socket;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
@@ -59,14 +57,14 @@ const CLIENT_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Serves clients until `stop`, with a limited number of connections. Then it answers the open
 /// requests and returns.
 pub(crate) async fn serve_clients(
-    front: ServiceContext,
-    (port, places): (Listeners, Arc<Places>),
+    context: ServiceContext,
+    port: LimitedPort,
     stop: CancellationToken,
 ) {
-    let message_max = CLIENT_MESSAGE_MIN.max(front.handle.command_bytes_max().saturating_mul(2));
-    let unfinished_bytes_max = front.node.budget.for_buffers().min(UNFINISHED_BYTES_MAX);
-    let forwarder = Arc::new(Forwarder::new(front.clone(), message_max, stop.clone()));
-    let routes = client_services(&front, &forwarder, message_max, &stop);
+    let message_max = CLIENT_MESSAGE_MIN.max(context.handle.command_bytes_max().saturating_mul(2));
+    let unfinished_bytes_max = context.node.budget.for_buffers().min(UNFINISHED_BYTES_MAX);
+    let forwarder = Arc::new(Forwarder::new(context.clone(), message_max, stop.clone()));
+    let routes = client_services(&context, &forwarder, message_max, &stop);
     let options = raft_rpc::server::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -75,20 +73,20 @@ pub(crate) async fn serve_clients(
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
         frame_bytes_max: PIECE_BYTES_MAX,
         message_bytes_max: message_max,
-        unfinished_bytes_max: unfinished_bytes_max.max(2 * front.handle.command_bytes_max()),
+        unfinished_bytes_max: unfinished_bytes_max.max(2 * context.handle.command_bytes_max()),
         keepalive: KeepAlive {
             interval: CLIENT_KEEPALIVE_INTERVAL,
             patience: CLIENT_KEEPALIVE_TIMEOUT,
         },
     };
-    let incoming = accepted(port, ("clients", places), &front.node.security);
+    let incoming = accepted(port, "clients", &context.node.security);
     let generation = Generation::new(stop.clone());
-    let renewals = generation.renewals(&front.node.security);
+    let renewals = generation.renewals(&context.node.security);
     let calls = move |socket: &Socket| Calls {
-        access: front.access_of(socket.remote()),
-        client: front.owner_of(socket.remote()),
+        access: context.access_of(socket.remote()),
+        client: context.owner_of(socket.remote()),
         remote: socket.remote().clone(),
-        front: front.clone(),
+        context: context.clone(),
         stop: generation.token(),
         forwarder: Arc::clone(&forwarder),
     };
@@ -103,7 +101,7 @@ pub(crate) async fn serve_clients(
 
 /// Returns the routes to the services that tonic serves.
 fn client_services(
-    front: &ServiceContext,
+    context: &ServiceContext,
     forwarder: &Arc<Forwarder>,
     message_max: usize,
     stop: &CancellationToken,
@@ -126,15 +124,15 @@ fn client_services(
     ];
     let mut routes = Routes::builder();
     routes
-        .add_service(limited!(ManagementRpcServer::new(Management { front: front.clone() })))
-        .add_service(limited!(ClusterRpcServer::new(Management { front: front.clone() })));
-    if front.node.services == Services::WithKv {
+        .add_service(limited!(ManagementRpcServer::new(Management { context: context.clone() })))
+        .add_service(limited!(ClusterRpcServer::new(Management { context: context.clone() })));
+    if context.node.services == Services::WithKv {
         names.push(kv_server::SERVICE_NAME);
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
     }
     names.extend([REFLECTION, REFLECTION_ALPHA]);
-    let (services, view) = (names.clone(), front.handle.watch());
-    let health = HealthService { services, view, stop: stop.clone() };
+    let (services, view) = (names.clone(), context.handle.watch());
+    let health = GrpcHealthService { services, view, stop: stop.clone() };
     routes.add_service(limited!(HealthServer::new(health)));
     // Many tools only know the older name of the reflection service.
     let reflection = || {
@@ -154,11 +152,7 @@ fn client_services(
 }
 
 /// Serves peers until the node stops, with a limited number of connections.
-pub(crate) async fn serve_peers(
-    inbound: Inbound,
-    (port, places): (Listeners, Arc<Places>),
-    frame_bytes_max: usize,
-) {
+pub(crate) async fn serve_peers(inbound: Inbound, port: LimitedPort, frame_bytes_max: usize) {
     let options = raft_rpc::server::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -173,15 +167,15 @@ pub(crate) async fn serve_peers(
         unfinished_bytes_max: UNFINISHED_BYTES_MAX.max(8 * frame_bytes_max),
         keepalive: KEEPALIVE,
     };
-    let incoming = accepted(port, ("peers", places), inbound.security());
+    let incoming = accepted(port, "peers", inbound.security());
     let generation = Generation::new(CancellationToken::new());
     let renewals = generation.renewals(inbound.security());
-    let desk = |socket: &Socket| PeerDesk {
+    let service = |socket: &Socket| PeerService {
         inbound: inbound.clone(),
         remote: socket.remote().clone(),
         stop: generation.token(),
     };
-    let ends = (desk, Routes::default());
+    let ends = (service, Routes::default());
     let never = std::future::pending();
     raft_rpc::server::serve_with_renewals(incoming, ends, options, (never, renewals)).await;
 }

@@ -17,7 +17,7 @@ use super::addresses;
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
 use crate::transport::security::Security;
-use crate::transport::{Identity, copies};
+use crate::transport::{LocalNode, copies};
 
 /// The time limit for resolving a host name. A name that takes longer counts as the name of another
 /// machine.
@@ -71,7 +71,7 @@ pub(super) async fn check_address(
 
 /// Refuses a node whose data directory is a copy, if the original node runs.
 pub(super) async fn check_alone(
-    me: &Identity,
+    me: &LocalNode,
     node: &NodeConfig,
     membership: &Membership,
 ) -> Result<(), ServerError> {
@@ -83,7 +83,7 @@ pub(super) async fn check_alone(
     Err(ServerError::Preflight {
         address: node.peer.clone(),
         reason: copies::runs_elsewhere(me, address),
-        hint: copies::way_out().to_owned(),
+        hint: copies::duplicate_hint().to_owned(),
     })
 }
 
@@ -99,7 +99,7 @@ pub(super) async fn warn_of_ports(
     config: &ClusterSpec,
     node: &NodeConfig,
     bound: &[Vec<SocketAddr>; 2],
-    numbers: &ClusterIdentity,
+    identity: &ClusterIdentity,
 ) {
     warn_if_unreachable(config, node, &bound[0]).await;
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
@@ -109,7 +109,7 @@ pub(super) async fn warn_of_ports(
         TlsMode::On(files) if files.optional => REQUIRE_TLS,
         _ => return,
     };
-    numbers.note_open();
+    identity.note_open();
     tracing::warn!(
         node = %node.id, %address,
         "other machines can connect without a certificate, and change all data: {advice}"

@@ -40,7 +40,7 @@ impl NodeDisk {
                 return Ok(dir);
             }
         }
-        let dir = Arc::new(patiently(|| File::open(path))?);
+        let dir = Arc::new(retry_without_descriptors(|| File::open(path))?);
         dirs().insert(path.to_owned(), Arc::clone(&dir));
         Ok(dir)
     }
@@ -52,15 +52,15 @@ impl Disk for NodeDisk {
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<String>> {
-        patiently(|| RealDisk.list(dir))
+        retry_without_descriptors(|| RealDisk.list(dir))
     }
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        patiently(|| RealDisk.create_new(path))
+        retry_without_descriptors(|| RealDisk.create_new(path))
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        patiently(|| RealDisk.open(path))
+        retry_without_descriptors(|| RealDisk.open(path))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -92,7 +92,7 @@ impl Disk for NodeDisk {
 
 /// Repeats a call that opens a file, while there is no descriptor for it.
 #[expect(clippy::disallowed_methods, reason = "no event announces a free descriptor")]
-fn patiently<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
+fn retry_without_descriptors<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
     for tries in 1..TRIES_MAX {
         match open() {
             Err(error) if lacks_descriptors(&error) => {

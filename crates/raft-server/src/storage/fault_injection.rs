@@ -1,5 +1,5 @@
 //! A node's disk for tests with injected faults. It loses unsynced data when the process ends, and
-//! fails on request. `docs/dev/laboratory-server.md` describes the files that control the disk and
+//! fails on request. `docs/dev/injector-server.md` describes the files that control the disk and
 //! report its faults.
 
 mod control;
@@ -23,7 +23,7 @@ use self::ledger::{Counts, Ledger};
 use crate::error::ServerError;
 
 /// Injects the faults into the disk and counts them.
-struct Laboratory {
+struct ControlledFaults {
     node: NodeId,
     data_dir: PathBuf,
     control: Mutex<Control>,
@@ -47,24 +47,24 @@ pub(crate) fn disk(
 ) -> Result<Arc<dyn Disk>, ServerError> {
     let Some(dir) = dir else { return Ok(real) };
     let wrong = |what: String| ServerError::FaultInjection { dir: dir.to_owned(), what };
-    let laboratory = Laboratory::open(node, dir).map_err(|error| wrong(error.to_string()))?;
-    let laboratory = Arc::new(laboratory);
+    let injector = ControlledFaults::open(node, dir).map_err(|error| wrong(error.to_string()))?;
+    let injector = Arc::new(injector);
     let mut source = Source::new(dir);
     let first = source.first().map_err(wrong)?;
-    laboratory.take(first);
+    injector.take(first);
     tracing::warn!(
         node = %node.id,
         dir = %dir.display(),
         "fault injection is on: the node loses unsynced data when its process ends, and its disk fails on \
          command"
     );
-    let watcher = Arc::clone(&laboratory);
+    let watcher = Arc::clone(&injector);
     let thread = std::thread::Builder::new().name("laboratory".to_owned());
     thread.spawn(move || watcher.watch(&mut source)).map_err(ServerError::Thread)?;
-    Ok(Arc::new(VolatileDisk::new(real, &node.data_dir, laboratory)))
+    Ok(Arc::new(VolatileDisk::new(real, &node.data_dir, injector)))
 }
 
-impl Laboratory {
+impl ControlledFaults {
     fn open(node: &NodeConfig, dir: &Path) -> io::Result<Self> {
         std::fs::create_dir_all(dir)?;
         let ledger = Ledger::create(dir, node.id)?;
@@ -82,7 +82,7 @@ impl Laboratory {
     /// Reads the control file again and again, and applies changes. Never returns.
     fn watch(&self, source: &mut Source) {
         loop {
-            match source.look() {
+            match source.poll() {
                 Ok(None) => (),
                 Ok(Some(control)) => self.take(control),
                 Err(error) => {
@@ -135,7 +135,7 @@ impl Laboratory {
     }
 }
 
-impl FaultInjector for Laboratory {
+impl FaultInjector for ControlledFaults {
     fn sync(&self) -> SyncFate {
         let (control, waited) = self.slow_down(guard(&self.control));
         let control = self.hang(control);

@@ -37,7 +37,7 @@ pub(crate) fn run<S: StateMachine>(
     completions: &mpsc::Sender<Completion<S>>,
     budget: &Arc<MemoryBudget>,
 ) {
-    background::step_back();
+    background::lower_priority();
     store.set_pace(pace(Arc::clone(jobs), Arc::clone(budget)));
     let mut resumptions = Resumptions::default();
     while let Some(batch) = jobs.take_all() {

@@ -104,7 +104,7 @@ impl<S: StateMachine> Writer<S> {
                 return;
             }
             self.prepare();
-            self.tell_space(if self.wal.is_short_of_space() {
+            self.report_space(if self.wal.is_short_of_space() {
                 Space::Short
             } else {
                 Space::Enough
@@ -148,7 +148,7 @@ impl<S: StateMachine> Writer<S> {
                 if !error.is_full() {
                     fatal::end(&error, format_args!("could not write to the log: {error}"));
                 }
-                self.tell_space(Space::Out);
+                self.report_space(Space::Out);
                 let Some(more) = self.jobs.take_all_within(LOOK_AGAIN) else { return false };
                 persists.extend(self.sort(more));
                 continue;
@@ -196,7 +196,7 @@ impl<S: StateMachine> Writer<S> {
         }
     }
 
-    fn tell_space(&mut self, space: Space) {
+    fn report_space(&mut self, space: Space) {
         if self.space == space {
             return;
         }
@@ -227,22 +227,24 @@ fn first_write(persists: &[Persist]) -> usize {
 
 /// The work of the thread that prepares segments. It ends when the queue is closed.
 pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<Job>) {
-    background::step_back();
-    let mut said = false;
+    background::lower_priority();
+    let mut has_warned = false;
     while let Some(jobs) = preparations.take_all() {
         for job in jobs {
             match job.run_slowly(|| preparations.pause(REMOVAL_PAUSE)) {
                 Ok(prepared) => {
                     match prepared.full() {
-                        Some(error) if !said => tracing::warn!(
+                        Some(error) if !has_warned => tracing::warn!(
                             %error,
                             "the disk is full: the node will reject writes when the current log file \
                              is full, too"
                         ),
-                        None if said => tracing::info!("the disk has space for the log again"),
+                        None if has_warned => {
+                            tracing::info!("the disk has space for the log again");
+                        }
                         Some(_) | None => (),
                     }
-                    said = prepared.full().is_some();
+                    has_warned = prepared.full().is_some();
                     drop(writer.push(Job::Prepared(prepared)));
                 }
                 Err(error) => fatal::end(

@@ -18,18 +18,24 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::connection_limit::{Place, Places};
-use super::ports::Listeners;
+use super::connection_limit::{ConnectionLimit, ConnectionSlot};
+use super::ports::OpenPort;
 use super::security::{NodeTls, Remote, Security};
 use super::socket::{MovableStream, Socket};
 use crate::logging::throttle::LogThrottle;
 use crate::process::fatal;
 
-/// A port with its limits.
-struct Door {
-    port: Listeners,
+/// An open port with its maximum number of connections.
+pub(crate) struct LimitedPort {
+    pub(crate) port: OpenPort,
+    pub(crate) limit: Arc<ConnectionLimit>,
+}
+
+/// Accepts the connections to a port.
+struct Listener {
+    port: OpenPort,
     whom: &'static str,
-    places: Arc<Places>,
+    limit: Arc<ConnectionLimit>,
     throttle: LogThrottle<&'static str>,
     handshakes: Option<Handshakes>,
     /// An accepted connection that has no place yet.
@@ -38,16 +44,16 @@ struct Door {
 
 /// The channels to the thread for the handshakes. They have room for all places of the port.
 struct Handshakes {
-    begun: Sender<Newcomer>,
+    begun: Sender<PendingConnection>,
     done: Receiver<Admitted>,
     tls: Arc<NodeTls>,
 }
 
 /// An accepted connection.
-struct Newcomer {
+struct PendingConnection {
     stream: std::net::TcpStream,
     address: SocketAddr,
-    place: Place,
+    slot: ConnectionSlot,
 }
 
 /// A connection after its handshake.
@@ -56,7 +62,7 @@ struct Admitted {
     /// `None` if the connection does not use TLS.
     tls: Option<Box<TlsStream<MovableStream>>>,
     remote: Remote,
-    place: Place,
+    slot: ConnectionSlot,
     /// The generation of the certificates when the handshake began.
     generation: u64,
 }
@@ -71,30 +77,30 @@ const TLS_HANDSHAKE: u8 = 0x16;
 /// closed. After an error, the port logs it and continues after a pause. Most errors concern a single
 /// connection, and a lack of file descriptors is temporary.
 pub(crate) fn accepted(
-    port: Listeners,
-    (whom, places): (&'static str, Arc<Places>),
+    LimitedPort { port, limit }: LimitedPort,
+    whom: &'static str,
     security: &Security,
 ) -> impl Stream<Item = io::Result<Socket>> + use<> {
-    let start = |tls| Handshakes::start(Arc::clone(tls), (whom, Arc::clone(&places)));
+    let start = |tls| Handshakes::start(Arc::clone(tls), whom, Arc::clone(&limit));
     let handshakes = security.tls().map(start);
-    let door =
-        Door { port, whom, places, throttle: LogThrottle::default(), handshakes, waiting: None };
-    futures_util::stream::unfold(door, |mut door| async move {
-        let socket = door.next().await;
-        Some((socket, door))
+    let listener =
+        Listener { port, whom, limit, throttle: LogThrottle::default(), handshakes, waiting: None };
+    futures_util::stream::unfold(listener, |mut listener| async move {
+        let socket = listener.next().await;
+        Some((socket, listener))
     })
 }
 
-impl Door {
+impl Listener {
     async fn next(&mut self) -> io::Result<Socket> {
         /// The pause avoids a busy loop while there are no free file descriptors.
         const PAUSE: Duration = Duration::from_millis(100);
         loop {
-            let Self { port, places, handshakes, waiting, .. } = self;
+            let Self { port, limit, handshakes, waiting, .. } = self;
             let is_waiting = waiting.is_some();
             let received = tokio::select! {
                 accepted = port.accept(), if !is_waiting => accepted.map(|it| self.wait(it)).map(|()| None),
-                place = places.take(), if is_waiting => self.receive(place),
+                slot = limit.take(), if is_waiting => self.receive(slot),
                 admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(),
             };
             match received {
@@ -112,11 +118,11 @@ impl Door {
 
     /// Lets a new connection wait for a place.
     fn wait(&mut self, connection: (TcpStream, SocketAddr)) {
-        let (whom, places) = (self.whom, self.places.max);
-        if self.places.taken() == places && self.throttle.may("full") {
+        let (whom, max) = (self.whom, self.limit.max);
+        if self.limit.open_count() == max && self.throttle.may("full") {
             tracing::warn!(
                 whom,
-                places,
+                places = max,
                 "too many connections: closing silent ones, or else new ones"
             );
         }
@@ -125,16 +131,16 @@ impl Door {
 
     /// Gives the place to the waiting connection. Returns it, or passes it to the thread for the
     /// handshakes.
-    fn receive(&mut self, place: Option<Place>) -> io::Result<Option<Socket>> {
-        let Some(((stream, address), place)) = self.waiting.take().zip(place) else {
+    fn receive(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
+        let Some(((stream, address), slot)) = self.waiting.take().zip(slot) else {
             return Ok(None);
         };
         let Some(handshakes) = &self.handshakes else {
             let remote = Remote { address: Some(address), ..Remote::default() };
-            return Ok(Some(Socket::new(stream)?.accepted(remote, place)));
+            return Ok(Some(Socket::new(stream)?.accepted(remote, slot)));
         };
-        let newcomer = Newcomer { stream: stream.into_std()?, address, place };
-        let begun = handshakes.begun.try_send(newcomer);
+        let connection = PendingConnection { stream: stream.into_std()?, address, slot };
+        let begun = handshakes.begun.try_send(connection);
         begun.map_err(|error| io::Error::other(format!("the TLS thread: {error}")))?;
         Ok(None)
     }
@@ -155,7 +161,7 @@ async fn admitted(handshakes: Option<&mut Handshakes>) -> Admitted {
 
 impl Admitted {
     fn into_socket(self) -> io::Result<Socket> {
-        let Self { stream, tls, remote, place, .. } = self;
+        let Self { stream, tls, remote, slot, .. } = self;
         let socket = match tls {
             Some(mut tls) => {
                 tls.get_mut().attach(stream)?;
@@ -163,21 +169,21 @@ impl Admitted {
             }
             None => Socket::new(TcpStream::from_std(stream)?)?,
         };
-        Ok(socket.accepted(remote, place))
+        Ok(socket.accepted(remote, slot))
     }
 }
 
 impl Handshakes {
-    fn start(tls: Arc<NodeTls>, (whom, places): (&'static str, Arc<Places>)) -> Self {
-        let length = places.max.max(1);
-        let ((begun, newcomers), (done_end, done)) = (channel(length), channel(length));
+    fn start(tls: Arc<NodeTls>, whom: &'static str, limit: Arc<ConnectionLimit>) -> Self {
+        let length = limit.max.max(1);
+        let ((begun, connections), (done_end, done)) = (channel(length), channel(length));
         let handshakes = Self { begun, done, tls: Arc::clone(&tls) };
         let thread = thread::Builder::new().name(format!("tls {whom}"));
         let started = thread.spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             match runtime {
                 Ok(runtime) => {
-                    runtime.block_on(perform(newcomers, done_end, &tls, (whom, &places)));
+                    runtime.block_on(perform(connections, done_end, &tls, whom, &limit));
                 }
                 Err(error) => {
                     fatal::end(&error, format_args!("cannot start the TLS thread: {error}"))
@@ -193,36 +199,37 @@ impl Handshakes {
 
 /// Performs all handshakes of a port, until the port is closed.
 async fn perform(
-    mut newcomers: Receiver<Newcomer>,
+    mut connections: Receiver<PendingConnection>,
     done: Sender<Admitted>,
     tls: &Arc<NodeTls>,
-    (whom, places): (&'static str, &Arc<Places>),
+    whom: &'static str,
+    limit: &Arc<ConnectionLimit>,
 ) {
     let throttle = Arc::new(LogThrottle::default());
     let mut tasks = JoinSet::new();
     loop {
-        let newcomer = tokio::select! {
-            newcomer = newcomers.recv() => newcomer,
+        let connection = tokio::select! {
+            connection = connections.recv() => connection,
             Some(_ended) = tasks.join_next() => continue,
         };
-        let Some(newcomer) = newcomer else { return };
+        let Some(connection) = connection else { return };
         let (tls, done, throttle) = (Arc::clone(tls), done.clone(), Arc::clone(&throttle));
-        let places = Arc::clone(places);
+        let limit = Arc::clone(limit);
         tasks.spawn(async move {
-            let (address, needed) = (newcomer.address, newcomer.place.needed());
+            let (address, needed) = (connection.address, connection.slot.needed());
             let handshake = tokio::select! {
-                handshake = timeout(HANDSHAKE_MAX, admit(&tls, newcomer)) => handshake,
-                () = needed => return places.note_silent(),
+                handshake = timeout(HANDSHAKE_MAX, admit(&tls, connection)) => handshake,
+                () = needed => return limit.note_silent(),
             };
             let why = match handshake {
                 // If the channel is closed, the node is stopping.
                 Ok(Ok(admitted)) => return drop(done.send(admitted).await),
                 // Peers and proxies test ports like this.
-                Ok(Err(TlsError::Lost(_))) => return places.note_silent(),
+                Ok(Err(TlsError::Lost(_))) => return limit.note_silent(),
                 Ok(Err(error)) => error.to_string(),
                 Err(_elapsed) => "the handshake took too long".to_owned(),
             };
-            places.note_untrusted();
+            limit.note_untrusted();
             if throttle.may(address.ip()) {
                 tracing::warn!(whom, %address, why, "refused a connection");
             }
@@ -230,8 +237,8 @@ async fn perform(
     }
 }
 
-async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> {
-    let Newcomer { stream, address, place } = newcomer;
+async fn admit(tls: &NodeTls, connection: PendingConnection) -> Result<Admitted, TlsError> {
+    let PendingConnection { stream, address, slot } = connection;
     let stream = TcpStream::from_std(stream)?;
     let (address, generation) = (Some(address), tls.generation());
     if tls.is_optional() {
@@ -243,7 +250,7 @@ async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> 
                 stream: stream.into_std()?,
                 tls: None,
                 remote,
-                place,
+                slot,
                 generation,
             });
         }
@@ -251,7 +258,7 @@ async fn admit(tls: &NodeTls, newcomer: Newcomer) -> Result<Admitted, TlsError> 
     let mut secured = tls.credentials().accept(Socket::prepared(stream)?).await?;
     tls.note_expiry(&secured.remote_names(), secured.remote_expires_at());
     let remote = Remote { address, names: Some(secured.remote_names().into()), generation };
-    place.keep();
+    slot.keep();
     let stream = secured.get_mut().detach()?;
-    Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, place, generation })
+    Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, slot, generation })
 }

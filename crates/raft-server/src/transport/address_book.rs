@@ -44,7 +44,7 @@ pub(crate) struct AddressBook {
 struct Known {
     log: NodeAddresses,
     file: NodeAddresses,
-    own_word: NodeAddresses,
+    announced: NodeAddresses,
 }
 
 /// The address book of this process. Every thread can read and extend it.
@@ -103,7 +103,7 @@ impl SharedAddressBook {
         // log has priority.
         let order =
             if id == self.me { [&known.file, &known.log] } else { [&known.log, &known.file] };
-        let mut addresses = order.into_iter().chain([&known.own_word]).map(|it| &it.client);
+        let mut addresses = order.into_iter().chain([&known.announced]).map(|it| &it.client);
         addresses.find(|it| !it.is_empty()).cloned().unwrap_or_default()
     }
 
@@ -139,7 +139,7 @@ impl SharedAddressBook {
     /// Whether a node that announces `address` is at an address where this node would dial it.
     pub(crate) fn place(&self, id: NodeId, address: &str) -> Place {
         let address_book = self.now.borrow();
-        let Some(Known { log, file, own_word: _ }) = address_book.known.get(&id) else {
+        let Some(Known { log, file, announced: _ }) = address_book.known.get(&id) else {
             return Place::Expected;
         };
         let named: Vec<&str> = [&log.peer, &file.peer]
@@ -179,7 +179,7 @@ impl SharedAddressBook {
     }
 
     /// Records the addresses that a node announces for itself.
-    pub(crate) fn hear(&self, id: NodeId, contact: &NodeAddresses) {
+    pub(crate) fn record_announced(&self, id: NodeId, contact: &NodeAddresses) {
         if contact.peer.is_empty() || contact.check().is_err() {
             return;
         }
@@ -188,14 +188,14 @@ impl SharedAddressBook {
                 return false;
             }
             let known = address_book.known.entry(id).or_default();
-            let changed = known.own_word != *contact;
-            known.own_word.clone_from(contact);
+            let changed = known.announced != *contact;
+            known.announced.clone_from(contact);
             changed
         });
     }
 
     /// Records where an accepted stream of a peer comes from.
-    pub(crate) fn see(&self, id: NodeId, sighting: Sighting) {
+    pub(crate) fn record_sighting(&self, id: NodeId, sighting: Sighting) {
         self.now.send_if_modified(|address_book| {
             let addresses = address_book.peer_addresses(id);
             let has_name = addresses.iter().any(|address| name_and_port(address).is_some());
@@ -254,15 +254,15 @@ impl AddressBook {
         if let Some(address) = self.dialed.get(&id) {
             return vec![address.clone()];
         }
-        let Some(Known { log, file, own_word }) = self.known.get(&id) else { return Vec::new() };
+        let Some(Known { log, file, announced }) = self.known.get(&id) else { return Vec::new() };
         let mut addresses: Vec<String> = Vec::new();
         for NodeAddresses { peer, .. } in [log, file] {
             if !peer.is_empty() && !addresses.contains(peer) {
                 addresses.push(peer.clone());
             }
         }
-        if addresses.is_empty() && !own_word.peer.is_empty() {
-            addresses.push(own_word.peer.clone());
+        if addresses.is_empty() && !announced.peer.is_empty() {
+            addresses.push(announced.peer.clone());
         }
         addresses
     }

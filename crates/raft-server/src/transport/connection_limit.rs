@@ -14,7 +14,7 @@ use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 /// The places for the connections to a port.
 #[derive(Debug)]
-pub(crate) struct Places {
+pub(crate) struct ConnectionLimit {
     pub(crate) max: usize,
     /// A connection keeps its place for at least this long.
     grace: Duration,
@@ -30,8 +30,8 @@ pub(crate) struct Places {
 
 /// The place of one connection. Dropping it frees the place.
 #[derive(Debug)]
-pub(crate) struct Place {
-    places: Arc<Places>,
+pub(crate) struct ConnectionSlot {
+    limit: Arc<ConnectionLimit>,
     number: u64,
     close: CancellationToken,
     _permit: OwnedSemaphorePermit,
@@ -43,7 +43,7 @@ const HANDSHAKE_GRACE: Duration = Duration::from_millis(250);
 /// The interval at which a full port looks for a connection to close.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
-impl Places {
+impl ConnectionLimit {
     /// Creates places for this number of simultaneous gRPC connections.
     pub(crate) fn new(max: usize) -> Arc<Self> {
         Self::with_grace(max, HANDSHAKE_GRACE)
@@ -68,7 +68,7 @@ impl Places {
 
     /// Takes a place for a new connection. If the port is full, waits until a silent connection has
     /// given up its place. Returns `None` if the port is full and no connection is silent.
-    pub(crate) async fn take(self: &Arc<Self>) -> Option<Place> {
+    pub(crate) async fn take(self: &Arc<Self>) -> Option<ConnectionSlot> {
         let permit = loop {
             if let Ok(permit) = Arc::clone(&self.free).try_acquire_owned() {
                 break permit;
@@ -84,7 +84,7 @@ impl Places {
         let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let close = CancellationToken::new();
         self.silent_connections().insert(number, (Instant::now(), close.clone()));
-        Some(Place { places: Arc::clone(self), number, close, _permit: permit })
+        Some(ConnectionSlot { limit: Arc::clone(self), number, close, _permit: permit })
     }
 
     /// Tells the oldest silent connection to close if its time is over. Returns whether there is one.
@@ -118,7 +118,7 @@ impl Places {
     }
 
     /// The number of open connections.
-    pub(crate) fn taken(&self) -> usize {
+    pub(crate) fn open_count(&self) -> usize {
         self.max.saturating_sub(self.free.available_permits())
     }
 
@@ -133,15 +133,15 @@ impl Places {
     }
 }
 
-impl Place {
+impl ConnectionSlot {
     /// The places of the same port.
-    pub(crate) fn places(&self) -> &Places {
-        &self.places
+    pub(crate) fn limit(&self) -> &ConnectionLimit {
+        &self.limit
     }
 
     /// Notes that the connection is no longer silent, so that it keeps its place.
     pub(crate) fn keep(&self) {
-        self.places.silent_connections().remove(&self.number);
+        self.limit.silent_connections().remove(&self.number);
     }
 
     /// Completes when the connection must close, because a new connection needs its place.
@@ -150,7 +150,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
         self.keep();
     }
@@ -165,11 +165,11 @@ mod tests {
     #[tokio::test]
     async fn a_full_port_closes_its_oldest_silent_connection() {
         let grace = Duration::from_millis(30);
-        let (places, began) = (Places::with_grace(3, grace), Instant::now());
-        let active = places.take().await.unwrap();
+        let (limit, began) = (ConnectionLimit::with_grace(3, grace), Instant::now());
+        let active = limit.take().await.unwrap();
         active.keep();
-        let (older, newer) = (places.take().await.unwrap(), places.take().await.unwrap());
-        let (newest, ()) = tokio::join!(places.take(), async move {
+        let (older, newer) = (limit.take().await.unwrap(), limit.take().await.unwrap());
+        let (newest, ()) = tokio::join!(limit.take(), async move {
             older.needed().await;
             drop(older);
         });
@@ -180,7 +180,7 @@ mod tests {
 
         newer.keep();
         newest.as_ref().unwrap().keep();
-        assert!(places.take().await.is_none());
-        assert_eq!((places.taken(), places.refused()), (3, 1));
+        assert!(limit.take().await.is_none());
+        assert_eq!((limit.open_count(), limit.refused()), (3, 1));
     }
 }

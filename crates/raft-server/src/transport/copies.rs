@@ -18,7 +18,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::Identity;
+use super::LocalNode;
 use super::address_book::SharedAddressBook;
 use super::greeting::ask;
 use crate::process::fatal;
@@ -30,10 +30,10 @@ const PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Looks for the original node, in case this process runs on a copy of its data directory.
 pub(crate) struct Watch {
-    pub(crate) me: Identity,
+    pub(crate) me: LocalNode,
     /// The address of this node for peers.
     pub(crate) address: String,
-    pub(crate) address_books: Arc<SharedAddressBook>,
+    pub(crate) address_book: Arc<SharedAddressBook>,
     /// The address at which, according to a peer, another process is the member with this node's id.
     pub(crate) suspicion: watch::Receiver<String>,
 }
@@ -41,22 +41,22 @@ pub(crate) struct Watch {
 impl Watch {
     /// Checks again and again. Ends the process when it finds the original node.
     pub(crate) async fn run(mut self) {
-        let mut address_book = self.address_books.watch();
+        let mut address_book = self.address_book.watch();
         let mut pause = PAUSE_MIN;
         loop {
-            let in_log = self.address_books.own_address_in_log();
+            let in_log = self.address_book.own_address_in_log();
             let differs = !in_log.is_empty() && in_log != self.address;
             if differs && let Some(address) = find_original(&self.me, &in_log).await {
                 fatal::end(
                     fatal::Cause::Duplicate,
-                    format_args!("{}; {}", runs_elsewhere(&self.me, address), way_out()),
+                    format_args!("{}; {}", runs_elsewhere(&self.me, address), duplicate_hint()),
                 );
             }
             tokio::select! {
                 () = sleep(pause), if differs => pause = (pause * 2).min(PAUSE_MAX),
                 Ok(()) = self.suspicion.changed() => {
                     pause = PAUSE_MIN;
-                    self.look_for_twin().await;
+                    self.find_duplicate().await;
                 }
                 changed = address_book.changed() => if changed.is_err() { return },
             }
@@ -65,29 +65,29 @@ impl Watch {
 
     /// Checks the report of a peer. After a restart, the peer may mean the previous process, which no
     /// longer answers.
-    async fn look_for_twin(&self) {
+    async fn find_duplicate(&self) {
         let address = self.suspicion.borrow().clone();
         if !self.me.may_be_copy() && find_original(&self.me, &address).await.is_some() {
             tracing::warn!(node = %self.me.id, address, "found another process with this node's id and data directory");
-            self.me.has_twin.store(true, Ordering::Relaxed);
+            self.me.has_duplicate.store(true, Ordering::Relaxed);
         }
     }
 }
 
 /// Asks the address in the log. Returns the address of the original node if another process with
 /// this node's identity answers there.
-pub(crate) async fn find_original(me: &Identity, in_log: &str) -> Option<SocketAddr> {
+pub(crate) async fn find_original(me: &LocalNode, in_log: &str) -> Option<SocketAddr> {
     let answer = ask(&me.security, in_log).await?;
     let speaker = answer.speaker;
     let same =
         (answer.cluster, speaker.node, speaker.incarnation) == (me.cluster, me.id, me.incarnation);
     // The answer may come from this process itself, because an address can be written in several
     // ways.
-    (same && speaker.process.0 != me.numbers.process).then_some(answer.address)
+    (same && speaker.process.0 != me.identity.process).then_some(answer.address)
 }
 
 /// Describes the problem.
-pub(crate) fn runs_elsewhere(me: &Identity, address: SocketAddr) -> String {
+pub(crate) fn runs_elsewhere(me: &LocalNode, address: SocketAddr) -> String {
     format!(
         "{} already runs at {address}, and this process has a copy of its data directory",
         me.id
@@ -95,6 +95,6 @@ pub(crate) fn runs_elsewhere(me: &Identity, address: SocketAddr) -> String {
 }
 
 /// Describes what the operator can do about it.
-pub(crate) fn way_out() -> &'static str {
+pub(crate) fn duplicate_hint() -> &'static str {
     "to use the copy, make a new cluster from it: see `raft-server recover --help`"
 }

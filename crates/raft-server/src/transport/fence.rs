@@ -6,21 +6,21 @@ use raft_core::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 
 /// The processes that are accepted as the other members.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Floor(Arc<Mutex<ProcessFence>>);
+pub(crate) struct PeerFence(Arc<Mutex<ProcessFence>>);
 
 /// A stream of an accepted process. The stream is registered until this value is dropped.
 #[derive(Debug)]
-pub(super) struct Heard {
-    floor: Floor,
+pub(super) struct FencedStream {
+    fence: PeerFence,
     speaker: Speaker,
 }
 
-impl Floor {
+impl PeerFence {
     /// See [`ProcessFence::begin`]. `None` means that the caller must find out which process answers at
     /// the member's address.
-    pub(super) fn begin(&self, speaker: Speaker, place: Place) -> Option<Heard> {
-        let heard = self.lock().begin(speaker, place) == Opening::Heard;
-        heard.then(|| self.heard(speaker))
+    pub(super) fn begin(&self, speaker: Speaker, place: Place) -> Option<FencedStream> {
+        let is_accepted = self.lock().begin(speaker, place) == Opening::Heard;
+        is_accepted.then(|| self.fenced(speaker))
     }
 
     /// See [`ProcessFence::settle`].
@@ -29,20 +29,20 @@ impl Floor {
         speaker: Speaker,
         place: Place,
         answers: Option<ProcessId>,
-    ) -> Result<Heard, Verdict> {
+    ) -> Result<FencedStream, Verdict> {
         let verdict = self.lock().settle(speaker, place, answers);
-        if verdict == Verdict::Heard { Ok(self.heard(speaker)) } else { Err(verdict) }
+        if verdict == Verdict::Heard { Ok(self.fenced(speaker)) } else { Err(verdict) }
     }
 
     /// Accepts the process that was dialled at the member's address. It replaces any other process
     /// of the same member.
-    pub(super) fn reached(&self, speaker: Speaker) -> Heard {
+    pub(super) fn reached(&self, speaker: Speaker) -> FencedStream {
         self.lock().settle(speaker, Place::Expected, Some(speaker.process));
-        self.heard(speaker)
+        self.fenced(speaker)
     }
 
-    fn heard(&self, speaker: Speaker) -> Heard {
-        Heard { floor: self.clone(), speaker }
+    fn fenced(&self, speaker: Speaker) -> FencedStream {
+        FencedStream { fence: self.clone(), speaker }
     }
 
     fn lock(&self) -> MutexGuard<'_, ProcessFence> {
@@ -50,11 +50,11 @@ impl Floor {
     }
 }
 
-impl Heard {
+impl FencedStream {
     /// Whether the message comes from the process of this stream, and this process is still
     /// accepted as its member.
     pub(super) fn may_speak(&self, speaker: Speaker) -> bool {
-        speaker == self.speaker && self.floor.lock().may_speak(speaker)
+        speaker == self.speaker && self.fence.lock().may_speak(speaker)
     }
 
     /// Whether no other process has replaced the process of this stream.
@@ -63,8 +63,8 @@ impl Heard {
     }
 }
 
-impl Drop for Heard {
+impl Drop for FencedStream {
     fn drop(&mut self) {
-        self.floor.lock().end(self.speaker);
+        self.fence.lock().end(self.speaker);
     }
 }

@@ -17,7 +17,7 @@ use tonic::codegen::http::uri::{Authority, PathAndQuery};
 
 use super::security::Security;
 use super::socket::Socket;
-use super::with_sender::Signed;
+use super::with_sender::WithSender;
 use super::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -63,7 +63,7 @@ pub(crate) async fn ask(security: &Security, address: &str) -> Option<Answer> {
         let socket = security.connect(address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;
         let mut stream = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
-        let Signed { message, process, .. } = next_notice(&mut stream).await?.ok()?;
+        let WithSender { message, process, .. } = next_notice(&mut stream).await?.ok()?;
         let speaker = speaker(&message, &process);
         Some(Answer { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
@@ -82,16 +82,16 @@ pub(super) fn speaker(notice: &pb::PeerNotice, process: &pb::PeerProcess) -> Spe
 /// Returns the next notice from the peer.
 pub(super) async fn next_notice(
     stream: &mut BidiStream,
-) -> Option<Result<Signed<pb::PeerNotice>, Status>> {
+) -> Option<Result<WithSender<pb::PeerNotice>, Status>> {
     poll_fn(|context| poll_notice(stream, context)).await
 }
 
 pub(super) fn poll_notice(
     stream: &mut BidiStream,
     context: &mut Context<'_>,
-) -> Poll<Option<Result<Signed<pb::PeerNotice>, Status>>> {
+) -> Poll<Option<Result<WithSender<pb::PeerNotice>, Status>>> {
     let message = ready!(stream.poll_message(context));
     Poll::Ready(message.map(|message| {
-        Signed::decode(message?).map_err(|error| Status::internal(error.to_string()))
+        WithSender::decode(message?).map_err(|error| Status::internal(error.to_string()))
     }))
 }

@@ -19,26 +19,26 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::address_book::{SharedAddressBook, Sighting};
-use super::fence::{Floor, Heard};
+use super::fence::{FencedStream, PeerFence};
 use super::greeting::{Answer, ask};
 use super::security::{Remote, Security};
-use super::with_sender::Signed;
-use super::{Identity, Peers};
+use super::with_sender::WithSender;
+use super::{LocalNode, Peers};
 use crate::identity::Supported;
 use crate::logging::throttle::LogThrottle;
 
 /// The time limit for a peer's first frame.
-const FIRST_WORD: Duration = Duration::from_secs(10);
+const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Receives messages from peers and trusts none of them. If a frame does not come from another node
 /// of this cluster, or is not for this node, its stream ends. A frame that cannot be decoded is
 /// dropped. Both are counted.
 #[derive(Clone, Debug)]
 pub(crate) struct Inbound {
-    me: Identity,
-    address_books: Arc<SharedAddressBook>,
+    me: LocalNode,
+    address_book: Arc<SharedAddressBook>,
     peers: Peers,
-    floor: Floor,
+    fence: PeerFence,
     driver: mpsc::Sender<Vec<Message>>,
     counters: Arc<InboundCounters>,
     /// Limits the log lines about refused streams.
@@ -47,7 +47,7 @@ pub(crate) struct Inbound {
 
 /// The sender of a stream.
 struct Caller {
-    heard: Heard,
+    fenced: FencedStream,
     process: pb::PeerProcess,
 }
 
@@ -69,12 +69,14 @@ pub(crate) struct InboundCounters {
 impl Inbound {
     /// Creates a receiver that passes messages to the driver.
     pub(crate) fn new(
-        me: Identity,
-        (address_books, peers, floor): (Arc<SharedAddressBook>, Peers, Floor),
+        me: LocalNode,
+        address_book: Arc<SharedAddressBook>,
+        peers: Peers,
+        fence: PeerFence,
         driver: mpsc::Sender<Vec<Message>>,
     ) -> Self {
         let (counters, refusals) = Default::default();
-        Self { me, address_books, peers, floor, driver, counters, refusals }
+        Self { me, address_book, peers, fence, driver, counters, refusals }
     }
 
     /// The numbers of refused streams and unreadable frames since the start.
@@ -110,8 +112,8 @@ impl Inbound {
         stream.put(&self.greeting());
         if stream.flush().await.is_ok() {
             let received = stop.run_until_cancelled(self.receive_from(&mut stream, &remote)).await;
-            if let Some(last_word) = received.flatten() {
-                stream.put(&last_word);
+            if let Some(last_notice) = received.flatten() {
+                stream.put(&last_notice);
             }
             stream.finish(Ok(())).await;
         }
@@ -121,30 +123,28 @@ impl Inbound {
         &self,
         stream: &mut BidiStream,
         remote: &Remote,
-    ) -> Option<Signed<pb::PeerNotice>> {
-        let (mut caller, mut packer) = (None, BytesArena::default());
+    ) -> Option<WithSender<pb::PeerNotice>> {
+        let (mut caller, mut arena) = (None, BytesArena::default());
         // A stream without any frame would occupy a place that other peers need.
-        let mut next = timeout(FIRST_WORD, stream.message()).await.ok().flatten();
+        let mut next = timeout(FIRST_FRAME_TIMEOUT, stream.message()).await.ok().flatten();
         while let Some(message) = next {
             let decoded = message.and_then(|message| {
-                Signed::decode(message).map_err(|error| Status::internal(error.to_string()))
+                WithSender::decode(message).map_err(|error| Status::internal(error.to_string()))
             });
-            let Signed { message: frame, process, machine } = match decoded {
-                Ok(signed) => signed,
+            let WithSender { message: frame, process, machine } = match decoded {
+                Ok(received) => received,
                 Err(status) => {
                     self.on_broken(&status);
                     return None;
                 }
             };
-            if let Err(refusal) =
-                self.admit(&frame, (process, &machine), (&mut caller, remote)).await
-            {
+            if let Err(refusal) = self.admit(&frame, process, &machine, &mut caller, remote).await {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
-                self.say_refused(&frame, remote.ip(), &refusal.why);
+                self.log_refusal(&frame, remote.ip(), &refusal.why);
                 return Some(self.notice(refusal));
             }
             let from = NodeId(frame.from);
-            match from_frame(frame, &mut packer) {
+            match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() => (),
                 // If the channel is closed, the node is stopping.
                 Ok(messages) => self.driver.send(messages).await.ok()?,
@@ -164,39 +164,40 @@ impl Inbound {
     async fn admit(
         &self,
         frame: &pb::PeerFrame,
-        (told, machine): (pb::PeerProcess, &str),
-        (caller, remote): (&mut Option<Caller>, &Remote),
+        sender: pb::PeerProcess,
+        machine: &str,
+        caller: &mut Option<Caller>,
+        remote: &Remote,
     ) -> Result<(), Refusal> {
         self.check(frame)?;
         let from = NodeId(frame.from);
-        let Some(Caller { heard, process }) = caller else {
+        let Some(Caller { fenced, process }) = caller else {
             self.me.security.check_peer(remote.names.as_deref(), from)?;
-            self.me.check(self.me.id, from, &told)?;
+            self.me.check(self.me.id, from, &sender)?;
             self.me.check_machine(from, machine)?;
-            let heard = self.begin(frame, &told).await?;
+            let fenced = self.begin(frame, &sender).await?;
             if let Some(contact) = &frame.contact {
-                self.address_books.hear(from, &contact.clone().into());
+                self.address_book.record_announced(from, &contact.clone().into());
             }
             if let Some(ip) = remote.ip() {
-                let Speaker { incarnation, process, .. } = speaker(frame, &told);
+                let Speaker { incarnation, process, .. } = speaker(frame, &sender);
                 let sighting = Sighting { ip: ip.to_canonical(), incarnation, process };
-                self.address_books.see(from, sighting);
+                self.address_book.record_sighting(from, sighting);
             }
-            self.me.numbers.note_peer(from, Supported::announced(&told));
+            self.me.identity.note_peer(from, Supported::announced(&sender));
             self.peers.wake_dialer(from);
-            *caller = Some(Caller { heard, process: told });
+            *caller = Some(Caller { fenced, process: sender });
             return Ok(());
         };
-        if told.process != 0 {
-            *process = told;
+        if sender.process != 0 {
+            *process = sender;
         }
         // Either side may have learned its cluster's number or level since the stream began.
         self.me.check(self.me.id, from, process)?;
-        if heard.may_speak(speaker(frame, process)) {
+        if fenced.may_speak(speaker(frame, process)) {
             return Ok(());
         }
-        let address =
-            self.address_books.peer_addresses(from).into_iter().next().unwrap_or_default();
+        let address = self.address_book.peer_addresses(from).into_iter().next().unwrap_or_default();
         Err(in_use(from, address))
     }
 
@@ -206,24 +207,24 @@ impl Inbound {
         &self,
         frame: &pb::PeerFrame,
         process: &pb::PeerProcess,
-    ) -> Result<Heard, Refusal> {
+    ) -> Result<FencedStream, Refusal> {
         let (from, speaker) = (NodeId(frame.from), speaker(frame, process));
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
-        let mut place = self.address_books.place(from, announced);
-        if let Some(heard) = self.floor.begin(speaker, place) {
-            return Ok(heard);
+        let mut place = self.address_book.place(from, announced);
+        if let Some(fenced) = self.fence.begin(speaker, place) {
+            return Ok(fenced);
         }
         let mut answer = self.find_member(speaker).await;
         if answer.is_none()
             && place == Place::Elsewhere
-            && self.address_books.follow(from, announced).await
+            && self.address_book.follow(from, announced).await
         {
             place = Place::Expected;
             answer = self.find_member(speaker).await;
         }
         let answers = answer.as_ref().map(|answer| answer.speaker.process);
-        self.floor.settle(speaker, place, answers).map_err(|verdict| {
-            let expected = self.address_books.peer_addresses(from).join(" or ");
+        self.fence.settle(speaker, place, answers).map_err(|verdict| {
+            let expected = self.address_book.peer_addresses(from).join(" or ");
             match verdict {
                 Verdict::Misplaced => misplaced(from, &expected, announced),
                 Verdict::InUse | Verdict::Heard => {
@@ -235,7 +236,7 @@ impl Inbound {
 
     /// Finds the process at a member's address that has the incarnation of `speaker`.
     async fn find_member(&self, speaker: Speaker) -> Option<Answer> {
-        for address in self.address_books.peer_addresses(speaker.node) {
+        for address in self.address_book.peer_addresses(speaker.node) {
             let answer = ask(&self.me.security, &address).await.filter(|answer| {
                 answer.cluster == self.me.cluster
                     && answer.speaker == Speaker { process: answer.speaker.process, ..speaker }
@@ -248,10 +249,10 @@ impl Inbound {
     }
 
     /// Logs a refused stream. Such lines are limited, because a refused node dials again and again.
-    fn say_refused(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, why: &str) {
+    fn log_refusal(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, why: &str) {
         let address = remote.map_or_else(String::new, |remote| remote.to_string());
         // Several nodes may share an address. The id that an unknown node claims does not count.
-        let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_books.knows(peer));
+        let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.knows(peer));
         if self.refusals.may((remote, peer)) {
             let (node, from) = (self.me.id, frame.from);
             tracing::warn!(%node, from, %address, why, "refused a connection from a peer");
@@ -285,20 +286,20 @@ impl Inbound {
 
     /// The first notice of a stream. A process that may run on a copy names the member's address, so
     /// that the caller accepts it nowhere else.
-    fn greeting(&self) -> Signed<pb::PeerNotice> {
-        let own = self.me.may_be_copy().then(|| self.address_books.peer_addresses(self.me.id));
+    fn greeting(&self) -> WithSender<pb::PeerNotice> {
+        let own = self.me.may_be_copy().then(|| self.address_book.peer_addresses(self.me.id));
         let in_use_at = own.unwrap_or_default().into_iter().next().unwrap_or_default();
         self.notice(Refusal { why: String::new(), in_use_at })
     }
 
-    fn notice(&self, Refusal { why, in_use_at }: Refusal) -> Signed<pb::PeerNotice> {
+    fn notice(&self, Refusal { why, in_use_at }: Refusal) -> WithSender<pb::PeerNotice> {
         let message = pb::PeerNotice {
             cluster: self.me.cluster.0,
             node_id: self.me.id.0,
             incarnation: self.me.incarnation.0,
             refusal: why,
         };
-        let mut notice = self.me.sign(message);
+        let mut notice = self.me.with_sender(message);
         notice.process.in_use_at = in_use_at;
         notice
     }

@@ -24,21 +24,21 @@ use tonic::Status;
 
 use super::address_book::{AddressBook, SharedAddressBook};
 use super::exit_probe::refusal;
-use super::fence::{Floor, Heard};
+use super::fence::{FencedStream, PeerFence};
 use super::greeting::{CONNECT_TIMEOUT, next_notice, open, poll_notice, speaker};
 use super::outbox::{Batches, Outbox};
-use super::with_sender::Signed;
-use super::{Identity, Peers};
+use super::with_sender::WithSender;
+use super::{LocalNode, Peers};
 use crate::identity::Supported;
 
 /// Keeps a stream open to every node in the address book.
 pub(crate) struct Dialing {
-    pub(crate) me: Identity,
+    pub(crate) me: LocalNode,
     /// The addresses of this node, which it announces to its peers because they may not know them.
     pub(crate) contact: NodeAddresses,
-    pub(crate) address_books: Arc<SharedAddressBook>,
+    pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) peers: Peers,
-    pub(crate) floor: Floor,
+    pub(crate) fence: PeerFence,
     pub(crate) frame_bytes_max: usize,
     /// Receives the peers whose processes have exited.
     pub(crate) gone: mpsc::Sender<NodeId>,
@@ -49,21 +49,21 @@ pub(crate) struct Dialing {
 /// Keeps the stream to a single peer open.
 #[derive(Debug)]
 struct Dialer {
-    me: Identity,
+    me: LocalNode,
     contact: NodeAddresses,
     peer: NodeId,
     address_book: watch::Receiver<AddressBook>,
     /// The address at which the peer is dialled, as host:port.
     address: String,
     outbox: Arc<Outbox>,
-    floor: Floor,
+    fence: PeerFence,
     frame_bytes_max: usize,
     gone: mpsc::Sender<NodeId>,
     suspicion: watch::Sender<String>,
     /// The last logged error for each address. It is cleared when a stream works.
-    said: BTreeMap<String, String>,
+    logged: BTreeMap<String, String>,
     /// Whether the peer refused the last stream after it had accepted the connection.
-    turned_away: bool,
+    was_refused: bool,
 }
 
 /// The reason why a stream ended or could not be opened.
@@ -93,7 +93,7 @@ const REFUSED_WITHIN: Duration = Duration::from_secs(2);
 
 /// How long this node still dials a peer after the peer was a member or there was a message for it,
 /// such as the notice of its removal. It dials the peer again when the peer connects.
-const FAREWELL: Duration = Duration::from_secs(3);
+const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 
 /// The maximum size of unsent data for a peer that does not read. Further messages wait in the
 /// outbox.
@@ -110,12 +110,12 @@ const PAUSE_REFUSED: Duration = Duration::from_secs(5);
 impl Dialing {
     /// Runs until the process exits.
     pub(crate) async fn run(self) {
-        let mut address_book = self.address_books.watch();
+        let mut address_book = self.address_book.watch();
         let mut known = BTreeSet::from([self.me.id]);
         let mut dialers = JoinSet::new();
         if !self.me.may_be_copy() {
-            let address_books = Arc::clone(&self.address_books);
-            dialers.spawn(async move { address_books.keep_sightings().await });
+            let address_book = Arc::clone(&self.address_book);
+            dialers.spawn(async move { address_book.keep_sightings().await });
         }
         loop {
             let ids: Vec<NodeId> = address_book.borrow_and_update().ids().collect();
@@ -124,15 +124,15 @@ impl Dialing {
                     me: self.me.clone(),
                     contact: self.contact.clone(),
                     peer,
-                    address_book: self.address_books.watch(),
+                    address_book: self.address_book.watch(),
                     address: String::new(),
                     outbox: self.peers.outbox(peer),
-                    floor: self.floor.clone(),
+                    fence: self.fence.clone(),
                     frame_bytes_max: self.frame_bytes_max,
                     gone: self.gone.clone(),
                     suspicion: self.suspicion.clone(),
-                    said: BTreeMap::new(),
-                    turned_away: false,
+                    logged: BTreeMap::new(),
+                    was_refused: false,
                 };
                 dialers.spawn(dialer.run());
             }
@@ -156,22 +156,22 @@ impl Dialer {
             self.choose_address(attempt);
             let broken = self.stream().await;
             self.outbox.close();
-            self.say(&broken);
+            self.log_broken(&broken);
             let mismatch = match &broken {
                 Broken::Refused(why) => Some(format!("{why} (at {})", self.address)),
                 _ => None,
             };
-            self.me.numbers.note_mismatch(self.peer, mismatch);
+            self.me.identity.note_mismatch(self.peer, mismatch);
             let may_have_exited = unexplained.take().is_some_and(|address| address == self.address);
             let next = match broken {
                 Broken::Lost(_) => {
                     pause = PAUSE_MIN;
-                    unexplained = (!self.examine().await).then(|| self.address.clone());
+                    unexplained = (!self.probe_exit().await).then(|| self.address.clone());
                     pause
                 }
                 Broken::Unreachable(_) => {
                     if may_have_exited {
-                        self.examine().await;
+                        self.probe_exit().await;
                     }
                     pause = (pause * 2).min(PAUSE_MAX);
                     pause
@@ -188,7 +188,7 @@ impl Dialer {
             };
             tokio::select! {
                 () = sleep(next.mul_f64(rand::random_range(0.5..1.0))) => (),
-                () = self.outbox.nudged(), if next <= PAUSE_MAX => {
+                () = self.outbox.wait_for_peer(), if next <= PAUSE_MAX => {
                     // The peer runs. If its port does not answer yet, it will do so soon.
                     pause = PAUSE_MIN;
                     wanted = Some(Instant::now());
@@ -205,7 +205,7 @@ impl Dialer {
             if self.address_book.borrow_and_update().is_member(self.peer) {
                 *wanted = Some(Instant::now());
             }
-            if wanted.is_some_and(|wanted| wanted.elapsed() < FAREWELL) {
+            if wanted.is_some_and(|wanted| wanted.elapsed() < REMOVED_PEER_LINGER) {
                 return;
             }
             tokio::select! {
@@ -220,7 +220,7 @@ impl Dialer {
         let mut address_book = self.address_book.clone();
         loop {
             let pushed = self.outbox.pushed();
-            sleep(FAREWELL).await;
+            sleep(REMOVED_PEER_LINGER).await;
             if self.outbox.pushed() == pushed
                 && !address_book.borrow_and_update().is_member(self.peer)
             {
@@ -239,7 +239,7 @@ impl Dialer {
 
     /// Tells the driver after a broken connection if the peer's process has exited, and returns
     /// whether it has.
-    async fn examine(&self) -> bool {
+    async fn probe_exit(&self) -> bool {
         let Some(error) = refusal(|| TcpStream::connect(&self.address)).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
         if self.gone.try_send(self.peer).is_err() {
@@ -250,7 +250,7 @@ impl Dialer {
     }
 
     /// Logs why a stream ended, but not the same reason twice in a row.
-    fn say(&mut self, broken: &Broken) {
+    fn log_broken(&mut self, broken: &Broken) {
         let (Broken::Unreachable(why)
         | Broken::Refused(why)
         | Broken::InUse { why, .. }
@@ -259,8 +259,8 @@ impl Dialer {
             tracing::info!(node = %self.me.id, peer = %self.peer, "closed the connection to a node that is not a member of the cluster");
             return;
         };
-        self.turned_away = matches!(broken, Broken::Refused(_) | Broken::InUse { .. });
-        if self.said.get(&self.address) == Some(why) {
+        self.was_refused = matches!(broken, Broken::Refused(_) | Broken::InUse { .. });
+        if self.logged.get(&self.address) == Some(why) {
             return;
         }
         let (node, peer, address) = (self.me.id, self.peer, self.address.as_str());
@@ -273,15 +273,15 @@ impl Dialer {
             }
             _ => tracing::warn!(%node, %peer, %address, why, "connection rejected"),
         }
-        self.said.insert(self.address.clone(), why.clone());
+        self.logged.insert(self.address.clone(), why.clone());
     }
 
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> Broken {
         self.outbox.forget_refusal();
-        let (mut stream, process, heard) = match self.greet(&self.address).await {
-            Ok((stream, Signed { message, process, .. })) => {
-                (stream, process.clone(), self.floor.reached(speaker(&message, &process)))
+        let (mut stream, process, fenced) = match self.greet(&self.address).await {
+            Ok((stream, WithSender { message, process, .. })) => {
+                (stream, process.clone(), self.fence.reached(speaker(&message, &process)))
             }
             Err(broken) => match self.take_detour().await {
                 Some(accepted) => accepted,
@@ -289,16 +289,20 @@ impl Dialer {
             },
         };
         let batches = self.outbox.begin();
-        self.me.numbers.note_peer(self.peer, Supported::announced(&process));
+        self.me.identity.note_peer(self.peer, Supported::announced(&process));
         self.outbox.open();
-        stream.put(&self.first_word());
-        let told = self.me.numbers.cluster_id();
+        stream.put(&self.first_frame());
+        let announced_cluster_id = self.me.identity.cluster_id();
         let (me, peer) = (self.me.clone(), self.peer);
-        self.send(Sending { stream, batches, me, peer, heard, process, told }).await
+        self.send(Sending { stream, batches, me, peer, fenced, process, announced_cluster_id })
+            .await
     }
 
     /// Opens a stream to this address, and checks that the peer answers there.
-    async fn greet(&self, address: &str) -> Result<(BidiStream, Signed<pb::PeerNotice>), Broken> {
+    async fn greet(
+        &self,
+        address: &str,
+    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), Broken> {
         let unreachable = |why: &str| Broken::Unreachable(why.to_owned());
         // A timeout changes nothing: the port of a frozen process accepts no more connections when its
         // backlog is full.
@@ -325,7 +329,7 @@ impl Dialer {
         &self,
         stream: TcpStream,
         address: &str,
-    ) -> Result<(BidiStream, Signed<pb::PeerNotice>), Broken> {
+    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), Broken> {
         let broken = |error: &(dyn Error + 'static)| match TlsError::find(error) {
             Some(refused) => Broken::Refused(refused.to_string()),
             None => Broken::Unreachable(innermost(error)),
@@ -335,7 +339,7 @@ impl Dialer {
         let mut stream = opened.map_err(|it| broken(&*it))?;
         let why = match next_notice(&mut stream).await {
             Some(Ok(greeting)) => return Ok((stream, greeting)),
-            Some(Err(status)) => in_words(&status),
+            Some(Err(status)) => describe_status(&status),
             None => "the peer closed the connection before it identified itself".to_owned(),
         };
         Err(Broken::Unreachable(why))
@@ -344,28 +348,28 @@ impl Dialer {
     /// Opens a stream to the IP address from which the peer has connected, after its host name has
     /// failed. Only the name proves that a process is the member. So the process at this address
     /// replaces no other process, and is not accepted if it may run on a copy.
-    async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, Heard)> {
+    async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
         // A refusal at an outdated address says nothing about the peer.
         self.outbox.forget_refusal();
-        let (stream, Signed { message, process, .. }) =
+        let (stream, WithSender { message, process, .. }) =
             self.greet(&address.to_string()).await.ok()?;
         if message.incarnation != incarnation.0 {
             return None;
         }
         if !process.in_use_at.is_empty() {
             let (why, address) = ("the process there may run on a copy", address.to_string());
-            if self.said.insert(address.clone(), why.to_owned()).is_none() {
+            if self.logged.insert(address.clone(), why.to_owned()).is_none() {
                 tracing::warn!(node = %self.me.id, peer = %self.peer, address, why, "connection rejected");
             }
             return None;
         }
-        let heard = self.floor.begin(speaker(&message, &process), Place::Expected)?;
+        let fenced = self.fence.begin(speaker(&message, &process), Place::Expected)?;
         let name = std::mem::replace(&mut self.address, address.to_string());
-        if !self.turned_away {
+        if !self.was_refused {
             tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer does not answer at its name, but at the address from which it connected");
         }
-        Some((stream, process, heard))
+        Some((stream, process, fenced))
     }
 
     /// Whether an error shows that the peer's process does not listen. If the peer has several
@@ -379,7 +383,7 @@ impl Dialer {
 
     /// Sends messages until the stream ends.
     async fn send(&mut self, mut sending: Sending) -> Broken {
-        if self.turned_away {
+        if self.was_refused {
             // The peer refuses a stream only after it knows the caller. If it refuses again, the
             // log needs no new line.
             let broken = poll_fn(|context| sending.poll(context));
@@ -387,8 +391,8 @@ impl Dialer {
                 return broken;
             }
         }
-        self.said.clear();
-        self.me.numbers.note_mismatch(self.peer, None);
+        self.logged.clear();
+        self.me.identity.note_mismatch(self.peer, None);
         tracing::info!(node = %self.me.id, peer = %self.peer, "connected to peer");
         tokio::select! {
             broken = poll_fn(|context| sending.poll(context)) => broken,
@@ -398,16 +402,16 @@ impl Dialer {
 
     /// Returns the first frame of a stream, which announces this node. It is sent at once, because
     /// there may be no messages for a long time.
-    fn first_word(&self) -> Signed<pb::PeerFrame> {
+    fn first_frame(&self) -> WithSender<pb::PeerFrame> {
         let contact = Some(self.contact.clone().into());
         let message = pb::PeerFrame { contact, ..introduction(&self.me, self.peer) };
-        self.me.sign(message)
+        self.me.with_sender(message)
     }
 
     /// Checks that the answering process is the dialled peer.
     fn check(
         &self,
-        Signed { message: greeting, process, machine }: &Signed<pb::PeerNotice>,
+        WithSender { message: greeting, process, machine }: &WithSender<pb::PeerNotice>,
     ) -> Result<(), String> {
         if !greeting.refusal.is_empty() {
             return Err(greeting.refusal.clone());
@@ -424,7 +428,7 @@ impl Dialer {
 }
 
 /// Returns a frame that only identifies its sender.
-fn introduction(me: &Identity, to: NodeId) -> pb::PeerFrame {
+fn introduction(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
     pb::PeerFrame {
         cluster: me.cluster.0,
         from: me.id.0,
@@ -439,13 +443,13 @@ fn introduction(me: &Identity, to: NodeId) -> pb::PeerFrame {
 struct Sending {
     stream: BidiStream,
     batches: Batches,
-    me: Identity,
+    me: LocalNode,
     peer: NodeId,
     /// The process at the other end, while it is accepted as the peer.
-    heard: Heard,
+    fenced: FencedStream,
     process: pb::PeerProcess,
     /// The cluster's random number that was announced to the peer.
-    told: u64,
+    announced_cluster_id: u64,
 }
 
 impl Sending {
@@ -474,15 +478,15 @@ impl Sending {
         }
         loop {
             return Poll::Ready(match ready!(poll_notice(&mut self.stream, context)) {
-                Some(Ok(Signed { message, .. })) if message.refusal.is_empty() => continue,
-                Some(Ok(Signed { message, process, .. })) if process.in_use_at.is_empty() => {
+                Some(Ok(WithSender { message, .. })) if message.refusal.is_empty() => continue,
+                Some(Ok(WithSender { message, process, .. })) if process.in_use_at.is_empty() => {
                     Broken::Refused(message.refusal)
                 }
-                Some(Ok(Signed { message, process, .. })) => {
+                Some(Ok(WithSender { message, process, .. })) => {
                     Broken::InUse { why: message.refusal, at: process.in_use_at }
                 }
                 None => Broken::Lost("closed by the peer".to_owned()),
-                Some(Err(status)) => Broken::Lost(in_words(&status)),
+                Some(Err(status)) => Broken::Lost(describe_status(&status)),
             });
         }
     }
@@ -490,21 +494,21 @@ impl Sending {
     /// Checks before each batch that the peer is still accepted and supports the cluster's formats.
     /// If the cluster's number has changed, announces it.
     fn check(&mut self) -> Result<(), Broken> {
-        if !self.heard.is_current() {
+        if !self.fenced.is_current() {
             return Err(Broken::Lost("another process speaks for the peer now".to_owned()));
         }
         self.me.check(self.peer, self.peer, &self.process).map_err(Broken::Refused)?;
-        let known = self.me.numbers.cluster_id();
-        if self.told != known {
-            self.told = known;
+        let known = self.me.identity.cluster_id();
+        if self.announced_cluster_id != known {
+            self.announced_cluster_id = known;
             let message = introduction(&self.me, self.peer);
-            self.stream.put(&self.me.sign(message));
+            self.stream.put(&self.me.with_sender(message));
         }
         Ok(())
     }
 }
 
-fn in_words(status: &Status) -> String {
+fn describe_status(status: &Status) -> String {
     match status.source() {
         Some(source) => innermost(source),
         None => status.message().to_owned(),

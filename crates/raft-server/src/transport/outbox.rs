@@ -34,7 +34,7 @@ struct OutboxState {
     /// The last pre-vote request that could not be sent because there was no connection. A node
     /// that starts sends this request before it has reached any peer, and would repeat it only
     /// after an election timeout.
-    plea: Option<Message>,
+    unsent_pre_vote: Option<Message>,
     /// Whether the peer is connected and accepted.
     open: bool,
     /// The number of connections so far, so that the task of an old connection takes no messages of
@@ -77,7 +77,7 @@ impl Outbox {
             if !state.open {
                 self.missed.notify_one();
                 if matches!(message.body, Body::PreVote(_)) {
-                    state.plea = Some(message);
+                    state.unsent_pre_vote = Some(message);
                     return false;
                 }
             }
@@ -106,10 +106,10 @@ impl Outbox {
     pub(crate) fn open(&self) {
         let mut state = self.lock();
         (state.open, state.port) = (true, Reachability::Unknown);
-        let plea = state.plea.take();
+        let unsent_pre_vote = state.unsent_pre_vote.take();
         drop(state);
-        if let Some(plea) = plea {
-            self.push(plea);
+        if let Some(unsent_pre_vote) = unsent_pre_vote {
+            self.push(unsent_pre_vote);
         }
     }
 
@@ -156,7 +156,7 @@ impl Outbox {
     }
 
     /// Waits until a message from the peer arrives.
-    pub(crate) async fn nudged(&self) {
+    pub(crate) async fn wait_for_peer(&self) {
         self.wake_dialer.notified().await;
     }
 
@@ -175,8 +175,9 @@ impl Outbox {
 
     fn shut(&self) -> u64 {
         let mut state = self.lock();
-        let (generation, plea) = (state.generation + 1, state.plea.take());
-        let new = OutboxState { plea, generation, port: state.port, ..OutboxState::default() };
+        let (generation, unsent_pre_vote) = (state.generation + 1, state.unsent_pre_vote.take());
+        let new =
+            OutboxState { unsent_pre_vote, generation, port: state.port, ..OutboxState::default() };
         let old = std::mem::replace(&mut *state, new);
         drop(state);
         // Wakes the task of the old connection, so that it ends.

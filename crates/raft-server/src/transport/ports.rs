@@ -25,7 +25,7 @@ pub(crate) struct Port {
 
 /// A port that accepts connections at all addresses of its host name.
 #[derive(Debug)]
-pub(crate) struct Listeners {
+pub(crate) struct OpenPort {
     listeners: Vec<TcpListener>,
     /// The listener that is polled first. It changes with every call, so that no busy listener
     /// delays the other listeners.
@@ -76,13 +76,13 @@ impl Port {
     }
 
     /// Starts to accept connections.
-    pub(crate) fn listen(self) -> Result<Listeners, ServerError> {
+    pub(crate) fn listen(self) -> Result<OpenPort, ServerError> {
         let Self { sockets, whom, address } = self;
-        Listeners::open(sockets).map_err(|error| ServerError::Listen { whom, address, error })
+        OpenPort::open(sockets).map_err(|error| ServerError::Listen { whom, address, error })
     }
 }
 
-impl Listeners {
+impl OpenPort {
     /// Binds and opens a port at those addresses of a host name at which it is free.
     pub(crate) async fn bind(address: &str) -> io::Result<Self> {
         let Bound { sockets, taken } = bind(address).await?;
@@ -175,7 +175,7 @@ mod tests {
             let Bound { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {
                 panic!("nobody else has this port");
             };
-            let port = Listeners::open(sockets).unwrap();
+            let port = OpenPort::open(sockets).unwrap();
             for address in wanted {
                 let (dialled, accepted) = tokio::join!(TcpStream::connect(address), port.accept());
                 assert_eq!(dialled.unwrap().local_addr().unwrap(), accepted.unwrap().1);
@@ -192,7 +192,7 @@ mod tests {
         let bound = bind_all(addresses(port, &["127.0.0.1", not_ours])).unwrap();
         assert_eq!((bound.sockets.len(), bound.taken.is_none()), (1, true));
         assert!(bind_all(addresses(port, &[not_ours])).is_err());
-        let other = Listeners::open(bound.sockets).unwrap();
+        let other = OpenPort::open(bound.sockets).unwrap();
         let bound = bind_all(addresses(port, &["127.0.0.1", "127.0.0.2"])).unwrap();
         let taken = bound.taken.expect("another listener is there").0;
         assert_eq!((bound.sockets.len(), taken.to_string()), (1, format!("127.0.0.1:{port}")));

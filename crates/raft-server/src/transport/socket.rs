@@ -12,7 +12,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Timeout, timeout};
 use tokio_util::sync::WaitForCancellationFutureOwned;
 
-use super::connection_limit::Place;
+use super::connection_limit::ConnectionSlot;
 use super::security::Remote;
 
 /// A connection without vectored writes. With vectored writes, h2 would use a system call of its
@@ -25,7 +25,7 @@ pub(crate) struct Socket {
     /// Set until the other end has sent HTTP/2's connection preface.
     preface: Option<Preface>,
     /// Counts the connection towards the maximum number of connections.
-    place: Option<Place>,
+    slot: Option<ConnectionSlot>,
 }
 
 #[derive(Debug)]
@@ -68,14 +68,14 @@ impl Socket {
     }
 
     fn of(stream: Stream) -> Self {
-        Self { stream, remote: Remote::default(), preface: None, place: None }
+        Self { stream, remote: Remote::default(), preface: None, slot: None }
     }
 
     /// Completes a socket that was accepted and not dialled.
-    pub(crate) fn accepted(self, remote: Remote, place: Place) -> Self {
-        let give_up = Box::pin(timeout(PREFACE_TIME_LIMIT, place.needed()));
+    pub(crate) fn accepted(self, remote: Remote, slot: ConnectionSlot) -> Self {
+        let give_up = Box::pin(timeout(PREFACE_TIME_LIMIT, slot.needed()));
         let preface = Some(Preface { missing: PREFACE, give_up });
-        Self { remote, preface, place: Some(place), ..self }
+        Self { remote, preface, slot: Some(slot), ..self }
     }
 
     /// The other end, if the connection was accepted and not dialled.
@@ -103,15 +103,15 @@ impl AsyncRead for Socket {
             Stream::Plain(stream) => Pin::new(stream).poll_read(context, buffer),
             Stream::Tls(stream) => Pin::new(stream).poll_read(context, buffer),
         };
-        let Self { preface: Some(preface), place: Some(place), .. } = &mut *self else {
+        let Self { preface: Some(preface), slot: Some(slot), .. } = &mut *self else {
             return polled;
         };
         preface.missing = preface.missing.saturating_sub(buffer.filled().len() - before);
         if preface.missing == 0 {
-            place.keep();
+            slot.keep();
             self.preface = None;
         } else if polled.is_pending() && preface.give_up.as_mut().poll(context).is_ready() {
-            place.places().note_silent();
+            slot.limit().note_silent();
             return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
         polled

@@ -9,7 +9,7 @@ use raft_api::pb;
 /// those of the messages that it is combined with, so a program that knows only one of the two
 /// parts skips the other.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Signed<M> {
+pub(crate) struct WithSender<M> {
     pub(crate) message: M,
     /// All fields are 0 if the sender is an older program or did not announce them.
     pub(crate) process: pb::PeerProcess,
@@ -23,7 +23,7 @@ const PROCESS_TAG_MIN: u32 = 101;
 /// The field number of `machine`, which `PeerProcess` reserves.
 const MACHINE_TAG: u32 = 106;
 
-impl<M: Message> Message for Signed<M> {
+impl<M: Message> Message for WithSender<M> {
     fn encode_raw(&self, buffer: &mut impl BufMut) {
         self.message.encode_raw(buffer);
         self.process.encode_raw(buffer);
@@ -73,11 +73,11 @@ mod tests {
     fn older_programs_skip_the_process() {
         let message = pb::PeerNotice { node_id: 3, incarnation: 7, ..pb::PeerNotice::default() };
         let process = pb::PeerProcess { process: 9, in_use_at: "a:1".into(), ..Default::default() };
-        let signed = Signed { message: message.clone(), process, machine: "bank".into() };
-        let bytes = signed.encode_to_vec();
-        assert_eq!(Signed::decode(bytes.as_slice()).unwrap(), signed);
+        let received = WithSender { message: message.clone(), process, machine: "bank".into() };
+        let bytes = received.encode_to_vec();
+        assert_eq!(WithSender::decode(bytes.as_slice()).unwrap(), received);
         assert_eq!(pb::PeerNotice::decode(bytes.as_slice()).unwrap(), message);
-        let unsigned = Signed { message: message.clone(), ..Signed::default() };
-        assert_eq!(Signed::decode(message.encode_to_vec().as_slice()).unwrap(), unsigned);
+        let unsigned = WithSender { message: message.clone(), ..WithSender::default() };
+        assert_eq!(WithSender::decode(message.encode_to_vec().as_slice()).unwrap(), unsigned);
     }
 }

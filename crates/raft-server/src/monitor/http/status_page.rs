@@ -3,25 +3,25 @@
 use raft_api::pb::{Role, StatusResponse};
 use serde_json::{Value, json};
 
-use crate::driver::Vitals;
+use crate::driver::NodeHealth;
 use crate::monitor::metrics::Instruments;
 use crate::service::management::Management;
 
 /// Returns the fields that `raft-client status -o json` shows for a node, except those that only the
 /// client can know.
-pub(super) fn status_page(instruments: &Instruments, vitals: &Vitals) -> Value {
-    let management = Management { front: instruments.front.clone() };
-    let (status, memory) = (management.status_response(&vitals.status), management.memory());
-    let cluster_id = Some(instruments.front.node.identity.probable_cluster_id());
+pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Value {
+    let management = Management { context: instruments.context.clone() };
+    let (status, memory) = (management.status_response(&health.status), management.memory());
+    let cluster_id = Some(instruments.context.node.identity.probable_cluster_id());
     json!({
         "id": status.node_id,
-        "addr": instruments.front.client_address(Some(vitals.status.id)),
+        "addr": instruments.context.client_address(Some(health.status.id)),
         "role": role(&status),
         "term": status.term,
         "leader": status.leader_id,
         "commit": status.commit_index,
         "applied": status.applied_index,
-        "lag": vitals.committed.0.saturating_sub(status.applied_index),
+        "lag": health.committed.0.saturating_sub(status.applied_index),
         "last": status.last_index,
         "durable": status.durable_index,
         "snapshot": status.snapshot_index,

@@ -37,7 +37,8 @@ impl MetricsText {
 
     pub(super) fn gauges<V: Display>(
         &mut self,
-        (name, help): (&str, &str),
+        name: &str,
+        help: &str,
         samples: impl IntoIterator<Item = (Labels, V)>,
     ) {
         self.begin(name, "gauge", help);
@@ -46,7 +47,8 @@ impl MetricsText {
 
     pub(super) fn counters<V: Display>(
         &mut self,
-        (name, help): (&str, &str),
+        name: &str,
+        help: &str,
         samples: impl IntoIterator<Item = (Labels, V)>,
     ) {
         self.begin(name, "counter", help);
@@ -83,7 +85,7 @@ mod tests {
     fn labels_may_contain_any_text() {
         let mut text = MetricsText::default();
         let labels = Labels::new("cluster", "a \"b\" \\ c\nd").and("node", 1);
-        text.gauges(("x_info", "A test."), [(labels, 0.5)]);
+        text.gauges("x_info", "A test.", [(labels, 0.5)]);
         let expected = r#"# HELP x_info A test.
 # TYPE x_info gauge
 x_info{cluster="a \"b\" \\ c\nd",node="1"} 0.5

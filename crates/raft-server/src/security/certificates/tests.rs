@@ -10,13 +10,18 @@ use std::path::Path;
 use super::node::NodeCertificates;
 use super::*;
 
-fn wanted(dir: &Path) -> Wanted {
+fn wanted(dir: &Path) -> CertificatePlan {
     let nodes = (1..=3).map(|id| (NodeId(id), BTreeSet::from(["127.0.0.1".to_owned()])));
     let clients = BTreeSet::from(["web".to_owned()]);
-    Wanted { dir: dir.to_owned(), cluster: "demo".to_owned(), nodes: nodes.collect(), clients }
+    CertificatePlan {
+        dir: dir.to_owned(),
+        cluster: "demo".to_owned(),
+        nodes: nodes.collect(),
+        clients,
+    }
 }
 
-fn names(done: &Done) -> Vec<String> {
+fn names(done: &IssueReport) -> Vec<String> {
     let name = |path: &PathBuf| path.file_name().unwrap().to_str().unwrap().to_owned();
     done.written.iter().map(name).collect()
 }
@@ -228,7 +233,8 @@ fn a_damaged_key_is_noticed_before_a_certificate_is_due() {
 #[test]
 fn the_authority_of_another_cluster_does_not_become_trusted() {
     let other = tempfile::tempdir().unwrap();
-    issue(&Wanted { cluster: "demo-2".to_owned(), ..wanted(other.path()) }, Change::Renew).unwrap();
+    issue(&CertificatePlan { cluster: "demo-2".to_owned(), ..wanted(other.path()) }, Change::Renew)
+        .unwrap();
     for name in [CA_KEY, CA] {
         let dir = tempfile::tempdir().unwrap();
         issue(&wanted(dir.path()), Change::Renew).unwrap();

@@ -56,7 +56,7 @@ impl Source {
 
     /// Returns the control if the file has changed. An invalid file is reported only if the next
     /// read finds the same content, and only once.
-    pub(super) fn look(&mut self) -> Result<Option<Control>, String> {
+    pub(super) fn poll(&mut self) -> Result<Option<Control>, String> {
         let now = self.read()?;
         let same = now == self.seen;
         self.seen = now;
@@ -145,24 +145,24 @@ fn share(value: &Value) -> Option<f64> {
 
 impl fmt::Display for Control {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut said = Vec::new();
+        let mut parts = Vec::new();
         if let Some((least, most)) = self.slow_sync_ms {
-            said.push(format!("syncs take {least} to {most} ms longer"));
+            parts.push(format!("syncs take {least} to {most} ms longer"));
         }
-        let told = [
+        let switches = [
             (self.sync_hangs, "syncs do not end"),
             (self.sync_error, "syncs fail"),
             (self.sync_lies, "syncs lie"),
             (self.full, "the disk is full"),
         ];
-        said.extend(told.iter().filter(|(on, _)| *on).map(|(_, what)| (*what).to_owned()));
+        parts.extend(switches.iter().filter(|(on, _)| *on).map(|(_, what)| (*what).to_owned()));
         if let Some(Flip { file, offset, bits }) = &self.read_flip {
             let file = file.display();
-            said.push(format!("byte {offset} of {file} is read with bits {bits:#010b} flipped"));
+            parts.push(format!("byte {offset} of {file} is read with bits {bits:#010b} flipped"));
         }
         if self.writeback > 0.0 {
-            said.push(format!("a share of {} is written back", self.writeback));
+            parts.push(format!("a share of {} is written back", self.writeback));
         }
-        if said.is_empty() { f.write_str("nothing") } else { f.write_str(&said.join(", ")) }
+        if parts.is_empty() { f.write_str("nothing") } else { f.write_str(&parts.join(", ")) }
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct Ledger {
     node: NodeId,
     counts: Counts,
     /// Whether an error while writing the file has been logged.
-    said: bool,
+    has_warned: bool,
 }
 
 /// Enough space for the largest values of all numbers.
@@ -51,7 +51,7 @@ impl Ledger {
             renamed => renamed?,
         }
         let file = OpenOptions::new().write(true).create_new(true).open(path)?;
-        let ledger = Self { file, node, counts: Counts::default(), said: false };
+        let ledger = Self { file, node, counts: Counts::default(), has_warned: false };
         ledger.write()?;
         Ok(ledger)
     }
@@ -63,7 +63,7 @@ impl Ledger {
             return;
         }
         if let Err(error) = self.write()
-            && !std::mem::replace(&mut self.said, true)
+            && !std::mem::replace(&mut self.has_warned, true)
         {
             tracing::error!(node = %self.node, %error, "could not write ledger.json");
         }

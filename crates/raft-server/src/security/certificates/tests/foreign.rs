@@ -25,7 +25,8 @@ impl Pair {
             None => params.self_signed(&key),
             Some(Self { certificate, key: signer }) => {
                 let signer = KeyPair::from_pem(signer).unwrap();
-                params.signed_by(&key, &Issuer::from_ca_cert_pem(certificate, signer).unwrap())
+                params
+                    .signed_by(&key, &rcgen::Issuer::from_ca_cert_pem(certificate, signer).unwrap())
             }
         };
         Self { certificate: certificate.unwrap().pem(), key: key.serialize_pem() }
