@@ -240,13 +240,13 @@ struct Context {
 
 pub(crate) fn main() -> ExitCode {
     raft_console::static_nss::resolve_without_plugins();
-    let code = obey();
+    let code = run_command_line();
     output::Stderr::finish();
     code
 }
 
 /// Runs the command line.
-fn obey() -> ExitCode {
+fn run_command_line() -> ExitCode {
     tracing_subscriber::fmt()
         .with_env_filter(EnvFilter::from_env("RAFT_LOG"))
         .with_writer(|| output::Stderr)

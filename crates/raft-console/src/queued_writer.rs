@@ -24,13 +24,13 @@ pub struct QueuedWriter {
 
 #[derive(Debug, Default)]
 struct Shared {
-    state: Mutex<OutletState>,
+    state: Mutex<QueueState>,
     /// Notified when there is something to do for the thread, and when it has written a text.
     changed: Condvar,
 }
 
 #[derive(Debug, Default)]
-struct OutletState {
+struct QueueState {
     texts: VecDeque<Box<[u8]>>,
     /// The memory that `texts` take.
     bytes: usize,
@@ -85,7 +85,7 @@ impl QueuedWriter {
     /// Waits until everything is written, but not longer than `timeout`. Returns whether
     /// everything is written.
     pub fn flush(&self, timeout: Duration) -> bool {
-        let busy = |state: &mut OutletState| state.is_busy();
+        let busy = |state: &mut QueueState| state.is_busy();
         let waited = self.shared.changed.wait_timeout_while(self.shared.lock(), timeout, busy);
         let (state, _) = waited.unwrap_or_else(PoisonError::into_inner);
         !state.is_busy()
@@ -100,7 +100,7 @@ impl Drop for QueuedWriter {
     }
 }
 
-impl OutletState {
+impl QueueState {
     fn is_busy(&self) -> bool {
         self.writing || !self.texts.is_empty()
     }
@@ -113,13 +113,13 @@ impl OutletState {
 }
 
 impl Shared {
-    fn lock(&self) -> MutexGuard<'_, OutletState> {
+    fn lock(&self) -> MutexGuard<'_, QueueState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn write_to(&self, mut sink: impl Write, mut report: impl FnMut(u64)) {
         loop {
-            let idle = |state: &mut OutletState| state.texts.is_empty() && !state.closed;
+            let idle = |state: &mut QueueState| state.texts.is_empty() && !state.closed;
             let state = self.changed.wait_while(self.lock(), idle);
             let mut state = state.unwrap_or_else(PoisonError::into_inner);
             let Some(text) = state.take_oldest() else { return };
@@ -168,7 +168,7 @@ mod tests {
     /// thread waits. A reader that continues gets the latest texts, and the number of dropped texts
     /// is reported.
     #[test]
-    fn a_reader_that_stands_still_holds_up_nobody() {
+    fn stalled_reader_does_not_block_the_writer() {
         let (writer, texts, reports) = writer();
         let line = |number: usize| format!("{number:01000}\n").into_bytes();
         let count = 3 * BYTES_MAX / 1000;
@@ -193,7 +193,7 @@ mod tests {
 
     /// A slow reader gets everything, also a text that is longer than the queue.
     #[test]
-    fn nothing_is_lost_while_somebody_reads() {
+    fn active_reader_gets_all_lines() {
         let (writer, texts, reports) = writer();
         let long = vec![b'x'; 2 * BYTES_MAX];
         writer.push(&long);

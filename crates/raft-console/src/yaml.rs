@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 
 use serde::de::{DeserializeOwned, DeserializeSeed as _};
 
-use common_mistakes::Slip;
+use common_mistakes::Mistake;
 pub use error::ConfigError;
 use error::Position;
 use nesting::NESTING_MAX;
@@ -175,13 +175,13 @@ impl Source {
     fn explain_syntax(&self, error: &serde_yaml::Error) -> ConfigError {
         let place = self.place(error);
         let lines: Vec<&str> = self.lines().collect();
-        if let Some(slip) =
+        if let Some(mistake) =
             place.as_ref().and_then(|place| common_mistakes::before(&lines, place.line))
         {
-            return self.slip(&lines, slip);
+            return self.mistake(&lines, mistake);
         }
         let what = messages::without_place(error);
-        let begun = messages::where_it_began(&what).and_then(|(line, column)| {
+        let begun = messages::start_of_unfinished(&what).and_then(|(line, column)| {
             let text = (*lines.get(line.checked_sub(1)?)?).to_owned();
             Some(Position { line, column, text })
         });
@@ -200,10 +200,10 @@ impl Source {
             return ConfigError::new(&self.path, place, &what).with_hint(hint);
         }
         let lines: Vec<&str> = self.lines().collect();
-        if let Some(slip) =
+        if let Some(mistake) =
             place.as_ref().and_then(|place| common_mistakes::within(&lines, place.line))
         {
-            return self.slip(&lines, slip);
+            return self.mistake(&lines, mistake);
         }
         let what = messages::plain(&what);
         let error = ConfigError::new(&self.path, place, &what);
@@ -213,8 +213,8 @@ impl Source {
         }
     }
 
-    fn slip(&self, lines: &[&str], slip: Slip) -> ConfigError {
-        let Slip { line, column, what, hint } = slip;
+    fn mistake(&self, lines: &[&str], mistake: Mistake) -> ConfigError {
+        let Mistake { line, column, what, hint } = mistake;
         let text = lines.get(line - 1).copied().unwrap_or_default().to_owned();
         ConfigError::new(&self.path, Some(Position { line, column, text }), &what).with_hint(hint)
     }

@@ -21,12 +21,12 @@ use crate::identity::NodeIdentity;
 use crate::link::{Connection, Link};
 use crate::propose_stream::Loss;
 use crate::session::Ticket;
-use crate::trace::Told;
+use crate::trace::TracedAnswer;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
 
 /// A request to the leader.
 #[derive(Clone, Copy)]
-pub(crate) enum Ask<'a> {
+pub(crate) enum LeaderRequest<'a> {
     OpenSession,
     Propose {
         command: &'a Bytes,
@@ -42,7 +42,7 @@ pub(crate) enum Ask<'a> {
     Upgrade,
 }
 
-/// The answer to an [`Ask`].
+/// The answer to an [`LeaderRequest`].
 pub(crate) struct Reply {
     /// The result of the state machine. Empty for other requests.
     pub(crate) result: Bytes,
@@ -80,7 +80,7 @@ impl<F: Into<NodeFault>> From<F> for AttemptError {
     }
 }
 
-impl Ask<'_> {
+impl LeaderRequest<'_> {
     /// Whether the request changes the replicated state, so that an attempt without an answer has
     /// an unknown outcome.
     pub(crate) fn is_write(&self) -> bool {
@@ -147,7 +147,7 @@ impl Ask<'_> {
                 if forward_until.is_some() {
                     Box::pin(propose_forwarded(connection.api(), request, forward_until)).await
                 } else if link.pipelined {
-                    propose_piped(link, &connection, request).await
+                    propose_streamed(link, &connection, request).await
                 } else {
                     propose(&connection.channel, request).await
                 }
@@ -264,12 +264,12 @@ async fn propose_forwarded(
 }
 
 /// Sends the write over the connection's stream.
-async fn propose_piped(
+async fn propose_streamed(
     link: &Link,
     connection: &Connection,
     request: pb::ProposeRequest,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    match link.pipe(connection).propose(request).await {
+    match link.stream(connection).propose(request).await {
         Ok(answer) => Ok(proposed(answer)),
         Err(Loss::NotTakenUp) => Ok(Err(Fault::new(FaultKind::NotTakenUp, "").into())),
         Err(Loss::Broken(status)) => Err(status),
@@ -341,16 +341,16 @@ fn silent<T>(_elapsed: Elapsed) -> Result<T, NodeFault> {
 }
 
 /// Asks a node for information about itself, even if the node belongs to another cluster.
-pub(crate) async fn ask_node<T: Told>(
+pub(crate) async fn ask_node<T: TracedAnswer>(
     link: &Link,
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
 ) -> Result<T, NodeFault> {
-    ask_whom(link, within, call).await.map(|(answer, _)| answer)
+    ask_with_identity(link, within, call).await.map(|(answer, _)| answer)
 }
 
 /// Like [`ask_node`], but also returns the identity of the node that answered.
-pub(crate) async fn ask_whom<T: Told>(
+pub(crate) async fn ask_with_identity<T: TracedAnswer>(
     link: &Link,
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,

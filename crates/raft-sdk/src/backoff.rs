@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_first_pauses_for_an_election_are_short() {
+    fn backoff_for_an_election_begins_short() {
         let mut backoff = Backoff::new(&Options::new(["127.0.0.1:1"]));
         let pauses: Vec<_> = (0..30).map(|_| backoff.pause_for_election()).collect();
         assert!(pauses[..16].iter().all(|pause| *pause <= Duration::from_millis(1)), "{pauses:?}");
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn pauses_double_up_to_the_bound() {
+    fn backoff_doubles_up_to_its_limit() {
         let mut backoff = Backoff::new(&Options::new(["127.0.0.1:1"]));
         for step in [5, 10, 20, 40, 80, 100, 100] {
             let pause = backoff.pause();

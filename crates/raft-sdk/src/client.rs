@@ -21,7 +21,7 @@ pub use self::memory::NodeMemory;
 use self::relay::LeaderProbe;
 pub use self::results::{Applied, Consistency, Found, LeaderInfo, NodeStatus, ReadFrom, Receipt};
 pub use self::upgrade::{UpgradeError, Upgraded};
-use crate::attempt::{Ask, Reply};
+use crate::attempt::{LeaderRequest, Reply};
 use crate::connect::COMMAND_BYTES_MAX;
 use crate::counters::{Counters, Tally};
 use crate::discover::Directory;
@@ -34,7 +34,7 @@ use crate::{ClientCertificate, ClientError, FailedKind, Options};
 const LEADER_ALONE: Duration = Duration::from_secs(1);
 
 /// Minimum time limit for an attempt to find the cluster, even if the limit for writes is shorter.
-const FINDING: Duration = Duration::from_secs(1);
+const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// A handle on a cluster. Clones share the connections, the session and the known leader.
 ///
@@ -132,7 +132,7 @@ impl Client {
     /// has no such delay.
     pub async fn ready(&self, within: Duration) -> Result<LeaderInfo, ClientError> {
         let mut tries = RetryState::new(&self.0.options, within);
-        tries.attempt_timeout = tries.attempt_timeout.max(FINDING);
+        tries.attempt_timeout = tries.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         self.session(&mut tries).await?;
         let leader = self.route(&mut tries).await?;
         // If a connection breaks, the client opens it again when it needs it.
@@ -226,7 +226,7 @@ impl Client {
                 return Err(tries.end(FailedKind::Unserved));
             };
             tries.doubt |= ticket.may_be_a_repeat();
-            let ask = Ask::Propose { command, ticket: &ticket };
+            let ask = LeaderRequest::Propose { command, ticket: &ticket };
             match self.ask_leader(ask, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
                 Err(RequestError::Over(error)) => return Err(error),
@@ -258,7 +258,7 @@ impl Client {
         from: ReadFrom,
         within: Duration,
     ) -> Result<Found<Bytes>, ClientError> {
-        let ask = Ask::Query { query: &query, consistency };
+        let ask = LeaderRequest::Query { query: &query, consistency };
         let mut tries = RetryState::new(&self.0.options, within);
         let reply = match from {
             ReadFrom::Leader => self.read_from_leader(ask, &mut tries).await,
@@ -280,7 +280,7 @@ impl Client {
         let options = Options {
             endpoints: links.iter().map(|link| link.addr().to_string()).collect(),
             operation_timeout,
-            attempt_timeout: self.0.options.attempt_timeout.max(FINDING),
+            attempt_timeout: self.0.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN),
             observer: None,
             ..self.0.options.clone()
         };
@@ -307,7 +307,7 @@ impl Client {
             return Ok(session);
         }
         // A repeated request may open a second session, which expires unused.
-        match Box::pin(self.ask_leader(Ask::OpenSession, tries)).await {
+        match Box::pin(self.ask_leader(LeaderRequest::OpenSession, tries)).await {
             Ok(reply) => {
                 let session = Session::new(reply.session);
                 *self.current_session() = Some(Arc::clone(&session));

@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn any_address_of_a_name_will_do() {
+    async fn dial_accepts_any_address_of_a_name() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let addr = listener.local_addr().unwrap();
         for addrs in [

@@ -74,7 +74,7 @@ pub(crate) struct Directory {
     /// The cluster that the client works with.
     binding: Arc<ClusterBinding>,
     links: RwLock<Vec<Arc<Link>>>,
-    known: watch::Sender<Known>,
+    known: watch::Sender<KnownCluster>,
     /// Held during a search. Contains the time at which the last search ended, and why it failed.
     searching: tokio::sync::Mutex<Option<(Instant, Reasons)>>,
     born: Instant,
@@ -85,7 +85,7 @@ pub(crate) struct Directory {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Known {
+pub(crate) struct KnownCluster {
     leader: Option<Leader>,
     /// The highest term that is known to have a leader.
     term: u64,
@@ -125,7 +125,7 @@ impl Directory {
         Self {
             links: RwLock::new(links),
             binding,
-            known: watch::Sender::new(Known::default()),
+            known: watch::Sender::new(KnownCluster::default()),
             searching: tokio::sync::Mutex::new(None),
             born: Instant::now(),
             learnt_at_ms: AtomicU64::new(0),
@@ -176,7 +176,7 @@ impl Directory {
     }
 
     /// Notifies the receiver when the client finds another leader.
-    pub(crate) fn watch(&self) -> watch::Receiver<Known> {
+    pub(crate) fn watch(&self) -> watch::Receiver<KnownCluster> {
         self.known.subscribe()
     }
 
@@ -227,7 +227,7 @@ impl Directory {
         if let Some((_, reasons)) = last.as_ref().filter(|(ended, _)| since <= *ended) {
             return Err(reasons.clone());
         }
-        match self.ask_everybody(within).await {
+        match self.ask_all(within).await {
             Ok(leader) => {
                 self.adopt(leader.clone());
                 if !self.known.borrow().learnt && self.is_to_relearn(RELEARNING) {
@@ -259,9 +259,9 @@ impl Directory {
     }
 
     /// Searches for another leader while the known leader does not answer.
-    pub(crate) async fn look_around(&self) {
+    pub(crate) async fn search_other_leader(&self) {
         let Ok(_alone) = self.searching.try_lock() else { return };
-        if let Ok(leader) = self.ask_everybody(self.options.attempt_timeout).await {
+        if let Ok(leader) = self.ask_all(self.options.attempt_timeout).await {
             self.adopt(leader);
         }
     }
@@ -360,12 +360,12 @@ impl Directory {
         for addr in &addrs {
             self.link(addr);
         }
-        let own_word = answer.leader_id == answer.node_id;
+        let is_leader_itself = answer.leader_id == answer.node_id;
         let mut keep: Option<Arc<Link>> = None;
         let mut all = false;
         self.known.send_if_modified(|known| {
             known.learnt |= !answer.removed;
-            if own_word && known.members_term <= answer.term {
+            if is_leader_itself && known.members_term <= answer.term {
                 let members = answer.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));
                 self.binding.note_members(members.collect());
@@ -388,7 +388,7 @@ impl Directory {
     }
 }
 
-impl Known {
+impl KnownCluster {
     /// Whether the client knows a leader of a later term.
     pub(crate) fn supersedes(&self, leader: &Leader) -> bool {
         self.leader.as_ref().is_some_and(|known| leader.term < known.term)

@@ -416,14 +416,14 @@ mod tests {
     }
 
     #[test]
-    fn no_time_is_told_as_none() {
+    fn seconds_are_never_shown_as_zero() {
         let shown = |micros| Seconds(Duration::from_micros(micros)).to_string();
         let expected = ["0.001s", "0.002s", "0.099s", "0.1s", "1.3s", "60s"];
         assert_eq!([700, 1_100, 98_200, 104_000, 1_260_000, 60_000_000].map(shown), expected);
     }
 
     #[test]
-    fn kinds_stand_at_their_position() {
+    fn fault_kind_position_matches_the_list() {
         for (position, kind) in FaultKind::ALL.iter().enumerate() {
             assert_eq!(kind.position(), position);
         }

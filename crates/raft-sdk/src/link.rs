@@ -19,7 +19,7 @@ use crate::cause::NodeFault;
 use crate::choice::ConnectionChoice;
 use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
 use crate::identity::{ClusterBinding, NodeIdentity};
-use crate::propose_stream::Pipe;
+use crate::propose_stream::ProposeStream;
 use crate::trace::Span;
 use crate::{FaultCause, FaultKind, Options, Tracer};
 
@@ -75,7 +75,7 @@ struct Current {
     /// The id of the client's cluster when the client last checked that the node belongs to it.
     trusted_for: Option<u64>,
     /// The connection's stream of writes, if it has been opened.
-    pipe: Option<Arc<Pipe>>,
+    stream: Option<Arc<ProposeStream>>,
 }
 
 /// A connection that worked a moment ago.
@@ -169,7 +169,7 @@ impl Link {
             let is_old = current.identified_at.is_some_and(|at| age <= at.elapsed());
             if is_old && current.identity.own_address() != Some(&self.addr) {
                 current.channel = None;
-                current.pipe = None;
+                current.stream = None;
             }
         }
     }
@@ -231,7 +231,7 @@ impl Link {
                     identity: Arc::clone(&identity),
                     identified_at: Some(Instant::now()),
                     trusted_for: None,
-                    pipe: None,
+                    stream: None,
                 };
                 Ok(Connection {
                     channel,
@@ -356,23 +356,23 @@ impl Link {
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
             current.channel = None;
-            current.pipe = None;
+            current.stream = None;
         }
     }
 
     /// The connection's stream of writes. Opens a stream if there is none.
-    pub(crate) fn pipe(&self, connection: &Connection) -> Arc<Pipe> {
+    pub(crate) fn stream(&self, connection: &Connection) -> Arc<ProposeStream> {
         let mut current = self.lock(connection.slot);
         if current.number != connection.number {
             // The connection has been discarded. Requests on this stream will fail.
-            return Arc::new(Pipe::open(Channel::clone(&connection.channel)));
+            return Arc::new(ProposeStream::open(Channel::clone(&connection.channel)));
         }
-        match &current.pipe {
-            Some(pipe) if !pipe.has_ended() => Arc::clone(pipe),
+        match &current.stream {
+            Some(stream) if !stream.has_ended() => Arc::clone(stream),
             Some(_) | None => {
-                let pipe = Arc::new(Pipe::open(Channel::clone(&connection.channel)));
-                current.pipe = Some(Arc::clone(&pipe));
-                pipe
+                let stream = Arc::new(ProposeStream::open(Channel::clone(&connection.channel)));
+                current.stream = Some(Arc::clone(&stream));
+                stream
             }
         }
     }

@@ -1,8 +1,8 @@
 //! The members of a cluster, and changes of the members.
 
 mod change;
-mod look;
 mod plan;
+mod queries;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,8 +10,8 @@ use std::fmt;
 use raft_api::pb;
 
 pub use change::{ChangeError, Changed, MembershipChange, Refused, Safeguards};
-pub use look::Lagging;
 pub use plan::{Edit, PlanError, edited};
+pub use queries::Lagging;
 
 /// The role of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_member_of_either_side_is_accounted_for() {
+    fn differences_cover_the_members_of_both_sides() {
         let base = members(&[1, 2], &[3], &[]);
         let mut target = members(&[1, 3, 4], &[], &[]);
         let found = differences(&base, &target);

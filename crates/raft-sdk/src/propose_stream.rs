@@ -32,15 +32,15 @@ const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/P
 
 /// A stream of writes to a node. It ends when the last operation drops it.
 #[derive(Debug)]
-pub(crate) struct Pipe {
-    requests: mpsc::Sender<Asked>,
+pub(crate) struct ProposeStream {
+    requests: mpsc::Sender<PendingWrite>,
     /// The task that sends the requests and reads the answers. It ends when the pipe is dropped.
     _stream: JoinSet<()>,
 }
 
 /// A request, and the channel for its answer.
 #[derive(Debug)]
-struct Asked {
+struct PendingWrite {
     request: pb::ProposeRequest,
     answer: AnswerSender,
 }
@@ -57,19 +57,19 @@ pub(crate) enum Loss {
 }
 
 /// The requests on both sides of the stream: waiting to be sent, and waiting for an answer.
-struct Ends {
-    queue: mpsc::Receiver<Asked>,
+struct StreamQueues {
+    queue: mpsc::Receiver<PendingWrite>,
     /// The channels for the answers to the requests that were sent, in the same order.
     waiting: VecDeque<AnswerSender>,
 }
 
-impl Pipe {
+impl ProposeStream {
     /// Opens a stream on this connection.
     pub(crate) fn open(channel: Channel) -> Self {
         let (requests, queue) = mpsc::channel(QUEUE);
         let mut stream = JoinSet::new();
         stream.spawn(async move {
-            let mut ends = Ends { queue, waiting: VecDeque::new() };
+            let mut ends = StreamQueues { queue, waiting: VecDeque::new() };
             let loss = match channel.open_stream(STREAM, MESSAGE_BYTES_MAX).await {
                 Ok(mut stream) => poll_fn(|context| ends.poll(&mut stream, context)).await,
                 Err(status) => Loss::Broken(status),
@@ -87,7 +87,7 @@ impl Pipe {
     /// Sends a write and waits for its answer. The caller limits the wait.
     pub(crate) async fn propose(&self, request: pb::ProposeRequest) -> Result<ProposeAnswer, Loss> {
         let (answer, answered) = oneshot::channel();
-        let asked = Asked { request, answer };
+        let asked = PendingWrite { request, answer };
         self.requests.send(asked).await.map_err(|_ended| Loss::NotTakenUp)?;
         // The stream's task answers every request that it sent. It drops only the channels of
         // requests that it never sent.
@@ -95,7 +95,7 @@ impl Pipe {
     }
 }
 
-impl Ends {
+impl StreamQueues {
     /// Sends requests and forwards their answers until the stream ends. Returns the outcome of the
     /// requests that have no answer by then.
     fn poll(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> Poll<Loss> {
@@ -130,7 +130,8 @@ impl Ends {
     /// wait to be sent.
     fn put(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> bool {
         while stream.unsent() < UNSENT_MAX {
-            let Poll::Ready(Some(Asked { request, answer })) = self.queue.poll_recv(context) else {
+            let Poll::Ready(Some(PendingWrite { request, answer })) = self.queue.poll_recv(context)
+            else {
                 return false;
             };
             // Skip a request whose time limit has passed.

@@ -75,16 +75,16 @@ impl RetryState {
     /// Waits before the next attempt. Returns an error if no time remains for it.
     pub(crate) async fn pause(&mut self, kind: FailedKind) -> Result<(), ClientError> {
         let pause = self.backoff.pause();
-        self.tell(&Step::Pause(pause));
+        self.notify(&Step::Pause(pause));
         let until = Instant::now() + pause;
         sleep_until(until.min(self.deadline)).await;
         if until < self.deadline { Ok(()) } else { Err(self.end(kind)) }
     }
 
     /// Reports a step to the tracer, if the application has set one.
-    pub(crate) fn tell(&self, step: &Step<'_>) {
+    pub(crate) fn notify(&self, step: &Step<'_>) {
         if let Some(tracer) = &self.tracer {
-            tracer.tell(step);
+            tracer.notify(step);
         }
     }
 
@@ -134,7 +134,7 @@ impl RetryState {
     /// Stores why a node did not help, for the error message. If the operation's deadline cut the
     /// attempt short, an earlier reason of this node stays, because it says more. Do not call this
     /// function after an attempt that may have taken effect: that fault must always be stored.
-    pub(crate) fn blame(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
+    pub(crate) fn note_reason(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
         let fault = fault.into();
         let had_no_time = fault.kind == FaultKind::TimedOut && self.left().is_zero();
         if !had_no_time || !self.reasons.knows(addr) {
@@ -150,7 +150,7 @@ impl RetryState {
     ) -> Result<(), RequestError> {
         let kind = fault.kind;
         tally.fault(kind);
-        self.blame(link.addr(), fault);
+        self.note_reason(link.addr(), fault);
         self.final_ending(kind).map_or(Ok(()), |error| Err(RequestError::Over(error)))
     }
 }
@@ -161,21 +161,21 @@ mod tests {
     use crate::Fault;
 
     #[test]
-    fn an_attempt_that_the_deadline_cut_short_does_not_hide_what_was_learnt() {
-        let said = |tries: &mut RetryState| tries.end(FailedKind::Unserved).to_string();
+    fn timeout_at_the_deadline_keeps_the_earlier_reason() {
+        let message = |tries: &mut RetryState| tries.end(FailedKind::Unserved).to_string();
         let (known, unknown): (Arc<str>, Arc<str>) = ("n1:7101".into(), "n2:7102".into());
         let mut tries = RetryState::new(&Options::new(["n1:7101"]), Duration::from_mins(1));
-        tries.blame(&known, Fault::new(FaultKind::Unreachable, "no route to host"));
-        tries.blame(&known, Fault::new(FaultKind::TimedOut, ""));
-        tries.blame(&unknown, Fault::new(FaultKind::ConnectRefused, ""));
+        tries.note_reason(&known, Fault::new(FaultKind::Unreachable, "no route to host"));
+        tries.note_reason(&known, Fault::new(FaultKind::TimedOut, ""));
+        tries.note_reason(&unknown, Fault::new(FaultKind::ConnectRefused, ""));
         tries.deadline = Instant::now();
-        tries.blame(&unknown, Fault::new(FaultKind::TimedOut, ""));
-        let end = said(&mut tries);
+        tries.note_reason(&unknown, Fault::new(FaultKind::TimedOut, ""));
+        let end = message(&mut tries);
         let (one, other) = ("(n1:7101: no answer in time", "; n2:7102: connection refused)");
         assert!(end.contains(one), "had its time: {end}");
         assert!(end.contains(other), "had none left: {end}");
-        tries.blame(&known, Fault::new(FaultKind::TimedOut, ""));
-        let end = said(&mut tries);
+        tries.note_reason(&known, Fault::new(FaultKind::TimedOut, ""));
+        let end = message(&mut tries);
         assert!(end.contains(&format!("{one})")), "nothing else is known: {end}");
     }
 
@@ -185,7 +185,7 @@ mod tests {
         let end = |timeouts| {
             let mut tries = RetryState::new(&Options::new(["n1:7101"]), Duration::from_mins(1));
             tries.timeouts = timeouts;
-            tries.blame(&"n1:7101".into(), Fault::new(FaultKind::TimedOut, ""));
+            tries.note_reason(&"n1:7101".into(), Fault::new(FaultKind::TimedOut, ""));
             tries.end(FailedKind::Unserved).to_string()
         };
         assert!(end(1).starts_with("the leader did not serve the request within "), "{}", end(1));

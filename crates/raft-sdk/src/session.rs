@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_outstanding_number_waits_for_the_slowest() {
+    fn session_first_outstanding_is_the_oldest_write() {
         let mut window = Window { first: 1, done: VecDeque::new() };
         assert_eq!([window.begin(), window.begin(), window.begin()], [Some(1), Some(2), Some(3)]);
         window.finish(2);

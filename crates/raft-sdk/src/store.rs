@@ -120,11 +120,12 @@ impl Client {
         let command = command.encode();
         raft_kv::validate(&command).map_err(ClientError::out_of_bounds)?;
         let Applied { result, receipt } = self.propose(command).await?;
-        let reply = Reply::decode(&result).map_err(|error| done_somehow(&error))?;
+        let reply = Reply::decode(&result).map_err(|error| undecodable_result(&error))?;
         if let Reply::Invalid(reason) = reply {
             return Err(refused(FailedKind::Invalid, FaultKind::Invalid, reason));
         }
-        let value = expect(reply).ok_or_else(|| done_somehow(&"an answer of another kind"))?;
+        let value =
+            expect(reply).ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
         Ok(Found { value, receipt })
     }
 
@@ -135,19 +136,20 @@ impl Client {
         expect: impl FnOnce(Answer) -> Option<T>,
     ) -> Result<Found<T>, ClientError> {
         let Found { value, receipt } = self.query(query.encode(), consistency).await?;
-        let answer = Answer::decode(&value).map_err(|error| incomprehensible(&error))?;
-        let value = expect(answer).ok_or_else(|| incomprehensible(&"an answer of another kind"))?;
+        let answer = Answer::decode(&value).map_err(|error| undecodable_answer(&error))?;
+        let value =
+            expect(answer).ok_or_else(|| undecodable_answer(&"an answer of another kind"))?;
         Ok(Found { value, receipt })
     }
 }
 
 /// The client cannot decode the answer, so the server has a different state machine.
-fn incomprehensible(why: &dyn std::fmt::Display) -> ClientError {
+fn undecodable_answer(why: &dyn std::fmt::Display) -> ClientError {
     refused(FailedKind::Rejected, FaultKind::Rejected, format!("invalid answer: {why}"))
 }
 
 /// The state machine applied the command, but the client cannot decode the result.
-fn done_somehow(why: &dyn std::fmt::Display) -> ClientError {
+fn undecodable_result(why: &dyn std::fmt::Display) -> ClientError {
     let mut reasons = Reasons::default();
     let detail = format!("invalid result: {why}");
     reasons.add(&"the store".into(), Fault::new(FaultKind::OutcomeUnknown, detail));

@@ -58,7 +58,7 @@ impl Tracer {
         Self(Arc::new(trace))
     }
 
-    pub(crate) fn tell(&self, step: &Step<'_>) {
+    pub(crate) fn notify(&self, step: &Step<'_>) {
         (self.0)(step);
     }
 }
@@ -89,31 +89,31 @@ impl<'a> Span<'a> {
         answer: Result<&T, &NodeFault>,
         words: impl FnOnce(&T) -> String,
     ) {
-        if let Some(followed) = self.followed.take() {
+        if let Some((tracer, began)) = self.followed.take() {
             let outcome = match answer {
                 Ok(answer) => Outcome::Answered(words(answer)),
                 Err(fault) => Outcome::Failed(fault),
             };
-            self.tell(followed, outcome);
+            self.notify(tracer, began, outcome);
         }
     }
 
-    fn tell(&self, (tracer, began): (&Tracer, Instant), outcome: Outcome<'_>) {
+    fn notify(&self, tracer: &Tracer, began: Instant, outcome: Outcome<'_>) {
         let (addr, what, took) = (self.addr, self.what, began.elapsed());
-        tracer.tell(&Step::Asked { addr, what, took, outcome });
+        tracer.notify(&Step::Asked { addr, what, took, outcome });
     }
 }
 
 impl Drop for Span<'_> {
     fn drop(&mut self) {
-        if let Some(followed) = self.followed {
-            self.tell(followed, Outcome::GivenUp);
+        if let Some((tracer, began)) = self.followed {
+            self.notify(tracer, began, Outcome::GivenUp);
         }
     }
 }
 
 /// Answers in which a node describes itself or its cluster.
-pub(crate) trait Told {
+pub(crate) trait TracedAnswer {
     /// A short name of the request.
     const WHAT: &'static str;
 
@@ -121,7 +121,7 @@ pub(crate) trait Told {
     fn words(&self) -> String;
 }
 
-impl Told for pb::GetLeaderResponse {
+impl TracedAnswer for pb::GetLeaderResponse {
     const WHAT: &'static str = "leader";
 
     fn words(&self) -> String {
@@ -135,7 +135,7 @@ impl Told for pb::GetLeaderResponse {
     }
 }
 
-impl Told for pb::GetConfigurationResponse {
+impl TracedAnswer for pb::GetConfigurationResponse {
     const WHAT: &'static str = "members";
 
     fn words(&self) -> String {
@@ -144,7 +144,7 @@ impl Told for pb::GetConfigurationResponse {
     }
 }
 
-impl Told for pb::StatusResponse {
+impl TracedAnswer for pb::StatusResponse {
     const WHAT: &'static str = "status";
 
     fn words(&self) -> String {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_api::pb::Refusal;
 use tokio::time::Instant;
 
-use crate::attempt::Ask;
+use crate::attempt::LeaderRequest;
 use crate::discover::Leader;
 use crate::retry::RetryState;
 use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo};
@@ -131,7 +131,7 @@ impl RunningTransfer<'_> {
     /// Asks this leader for the transfer. Returns whether the leader has transferred leadership.
     async fn ask(&mut self, leader: &Leader) -> Result<bool, TransferError> {
         self.tries.attempts += 1;
-        let ask = Ask::TransferLeadership(self.to.unwrap_or(0));
+        let ask = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
         let began = Instant::now();
         let ends = self.tries.attempt_begun_ends(began);
         let Err(error) = self.client.attempt(ask, leader, began, ends).await else {
@@ -156,7 +156,7 @@ impl RunningTransfer<'_> {
         if let Some(error) = self.tries.final_ending(kind) {
             return Err(error.into());
         }
-        if self.client.go_on(leader, error, &mut self.tries) {
+        if self.client.on_leader_error(leader, error, &mut self.tries) {
             self.tries.pause(FailedKind::Unserved).await?;
         }
         Ok(false)
@@ -168,7 +168,7 @@ impl RunningTransfer<'_> {
         match self.client.directory().members_from(leader, within).await {
             Ok(answer) if answer.leader_id == answer.node_id => return Ok(true),
             Ok(_) => (),
-            Err(fault) => self.tries.blame(leader.link.addr(), fault),
+            Err(fault) => self.tries.note_reason(leader.link.addr(), fault),
         }
         self.client.directory().suspect(leader);
         self.tries.pause(FailedKind::Unserved).await?;

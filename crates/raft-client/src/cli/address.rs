@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_newcomer_is_refused() {
+    fn invalid_newcomer_is_refused() {
         for text in [
             "",
             "=",

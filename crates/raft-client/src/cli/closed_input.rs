@@ -15,10 +15,10 @@ static IS_CLOSED: AtomicBool = AtomicBool::new(false);
 #[cfg(target_os = "linux")]
 #[used]
 #[unsafe(link_section = ".init_array")]
-static LOOK: extern "C" fn() = look;
+static LOOK: extern "C" fn() = probe;
 
 #[expect(unsafe_code, reason = "the descriptor may be closed, and there is no safe way to say so")]
-extern "C" fn look() {
+extern "C" fn probe() {
     // SAFETY: the system only looks the number up, and nothing keeps the descriptor.
     let input = unsafe { BorrowedFd::borrow_raw(0) };
     IS_CLOSED.store(fcntl_getfd(input) == Err(Errno::BADF), Ordering::Relaxed);

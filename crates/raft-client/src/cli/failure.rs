@@ -162,7 +162,7 @@ impl Failure {
     }
 
     /// Replaces the hint, and keeps it even if the user named no cluster.
-    pub(crate) fn advising_in_the_end(self, hint: &str) -> Self {
+    pub(crate) fn with_final_hint(self, hint: &str) -> Self {
         Self { keeps_hint: true, ..self.advising(hint.to_owned()) }
     }
 
@@ -200,10 +200,14 @@ impl From<ClientError> for Failure {
                     "use the client port of the node. In a local cluster, node 1 has the peer port \
                      7001 and the client port 7101",
                 ),
-                FailedKind::NoCluster | FailedKind::NoLeader if is_hasty(*after, reasons) => (
-                    Verdict::NotReady,
-                    "the time was too short for an answer: use a longer --timeout",
-                ),
+                FailedKind::NoCluster | FailedKind::NoLeader
+                    if is_timeout_too_short(*after, reasons) =>
+                {
+                    (
+                        Verdict::NotReady,
+                        "the time was too short for an answer: use a longer --timeout",
+                    )
+                }
                 FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
                     Verdict::NotReady,
                     "the nodes serve a cluster with another name. If it is the right cluster, use its cluster \
@@ -251,8 +255,8 @@ impl From<ClientError> for Failure {
 }
 
 /// Whether the client gave up before a node could have answered.
-fn is_hasty(after: Duration, reasons: &Reasons) -> bool {
-    after < HASTE && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
+fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
+    after < ANSWER_TIME_MIN && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
 }
 
 /// The hint for words that users of etcd type. The parser's advice would mislead them.
@@ -295,7 +299,7 @@ const SEVERAL_CLUSTERS: &str = "a node that is started without --join can form i
     its nodes with --endpoints";
 
 /// A distant or busy cluster may need longer than this to answer.
-const HASTE: Duration = Duration::from_millis(100);
+const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
 
 /// The hint if the server refused the request.
 fn hint_for_refusal(reasons: &Reasons) -> &'static str {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, line};
 use super::set_config::member_json;
-use super::survey::outdated_word;
+use super::survey::outdated_note;
 use super::{Context, Done, Failure};
 
 #[derive(Debug, clap::Args)]
@@ -36,7 +36,7 @@ impl GetConfig {
         };
         if context.format == Format::Text {
             let more = match outdated_by {
-                Some(by) => outdated_word(by),
+                Some(by) => outdated_note(by),
                 None => {
                     let members = configuration.members.iter().map(|member| member.id);
                     context.target.differences(&members.collect::<Vec<_>>()).concat()
@@ -52,7 +52,7 @@ impl GetConfig {
 /// The voters as the nodes of a cluster file.
 fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done, Failure> {
     if let Some(by) = outdated_by {
-        return Err(Failure::new(Verdict::Degraded, outdated_word(by).trim_end().to_owned(), None));
+        return Err(Failure::new(Verdict::Degraded, outdated_note(by).trim_end().to_owned(), None));
     }
     if configuration.is_joint {
         let message =

@@ -19,7 +19,7 @@ use super::format::{Format, line};
 use super::survey::{Survey, name, with_digests};
 use super::{Context, Done, Failure};
 
-const BETWEEN_LOOKS: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct HashCommand {}
@@ -99,10 +99,10 @@ impl HashCommand {
             let seen = if has_digests { &digests } else { &plain };
             let took = survey.nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
             let is_open = matches!(seen.finding(), HashComparison::Apart | HashComparison::Nothing);
-            if !is_open || deadline < Instant::now() + BETWEEN_LOOKS + took {
+            if !is_open || deadline < Instant::now() + POLL_INTERVAL + took {
                 break (seen, has_digests);
             }
-            sleep(BETWEEN_LOOKS).await;
+            sleep(POLL_INTERVAL).await;
         };
         survey.sort();
         let finding = seen.finding();
@@ -153,8 +153,15 @@ fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Ver
     }
 }
 
-/// Node id, address, index and hash, and the reason if the node did not answer.
-type NodeHash = (Option<u64>, String, Option<(u64, u64)>, Option<String>);
+/// The state of a node.
+struct NodeHash {
+    id: Option<u64>,
+    addr: String,
+    /// The index and the hash.
+    state: Option<(u64, u64)>,
+    /// Why the node did not answer.
+    why: Option<String>,
+}
 
 /// The state of each node at the index that was compared, or else its last state.
 fn rows(survey: &Survey, seen: &SeenHashes, finding: HashComparison) -> Vec<NodeHash> {
@@ -170,14 +177,14 @@ fn rows(survey: &Survey, seen: &SeenHashes, finding: HashComparison) -> Vec<Node
         };
         let last = node.status.as_ref().ok().map(|it| (it.applied_index, it.state_hash));
         let why = node.status.as_ref().err().map(ToString::to_string);
-        (id, node.addr.clone(), there().or(last), why)
+        NodeHash { id, addr: node.addr.clone(), state: there().or(last), why }
     };
     survey.nodes.iter().map(row).collect()
 }
 
 fn shown(rows: Vec<NodeHash>) -> String {
-    let rows = rows.into_iter().map(|(id, addr, held, why)| {
-        let (index, hash) = held.map_or_else(
+    let rows = rows.into_iter().map(|NodeHash { id, addr, state, why }| {
+        let (index, hash) = state.map_or_else(
             || (String::new(), "DOWN".to_owned()),
             |(index, hash)| (index.to_string(), format!("{hash:016x}")),
         );
@@ -187,12 +194,12 @@ fn shown(rows: Vec<NodeHash>) -> String {
 }
 
 fn json(rows: &[NodeHash], finding: HashComparison, words: &str) -> Value {
-    let node = |(id, addr, held, why): &NodeHash| {
+    let node = |NodeHash { id, addr, state, why }: &NodeHash| {
         json!({
             "id": id,
             "addr": addr,
-            "index": held.map(|(index, _)| index),
-            "hash": held.map(|(_, hash)| format!("{hash:016x}")),
+            "index": state.map(|(index, _)| index),
+            "hash": state.map(|(_, hash)| format!("{hash:016x}")),
             "error": why,
         })
     };
@@ -215,9 +222,9 @@ mod tests {
     use super::*;
 
     /// Node id, index and hash.
-    type Look = (u64, u64, u64);
+    type Sample = (u64, u64, u64);
 
-    fn seen(looks: &[Look]) -> SeenHashes {
+    fn seen(looks: &[Sample]) -> SeenHashes {
         let mut seen = SeenHashes::default();
         for &(node_id, applied_index, state_hash) in looks {
             seen.record(&StatusResponse {
@@ -231,8 +238,8 @@ mod tests {
     }
 
     #[test]
-    fn states_are_compared_where_all_were_seen() {
-        let table: [(&[Look], HashComparison); 7] = [
+    fn hashes_are_compared_at_an_index_of_all_nodes() {
+        let table: [(&[Sample], HashComparison); 7] = [
             (&[], HashComparison::Nobody),
             (&[(1, 5, 50)], HashComparison::Alone),
             (&[(1, 0, 7), (2, 0, 7)], HashComparison::Nothing),

@@ -27,7 +27,7 @@ impl HealthCommand {
 
 fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {
     let nodes = nodes(survey, verdict);
-    let mut text = format!("{nodes}\n{}   {}\n", verdict.health.name(), verdict.line());
+    let mut text = format!("{nodes}{}   {}\n", verdict.health.name(), verdict.line());
     for problem in verdict.problems.iter().filter(|problem| problem.node.is_none()) {
         text.extend([&problem.text, "\n"]);
     }
@@ -35,11 +35,15 @@ fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {
     text.lines().map(|line| terminal.fold(line, 2) + "\n").collect()
 }
 
-/// The condition of each node, with the reason if it is not `ready`.
-fn judged(
-    survey: &Survey,
-    verdict: &ClusterVerdict,
-) -> Vec<(Option<u64>, String, &'static str, String)> {
+/// The health of a node in a word, with the reason if it is not `ready`.
+struct NodeHealth {
+    id: Option<u64>,
+    addr: String,
+    word: &'static str,
+    why: String,
+}
+
+fn health_of_nodes(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth> {
     let judge = |node: &raft_sdk::NodeStatus| {
         let id = survey.id(node);
         let (word, why) = match &node.status {
@@ -60,23 +64,23 @@ fn judged(
                 (if why.is_empty() { "ready" } else { "degraded" }, why.join("; "))
             }
         };
-        (id, node.addr.clone(), word, why)
+        NodeHealth { id, addr: node.addr.clone(), word, why }
     };
     survey.nodes.iter().map(judge).collect()
 }
 
 fn nodes(survey: &Survey, verdict: &ClusterVerdict) -> String {
-    let rows = judged(survey, verdict).into_iter();
-    let rows = rows.map(|(id, addr, word, why)| [name(id), addr, word.to_owned(), why]);
+    let rows = health_of_nodes(survey, verdict).into_iter();
+    let rows = rows.map(|it| [name(it.id), it.addr, it.word.to_owned(), it.why]);
     table(["NODE", "ADDRESS", "HEALTH", ""], rows)
 }
 
 fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
-    let node = |(id, addr, word, why): (Option<u64>, String, &str, String)| {
+    let node = |NodeHealth { id, addr, word, why }| {
         let why = (!why.is_empty()).then_some(why);
         json!({ "id": id, "addr": addr, "health": word.to_ascii_lowercase(), "error": why })
     };
-    let nodes: Vec<Value> = judged(survey, verdict).into_iter().map(node).collect();
+    let nodes: Vec<Value> = health_of_nodes(survey, verdict).into_iter().map(node).collect();
     let problems: Vec<&str> = verdict.all_problems().map(|problem| &*problem.text).collect();
     json!({
         "schema": "raft-health/1",

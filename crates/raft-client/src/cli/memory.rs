@@ -149,10 +149,10 @@ mod tests {
             Memory([(String::new(), memory)].into()).note()
         };
         assert_eq!(note(89, 100), None);
-        let said = note(94 << 20, 100 << 20).unwrap();
+        let message = note(94 << 20, 100 << 20).unwrap();
         assert!(
-            said.starts_with("all keys and values need 94.0 MiB, 94 % of the quota of 100 MiB."),
-            "{said}"
+            message.starts_with("all keys and values need 94.0 MiB, 94 % of the quota of 100 MiB."),
+            "{message}"
         );
         assert_eq!(Memory::default().note(), None);
     }
@@ -164,8 +164,11 @@ mod tests {
         assert_eq!(Memory([(String::new(), memory)].into()).over_quota(2, ""), None);
         memory.state = 1500;
         let memory = Memory([(String::new(), memory)].into());
-        let said = memory.over_quota(2, "").unwrap();
-        assert!(said.starts_with("n2 may run out of memory") && said.contains("1500 %"), "{said}");
+        let message = memory.over_quota(2, "").unwrap();
+        assert!(
+            message.starts_with("n2 may run out of memory") && message.contains("1500 %"),
+            "{message}"
+        );
         assert_eq!(memory.note(), None);
     }
 }

@@ -59,28 +59,28 @@ const READ_MAX: Duration = Duration::from_secs(1);
 static STDERR: OnceLock<Option<QueuedWriter>> = OnceLock::new();
 
 impl Stderr {
-    fn outlet() -> Option<&'static QueuedWriter> {
+    fn writer() -> Option<&'static QueuedWriter> {
         STDERR.get_or_init(|| QueuedWriter::start(io::stderr(), |_dropped| ()).ok()).as_ref()
     }
 
     /// Whether all messages have been written. Messages that soon become outdated, such as the
     /// progress, should be sent only then.
     pub(crate) fn is_idle() -> bool {
-        Self::outlet().is_none_or(QueuedWriter::is_idle)
+        Self::writer().is_none_or(QueuedWriter::is_idle)
     }
 
     /// Waits until all messages have been written, but at most [`READ_MAX`].
     pub(crate) fn finish() {
-        if let Some(Some(outlet)) = STDERR.get() {
-            outlet.flush(READ_MAX);
+        if let Some(Some(writer)) = STDERR.get() {
+            writer.flush(READ_MAX);
         }
     }
 }
 
 impl Write for Stderr {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
-        match Self::outlet() {
-            Some(outlet) => outlet.push(text),
+        match Self::writer() {
+            Some(writer) => writer.push(text),
             None => io::stderr().write_all(text)?,
         }
         Ok(text.len())

@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_prefix_ends_where_no_key_begins_so() {
+    fn prefix_range_ends_after_all_its_keys() {
         let table: [(&[u8], &[u8]); 4] =
             [(b"ab", b"ac"), (b"a\xff", b"b"), (b"\xff\xff", b""), (b"", b"")];
         for (prefix, end) in table {

@@ -22,7 +22,7 @@ use super::format::Format;
 use super::target::ClusterTarget;
 use super::{Context, Done, Failure, emit, say};
 
-use failed::{brought_up_to_date, emptied, failed, left_behind, senseless, silent};
+use failed::{emptied, failed, left_behind, plan_failure, silent, with_current_members};
 pub(super) use report::member_json;
 use report::{Report, describe, moves};
 
@@ -36,9 +36,9 @@ const WOULD_BE_REFUSED: &str =
     "warning: all nodes refuse the connection. The command waits for them, up to a minute";
 
 /// If the leader has removed itself, the other members get this much time to elect a new leader.
-const SUCCESSION: Duration = Duration::from_secs(2);
+const ELECTION_WAIT: Duration = Duration::from_secs(2);
 
-const BETWEEN_LOOKS: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// With `--wait`, the members get at least this much time, even if the change took long.
 const WAIT_MIN: Duration = Duration::from_secs(1);
@@ -180,12 +180,12 @@ impl SetConfig {
         let members = match &self.file {
             Some(file) => members_of(&ClusterSpec::load(file)?, &base)?,
             None => {
-                edited(&base, &self.edits(&base, target)?).map_err(|error| senseless(&error))?
+                edited(&base, &self.edits(&base, target)?).map_err(|error| plan_failure(&error))?
             }
         };
         let safeguards =
             if self.change_options.force { Safeguards::Waived } else { Safeguards::Kept };
-        let change = MembershipChange::new(base, members).map_err(|error| senseless(&error))?;
+        let change = MembershipChange::new(base, members).map_err(|error| plan_failure(&error))?;
         Ok(change.with_safeguards(safeguards))
     }
 
@@ -239,7 +239,7 @@ fn is_refused_by_all(error: &ClientError) -> bool {
 
 /// Converts an error. The hint takes the current state of the members into account.
 async fn explained(client: &Client, error: ChangeError, differences: &[Difference]) -> Failure {
-    let error = brought_up_to_date(client, error).await;
+    let error = with_current_members(client, error).await;
     let is_behind = matches!(error, ChangeError::Refused { why: Refused::Behind, .. });
     let is_late = matches!(error, ChangeError::Unfinished { .. });
     let failure = failed(error, differences);
@@ -257,8 +257,8 @@ async fn explained(client: &Client, error: ChangeError, differences: &[Differenc
 /// Waits until the leader is a member. A leader that has removed itself leads until the other
 /// members have elected its successor. Returns the last configuration if they elect none in time.
 async fn led(client: &Client, last: Configuration, deadline: Instant) -> Configuration {
-    let until = deadline.min(Instant::now() + SUCCESSION);
-    let mut looks = tokio::time::interval(BETWEEN_LOOKS);
+    let until = deadline.min(Instant::now() + ELECTION_WAIT);
+    let mut looks = tokio::time::interval(POLL_INTERVAL);
     let mut last = last;
     while last.member(last.leader).is_none() && Instant::now() < until {
         looks.tick().await;

@@ -49,7 +49,7 @@ fn parser() -> clap::Command {
     format::with_output(ShellLine::command()).subcommand(exit)
 }
 
-type LineEditor = Editor<Words, FileHistory>;
+type LineEditor = Editor<CommandCompleter, FileHistory>;
 
 impl ShellCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
@@ -69,7 +69,7 @@ impl ShellCommand {
                         drop(editor.add_history_entry(&*line));
                         code = execute(&words, context).await?;
                     }
-                    Err(Unsplit { why, hint }) => {
+                    Err(SplitError { why, hint }) => {
                         let failure = Failure::usage(why.to_owned(), Some(hint));
                         code = finish(Err(failure), context.format);
                     }
@@ -100,7 +100,7 @@ fn editor(history: Option<&Path>) -> Result<LineEditor, Failure> {
     };
     let config = Config::builder().max_history_size(HISTORY_MAX).map_err(failed)?;
     let mut editor = Editor::with_config(config.auto_add_history(false).build()).map_err(failed)?;
-    editor.set_helper(Some(Words(names())));
+    editor.set_helper(Some(CommandCompleter(names())));
     if let Some(path) = history {
         // If there is no readable history, a new one begins.
         drop(editor.load_history(path));
@@ -172,10 +172,10 @@ async fn execute(words: &[String], context: &Context) -> Result<Verdict, Failure
     let mut interrupts = signal(SignalKind::interrupt())
         .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))?;
     // A benchmark handles signals itself and prints its report.
-    let has_own_way = matches!(command, Command::Bench(_));
+    let handles_signals = matches!(command, Command::Bench(_));
     let writes = command.writes();
     let running = Box::pin(command.run(&context));
-    if has_own_way {
+    if handles_signals {
         return Ok(finish(running.await, format));
     }
     tokio::select! {
@@ -209,24 +209,24 @@ fn usual_history() -> Option<PathBuf> {
 
 /// Why a line cannot be split into words, and how to correct it.
 #[derive(Debug)]
-struct Unsplit {
+struct SplitError {
     why: &'static str,
     hint: &'static str,
 }
 
-const UNCLOSED: Unsplit = Unsplit {
+const UNCLOSED: SplitError = SplitError {
     why: "a closing quote is missing",
     hint: "close the quote. For a quote in a value, write a backslash before it, or put the value into quotes of \
            the other kind",
 };
 
-const UNFINISHED: Unsplit = Unsplit {
+const UNFINISHED: SplitError = SplitError {
     why: "the line ends with a backslash",
     hint: "write the whole command in one line. For a backslash in a value, write two",
 };
 
 /// Splits a line into words as `sh` does, but without expanding variables and patterns.
-fn words(line: &str) -> Result<Vec<String>, Unsplit> {
+fn words(line: &str) -> Result<Vec<String>, SplitError> {
     let words = shell_words::split(line).map_err(|_error| UNCLOSED)?;
     // In `sh`, a backslash at the end continues the line.
     let continued = shell_words::split(&format!("{line}\n"));
@@ -241,9 +241,9 @@ fn names() -> Vec<String> {
 }
 
 /// Completes the first word of a line.
-struct Words(Vec<String>);
+struct CommandCompleter(Vec<String>);
 
-impl Completer for Words {
+impl Completer for CommandCompleter {
     type Candidate = String;
 
     fn complete(
@@ -258,13 +258,13 @@ impl Completer for Words {
     }
 }
 
-impl Hinter for Words {
+impl Hinter for CommandCompleter {
     type Hint = String;
 }
 
-impl Highlighter for Words {}
-impl Validator for Words {}
-impl Helper for Words {}
+impl Highlighter for CommandCompleter {}
+impl Validator for CommandCompleter {}
+impl Helper for CommandCompleter {}
 
 #[cfg(test)]
 mod tests {
@@ -299,7 +299,8 @@ mod tests {
     fn the_first_word_is_completed() {
         let history = FileHistory::new();
         let context = rustyline::Context::new(&history);
-        let complete = |line: &str| Words(names()).complete(line, line.len(), &context).unwrap().1;
+        let complete =
+            |line: &str| CommandCompleter(names()).complete(line, line.len(), &context).unwrap().1;
         assert_eq!(complete("get-l"), ["get-leader "]);
         assert!(complete("put k").is_empty());
     }

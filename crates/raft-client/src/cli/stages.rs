@@ -20,10 +20,10 @@ use super::survey::{Survey, name};
 use super::{Context, Done, Failure};
 
 /// Number of empty requests. Their median is the round-trip time.
-const KNOCKS: usize = 200;
+const PINGS: usize = 200;
 
 /// The steps of a write at the leader, in their order.
-const WAY: [&str; 4] = ["queue", "commit", "apply", "reply"];
+const LEADER_STAGES: [&str; 4] = ["queue", "commit", "apply", "reply"];
 
 /// Steps within `commit`: the leader writes to its disk while the followers do the same.
 const DISK: [&str; 3] = ["wal wait", "wal write", "fsync"];
@@ -62,11 +62,11 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
         .collect();
     all.sort_by_key(|it| it.id.unwrap_or(u64::MAX));
     survey.sort();
-    let way = way(client, &all).await;
+    let medians = medians(client, &all).await;
     let data = match context.format {
-        Format::Json => line(&json(&all, way.as_ref(), window)),
+        Format::Json => line(&json(&all, medians.as_ref(), window)),
         Format::Table | Format::Raw => rows(&all).into_bytes(),
-        Format::Text => text(&all, way.as_ref()).into_bytes(),
+        Format::Text => text(&all, medians.as_ref()).into_bytes(),
     };
     Ok(Done { code: survey.verdict().health.code(), ..Done::with(data) })
 }
@@ -110,16 +110,16 @@ impl Measured {
 }
 
 /// The steps of a write, if there is a leader and clients wrote meanwhile.
-async fn way(client: &Client, all: &[Measured]) -> Option<StageMedians> {
+async fn medians(client: &Client, all: &[Measured]) -> Option<StageMedians> {
     let leader = all.iter().filter(|it| it.leads()).max_by_key(|it| it.term())?;
-    let stages = WAY.iter().map(|stage| Some((*stage, leader.median(stage)?)));
+    let stages = LEADER_STAGES.iter().map(|stage| Some((*stage, leader.median(stage)?)));
     let stages = stages.collect::<Option<Vec<_>>>()?;
-    let mut knocks = Vec::with_capacity(KNOCKS);
-    for _ in 0..KNOCKS {
-        knocks.push(client.knock(&leader.node.addr).await.ok()?);
+    let mut round_trips = Vec::with_capacity(PINGS);
+    for _ in 0..PINGS {
+        round_trips.push(client.knock(&leader.node.addr).await.ok()?);
     }
-    knocks.sort_unstable();
-    let wire = u64::try_from(knocks[KNOCKS / 2].as_nanos()).unwrap_or(u64::MAX);
+    round_trips.sort_unstable();
+    let wire = u64::try_from(round_trips[PINGS / 2].as_nanos()).unwrap_or(u64::MAX);
     Some(StageMedians { leader: leader.id?, wire, stages })
 }
 
@@ -132,14 +132,14 @@ impl StageMedians {
     }
 }
 
-fn text(all: &[Measured], way: Option<&StageMedians>) -> String {
+fn text(all: &[Measured], medians: Option<&StageMedians>) -> String {
     let rows = rows(all);
-    let Some(way) = way else {
+    let Some(medians) = medians else {
         return format!("{rows}no leader executed a write in this time\n");
     };
     let (leading, following): (Vec<&Measured>, Vec<&Measured>) =
-        all.iter().partition(|it| it.id == Some(way.leader));
-    let stages: Vec<String> = way
+        all.iter().partition(|it| it.id == Some(medians.leader));
+    let stages: Vec<String> = medians
         .stages
         .iter()
         .map(|(stage, nanos)| format!(" + {stage} {}", tenths_of_micros(*nanos)))
@@ -152,10 +152,10 @@ fn text(all: &[Measured], way: Option<&StageMedians>) -> String {
     format!(
         "{rows}medians of a write at {} in \u{b5}s: network and client {}{} = {}\n\
          commit includes, at the same time: {} of the leader {}; {FOLLOW} {}, and the network time\n",
-        name(Some(way.leader)),
-        tenths_of_micros(way.wire),
+        name(Some(medians.leader)),
+        tenths_of_micros(medians.wire),
         stages.concat(),
-        tenths_of_micros(way.sum()),
+        tenths_of_micros(medians.sum()),
         DISK.join(" + "),
         tenths_of_micros(disk),
         if followers.is_empty() { "of no node".to_owned() } else { followers.join(", ") },
@@ -189,7 +189,7 @@ fn rows(all: &[Measured]) -> String {
     table(["NODE", "ROLE", "STAGE", "COUNT", "P50 \u{b5}s", "P99 \u{b5}s", "MAX \u{b5}s"], rows)
 }
 
-fn json(all: &[Measured], way: Option<&StageMedians>, window: Duration) -> Value {
+fn json(all: &[Measured], medians: Option<&StageMedians>, window: Duration) -> Value {
     let nodes = all.iter().map(|it| {
         let report = it.node.status.as_ref().ok();
         let fault = it.node.status.as_ref().err();
@@ -216,11 +216,11 @@ fn json(all: &[Measured], way: Option<&StageMedians>, window: Duration) -> Value
         "schema": "raft-stages/1",
         "window_ms": u64::try_from(window.as_millis()).unwrap_or(u64::MAX),
         "nodes": nodes.collect::<Vec<_>>(),
-        "write": way.map(|way| json!({
-            "leader": way.leader,
-            "wire_and_client_ns": way.wire,
-            "stages": way.stages.iter().map(stage).collect::<Vec<_>>(),
-            "sum_ns": way.sum(),
+        "write": medians.map(|medians| json!({
+            "leader": medians.leader,
+            "wire_and_client_ns": medians.wire,
+            "stages": medians.stages.iter().map(stage).collect::<Vec<_>>(),
+            "sum_ns": medians.sum(),
         })),
     })
 }

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::failure::assumed;
 use super::format::{Format, line};
-use super::survey::{ClusterVerdict, Health, Survey, name, outdated_word};
+use super::survey::{ClusterVerdict, Health, Survey, name, outdated_note};
 use super::terminal::Terminal;
 use super::{Context, Done, Failure, emit, memory, stages, time_to_wait};
 
@@ -133,7 +133,7 @@ fn remarks(survey: &Survey, verdict: &ClusterVerdict) -> String {
         text.extend([&problem.text, "\n"]);
     }
     match survey.outdated_by {
-        Some(by) => text.push_str(&outdated_word(by)),
+        Some(by) => text.push_str(&outdated_note(by)),
         None => text.extend(survey.differences.iter().map(String::as_str)),
     }
     text.extend(survey.notes.iter().map(String::as_str));

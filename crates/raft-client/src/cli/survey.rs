@@ -204,7 +204,7 @@ pub(super) fn name(id: Option<u64>) -> String {
 }
 
 /// The remark about members that only a removed node has named.
-pub(super) fn outdated_word(node: u64) -> String {
+pub(super) fn outdated_note(node: u64) -> String {
     format!(
         "no member answers. The list shows the members that n{node} knew when it was removed. If the cluster has \
          other members now, name one with --endpoints\n"

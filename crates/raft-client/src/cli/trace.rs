@@ -26,7 +26,7 @@ pub(crate) fn tracer(format: Format) -> Tracer {
 const CANCELLED: &str = "cancelled before an answer came";
 
 fn text(step: &Step<'_>, at: Duration) -> String {
-    let said = match step {
+    let printed = match step {
         Step::Asked { addr, what, took, outcome } => {
             let came = match outcome {
                 Outcome::Answered(words) => words.clone(),
@@ -40,7 +40,7 @@ fn text(step: &Step<'_>, at: Duration) -> String {
         }
         Step::Follow { node, addr } => format!("{:<21}  asks n{node} at {addr} next", ""),
     };
-    format!("trace {:>10}  {said}", tenths_of_millis(at))
+    format!("trace {:>10}  {printed}", tenths_of_millis(at))
 }
 
 fn json(step: &Step<'_>, at: Duration) -> String {

@@ -201,11 +201,11 @@ fn a_full_disk_leaves_no_file() {
         limited.env_remove("RAFT_ENDPOINTS").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
         limited.arg(client.get_program()).args(client.get_args()).current_dir(real.dir.path());
         let output = limited.output().unwrap();
-        let said = text(&output.stderr);
-        assert_eq!(output.status.code(), Some(1), "{said}");
+        let printed = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(1), "{printed}");
         assert!(
-            said.contains("could not write the backup to") && said.contains("too large"),
-            "{said}"
+            printed.contains("could not write the backup to") && printed.contains("too large"),
+            "{printed}"
         );
         assert_eq!(names(&real.dir.path().join("backups")), [] as [&str; 0]);
     }
@@ -254,22 +254,25 @@ fn an_incomplete_or_damaged_transfer_is_no_backup() {
     assert_eq!((names, content.as_str()), (vec!["file".to_owned()], "the data"));
 
     let (output, names, _) = backup_from([broken(), vec![whole()]].concat());
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(4), "{said}");
-    assert!(said.starts_with("error: n2 did not send the whole backup: "), "{said}");
-    assert!(said.contains("7 of 8 bytes"), "{said}");
+    let printed = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(4), "{printed}");
+    assert!(printed.starts_with("error: n2 did not send the whole backup: "), "{printed}");
+    assert!(printed.contains("7 of 8 bytes"), "{printed}");
     assert_eq!(names, [] as [&str; 0]);
 
     let (output, names, _) = backup_from(Vec::new());
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(4), "{said}");
-    assert!(said.starts_with("error: the nodes run an older program, which cannot"), "{said}");
+    let printed = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(4), "{printed}");
+    assert!(
+        printed.starts_with("error: the nodes run an older program, which cannot"),
+        "{printed}"
+    );
     assert_eq!(names, [] as [&str; 0]);
 }
 
 /// Mistakes in the path are noticed before any node is asked.
 #[test]
-fn a_wrong_place_is_refused_at_once() {
+fn backup_to_an_invalid_path_is_refused_at_once() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("notes"), "text").unwrap();
     let refused = |arguments: &[&str]| {

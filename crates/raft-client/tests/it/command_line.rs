@@ -67,11 +67,14 @@ fn usage_errors_exit_2() {
 
 /// The error for an invalid address names its source: the option, the variable or the file.
 #[test]
-fn a_bad_address_is_blamed_on_who_gave_it() {
+fn invalid_address_is_reported_with_its_origin() {
     let mut command = Command::cargo_bin("raft-client").unwrap();
     let output = command.args(["get", "k"]).env("RAFT_ENDPOINTS", "a:1,nonsense").output().unwrap();
-    let said = stderr(&output);
-    assert!(said.starts_with("error: RAFT_ENDPOINTS: `nonsense` is not an address: "), "{said}");
+    let printed = stderr(&output);
+    assert!(
+        printed.starts_with("error: RAFT_ENDPOINTS: `nonsense` is not an address: "),
+        "{printed}"
+    );
 
     let fakes = Fakes::start(1);
     let dir = tempfile::tempdir().unwrap();
@@ -82,16 +85,16 @@ fn a_bad_address_is_blamed_on_who_gave_it() {
     );
     std::fs::write(&file, yaml).unwrap();
     let output = run(&["-f", file.to_str().unwrap(), "set-config", "--add", "70000"]);
-    let said = stderr(&output);
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.starts_with("error: --add 70000: "), "{said}");
-    assert!(said.contains("\nhint: write --add 70000=HOST:PORT"), "{said}");
+    let printed = stderr(&output);
+    assert_eq!(output.status.code(), Some(2), "{printed}");
+    assert!(printed.starts_with("error: --add 70000: "), "{printed}");
+    assert!(printed.contains("\nhint: write --add 70000=HOST:PORT"), "{printed}");
 }
 
 /// The client refuses keys and values that the store would refuse. It sends nothing, and does not
 /// print a long key in full.
 #[test]
-fn what_the_store_would_not_take_is_not_sent() {
+fn oversized_key_or_value_is_not_sent() {
     let (_nobody, addr) = nobody();
     let long = "k".repeat(5000);
     let table: &[(&[&str], &str)] = &[
@@ -107,9 +110,9 @@ fn what_the_store_would_not_take_is_not_sent() {
     ];
     for (arguments, expected) in table {
         let output = run(&[&["--timeout", "10m", "--endpoints", &*addr][..], arguments].concat());
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.contains(expected) && said.len() < 500, "{said}");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(2), "{printed}");
+        assert!(printed.contains(expected) && printed.len() < 500, "{printed}");
     }
     for arguments in [&["put", "k", "-"][..], &["propose", "-"], &["cas", "k", "old", "-"]] {
         let output = Command::cargo_bin("raft-client")
@@ -119,9 +122,9 @@ fn what_the_store_would_not_take_is_not_sent() {
             .write_stdin(vec![b'v'; (8 << 20) + 1])
             .output()
             .unwrap();
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.starts_with("error: standard input has more than 8388608 "), "{said}");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(2), "{printed}");
+        assert!(printed.starts_with("error: standard input has more than 8388608 "), "{printed}");
     }
 }
 
@@ -131,10 +134,13 @@ fn another_service_is_no_cluster() {
     let (_runtime, addr) = other_service();
     for arguments in [&["get-leader"][..], &["put", "k", "v"], &["get", "k", "--stale"]] {
         let output = run(&[&["--timeout", "10m", "--endpoints", &*addr][..], arguments].concat());
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(3), "{arguments:?}: {said}");
-        assert!(said.contains("does not serve clients"), "{arguments:?}: {said}");
-        assert!(said.contains("\nhint: use the client port of the node"), "{arguments:?}: {said}");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(3), "{arguments:?}: {printed}");
+        assert!(printed.contains("does not serve clients"), "{arguments:?}: {printed}");
+        assert!(
+            printed.contains("\nhint: use the client port of the node"),
+            "{arguments:?}: {printed}"
+        );
     }
 }
 
@@ -155,11 +161,14 @@ fn without_a_cluster_everything_exits_3() {
         let mut all = vec!["--endpoints", &addr, "--timeout", "300ms"];
         all.extend_from_slice(arguments);
         let output = run(&all);
-        let said = stderr(&output);
-        assert_eq!(output.status.code(), Some(3), "{arguments:?}: {said}");
-        assert!(said.contains("no node could be reached in "), "{arguments:?}: {said}");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(3), "{arguments:?}: {printed}");
+        assert!(printed.contains("no node could be reached in "), "{arguments:?}: {printed}");
         let reason = format!("({addr}: connection refused)\nhint: ");
-        assert!(said.starts_with("error: ") && said.contains(&reason), "{arguments:?}: {said}");
+        assert!(
+            printed.starts_with("error: ") && printed.contains(&reason),
+            "{arguments:?}: {printed}"
+        );
         assert_eq!(stdout(&output), "", "{arguments:?}");
     }
     let output = run(&["--endpoints", &addr, "status"]);
@@ -169,7 +178,7 @@ fn without_a_cluster_everything_exits_3() {
 }
 
 #[test]
-fn the_store_by_hand() {
+fn store_commands_work_together() {
     let fakes = Fakes::start(3);
     let addr = fakes.addr(2);
     let run = |arguments: &[&str]| {
@@ -178,24 +187,24 @@ fn the_store_by_hand() {
         let output = run(&all);
         (output.status.code().unwrap(), stdout(&output).to_owned(), stderr(&output).to_owned())
     };
-    let said = |code, out: &str, err: &str| (code, out.to_owned(), err.to_owned());
-    assert_eq!(run(&["get-leader"]), said(0, &format!("n1 {} term 1\n", fakes.addr(1)), ""));
-    assert_eq!(run(&["get", "k"]), said(7, "", "`k` is not set\n"));
-    assert_eq!(run(&["put", "k", "--", "-1"]), said(0, "index 1 term 1\n", ""));
-    assert_eq!(run(&["get", "k"]), said(0, "-1", ""), "the value and nothing else");
-    assert_eq!(run(&["cas", "k", "5", "6"]), said(7, "", "`k` has the value -1\n"));
-    assert_eq!(run(&["cas", "nil", "5", "6"]), said(7, "", "`nil` is not set\n"));
-    assert_eq!(run(&["cas", "k", "--", "-1", "a\tb"]), said(0, "", ""));
-    assert_eq!(run(&["put", "l", "2"]), said(0, "index 5 term 1\n", ""));
-    assert_eq!(run(&["scan"]), said(0, "k\ta\\tb\nl\t2\n", ""));
-    assert_eq!(run(&["range", "k", "l"]), said(0, "k\ta\\tb\n", ""));
-    assert_eq!(run(&["range", "--limit", "1"]), said(0, "k\ta\\tb\n", ""));
-    assert_eq!(run(&["put", "k", "a\\tb\u{e9}"]), said(0, "index 6 term 1\n", ""));
+    let printed = |code, out: &str, err: &str| (code, out.to_owned(), err.to_owned());
+    assert_eq!(run(&["get-leader"]), printed(0, &format!("n1 {} term 1\n", fakes.addr(1)), ""));
+    assert_eq!(run(&["get", "k"]), printed(7, "", "`k` is not set\n"));
+    assert_eq!(run(&["put", "k", "--", "-1"]), printed(0, "index 1 term 1\n", ""));
+    assert_eq!(run(&["get", "k"]), printed(0, "-1", ""), "the value and nothing else");
+    assert_eq!(run(&["cas", "k", "5", "6"]), printed(7, "", "`k` has the value -1\n"));
+    assert_eq!(run(&["cas", "nil", "5", "6"]), printed(7, "", "`nil` is not set\n"));
+    assert_eq!(run(&["cas", "k", "--", "-1", "a\tb"]), printed(0, "", ""));
+    assert_eq!(run(&["put", "l", "2"]), printed(0, "index 5 term 1\n", ""));
+    assert_eq!(run(&["scan"]), printed(0, "k\ta\\tb\nl\t2\n", ""));
+    assert_eq!(run(&["range", "k", "l"]), printed(0, "k\ta\\tb\n", ""));
+    assert_eq!(run(&["range", "--limit", "1"]), printed(0, "k\ta\\tb\n", ""));
+    assert_eq!(run(&["put", "k", "a\\tb\u{e9}"]), printed(0, "index 6 term 1\n", ""));
     let escaped = "k\ta\\\\tb\u{e9}\n";
-    assert_eq!(run(&["range", "k", "l"]), said(0, escaped, ""), "unlike a tab");
-    assert_eq!(run(&["del", "k"]), said(0, "", ""));
-    assert_eq!(run(&["del", "k"]), said(0, "", "`k` was not set\n"));
-    assert_eq!(run(&["propose", "data"]), said(0, "index 9 term 1 leader n1\n", ""));
+    assert_eq!(run(&["range", "k", "l"]), printed(0, escaped, ""), "unlike a tab");
+    assert_eq!(run(&["del", "k"]), printed(0, "", ""));
+    assert_eq!(run(&["del", "k"]), printed(0, "", "`k` was not set\n"));
+    assert_eq!(run(&["propose", "data"]), printed(0, "index 9 term 1 leader n1\n", ""));
     let (code, out, _) = run(&["status"]);
     assert_eq!(code, 0, "{out}");
     let line = "\ncluster fake   3/3 up   leader n1 term 1   the 3 nodes at index 9 applied the same entries with the same results\n";
@@ -206,15 +215,15 @@ fn the_store_by_hand() {
 
 /// If no node has refused the request, the error suggests a longer timeout.
 #[test]
-fn haste_is_called_haste() {
+fn short_timeout_gets_its_own_hint() {
     let (_held, addr) = mute();
     let output = run(&["--endpoints", &addr, "--timeout", "1ms", "get", "k"]);
     assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));
-    let said = stderr(&output);
-    assert!(!said.contains(" 0s "), "{said}");
+    let printed = stderr(&output);
+    assert!(!printed.contains(" 0s "), "{printed}");
     assert!(
-        said.ends_with("hint: the time was too short for an answer: use a longer --timeout\n"),
-        "{said}"
+        printed.ends_with("hint: the time was too short for an answer: use a longer --timeout\n"),
+        "{printed}"
     );
 }
 
@@ -240,8 +249,8 @@ fn a_closed_standard_input_is_no_empty_value() {
         shell.arg(program).arg(fakes.addr(1)).output().unwrap()
     };
     let output = put("<&-");
-    let said = "error: standard input is closed\nhint: write '' for an empty value\n";
-    assert_eq!((output.status.code(), stderr(&output)), (Some(2), said));
+    let printed = "error: standard input is closed\nhint: write '' for an empty value\n";
+    assert_eq!((output.status.code(), stderr(&output)), (Some(2), printed));
     assert_eq!(fakes.world().writes, []);
     for input in ["</dev/null", "<>/dev/null"] {
         assert_eq!(put(input).status.code(), Some(0), "{input}");
@@ -302,8 +311,9 @@ fn an_explanation_without_output_changed_nothing() {
     let mut command = std::process::Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     let output = command.args(["bench", "explain"]).stdout(full).output().unwrap();
     assert_eq!(output.status.code(), Some(1));
-    let said = "error: could not write to standard output: No space left on device (os error 28)\n";
-    assert_eq!(stderr(&output), said);
+    let printed =
+        "error: could not write to standard output: No space left on device (os error 28)\n";
+    assert_eq!(stderr(&output), printed);
 }
 
 /// Only one of three voters answers, and two removed nodes.

@@ -29,7 +29,7 @@ async fn any_living_endpoint_leads_to_the_leader() {
 /// A removed node answers that it was removed, and names the last members that it knew. The client
 /// continues with these.
 #[tokio::test]
-async fn a_removed_endpoint_leads_to_those_who_stayed() {
+async fn removed_endpoint_leads_to_the_members() {
     let fakes = Fakes::start(4);
     fakes.world().members.remove(&3);
     fakes.world().members.remove(&4);
@@ -63,7 +63,7 @@ async fn the_leader_of_a_removed_endpoint_is_not_taken_on_trust() {
 /// After a change of the members, the client reads the new members with its next operation. It must
 /// not wait, because the old members may soon be gone.
 #[tokio::test]
-async fn an_answer_that_tells_of_other_members_has_them_learnt() {
+async fn client_learns_members_after_a_newer_configuration() {
     let mut fakes = Fakes::start(2);
     fakes.world().members.remove(&2);
     let client = client([fakes.addr(1)]);

@@ -11,9 +11,9 @@ fn status(fakes: &Fakes) -> (i32, String) {
     let mut command = Command::cargo_bin("raft-client").unwrap();
     command.args(["--endpoints", &fakes.addrs().join(","), "status"]);
     let output = command.output().unwrap();
-    let said = String::from_utf8(output.stdout).unwrap();
-    let end = said.find("cluster fake").unwrap();
-    (output.status.code().unwrap(), said[end..].to_owned())
+    let printed = String::from_utf8(output.stdout).unwrap();
+    let end = printed.find("cluster fake").unwrap();
+    (output.status.code().unwrap(), printed[end..].to_owned())
 }
 
 fn started() -> Fakes {
@@ -27,19 +27,19 @@ fn a_wiped_node_degrades_the_status() {
     let fakes = started();
     assert_eq!(status(&fakes).0, 0);
     fakes.world().wiped = Some(2);
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
     let line = "\nn2 answers, but makes no progress at index 0 of 4006: its data directory may have been \
                 replaced. Stop n2, and put its last data directory back. If that is lost, add n2 again as a new \
                 member: `raft-client set-config --endpoints ";
-    assert!(said.contains(line), "{said}");
+    assert!(printed.contains(line), "{printed}");
     let contact = format!("10.0.0.1:7002/{}/10.0.0.1:7202", fakes.addr(2));
     let end = format!(
         " --remove 2`, `mv /data/n2 /data/n2.lost`, `raft-server --id 2 --config FILE --join`, `raft-client \
          set-config --endpoints {} --add 2={contact} --wait`\n",
         fakes.addrs().join(",")
     );
-    assert!(said.ends_with(&end), "{said}");
+    assert!(printed.ends_with(&end), "{printed}");
 }
 
 /// All nodes are idle. The status detects the problem because the node has once acknowledged more
@@ -48,13 +48,13 @@ fn a_wiped_node_degrades_the_status() {
 fn a_node_on_an_older_copy_of_its_disk_degrades_the_status() {
     let fakes = started();
     fakes.world().forgetful = [(3, 402)].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
     let line = "\nn3 has lost entries: its log ends at index 402, but n3 had acknowledged index 4006. Its \
                 data directory may be an older copy. Stop n3, and put its last data directory back. If that \
                 is lost, add n3 again as a new member: `raft-client set-config";
-    assert!(said.contains(line), "{said}");
-    assert!(!said.contains("recover"), "{said}");
+    assert!(printed.contains(line), "{printed}");
+    assert!(!printed.contains("recover"), "{printed}");
 }
 
 #[test]
@@ -63,22 +63,22 @@ fn a_node_that_its_leader_does_not_hear_degrades_the_status() {
     fakes.world().unheard_ms = [(2, 40), (3, 1990)].into();
     assert_eq!(status(&fakes).0, 0);
     fakes.world().unheard_ms = [(2, 40), (3, 12_345)].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
     let line = "\nn3 answers, but the leader has not heard from it for 12 s: n1 may be unable to connect to \
                 n3; the log of n1 has the reason. The peer address 10.0.0.1:7003 ";
-    assert!(said.contains(line), "{said}");
+    assert!(printed.contains(line), "{printed}");
     // The message is the same if the leader has never heard from the node, so that the node has no
     // entries.
     fakes.world().forgetful = [(3, 0)].into();
     fakes.world().confirmed_nothing = true;
-    let (_, said) = status(&fakes);
-    assert!(said.contains(line) && !said.contains("replaced"), "{said}");
+    let (_, printed) = status(&fakes);
+    assert!(printed.contains(line) && !printed.contains("replaced"), "{printed}");
     // If the leader receives messages from the node but drops them, the node has another data
     // directory.
     fakes.world().messages_dropped = 1;
-    let (_, said) = status(&fakes);
-    assert!(said.contains("for 12 s: its data directory may have been replaced"), "{said}");
+    let (_, printed) = status(&fakes);
+    assert!(printed.contains("for 12 s: its data directory may have been replaced"), "{printed}");
 }
 
 /// The followers replicate, but the leader accepts no writes.
@@ -86,27 +86,27 @@ fn a_node_that_its_leader_does_not_hear_degrades_the_status() {
 fn full_disks_degrade_the_status() {
     let fakes = started();
     fakes.world().disk_space = [(1, DiskSpace::Short), (3, DiskSpace::Out)].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
     let lines = "\nn1 takes no writes from clients: its disk is full; free some space there, at /data/n1, \
                  and it goes on\nn3 stores nothing: its disk is full; free some space there, at /data/n3, \
                  and it goes on\n";
-    assert!(said.ends_with(lines), "{said}");
+    assert!(printed.ends_with(lines), "{printed}");
     fakes.world().disk_space = [(2, DiskSpace::Out), (3, DiskSpace::Out)].into();
     let why = ": the disks of n2, n3 are full, and 2 of the 3 voters need free space\n";
-    let said = status(&fakes).1;
-    assert!(said.contains(&format!("\nno write can be committed{why}")), "{said}");
+    let printed = status(&fakes).1;
+    assert!(printed.contains(&format!("\nno write can be committed{why}")), "{printed}");
     fakes.elect(0);
-    let said = status(&fakes).1;
-    assert!(said.contains(&format!("votes must be stored too{why}")), "{said}");
-    assert!(!said.contains("election is in progress"), "{said}");
+    let printed = status(&fakes).1;
+    assert!(printed.contains(&format!("votes must be stored too{why}")), "{printed}");
+    assert!(!printed.contains("election is in progress"), "{printed}");
     fakes.elect(1);
     fakes.world().disk_space = [(1, DiskSpace::Enough)].into();
     assert_eq!(status(&fakes).0, 0);
     fakes.world().snapshot_needs_space = vec![2];
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
-    assert!(said.contains("\nn2 has no space for a snapshot. "), "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
+    assert!(printed.contains("\nn2 has no space for a snapshot. "), "{printed}");
 }
 
 /// The message does not ask for a majority of running nodes, because all nodes are running.
@@ -114,14 +114,14 @@ fn full_disks_degrade_the_status() {
 fn a_cluster_without_a_leader_says_what_may_be_the_reason() {
     let fakes = started();
     fakes.elect(0);
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
-    assert!(said.contains("3/3 up   no leader"), "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
+    assert!(printed.contains("3/3 up   no leader"), "{printed}");
     assert!(
-        said.contains("\nall nodes answer, but there is no leader: an election is in progress"),
-        "{said}"
+        printed.contains("\nall nodes answer, but there is no leader: an election is in progress"),
+        "{printed}"
     );
-    assert!(!said.contains("majority"), "{said}");
+    assert!(!printed.contains("majority"), "{printed}");
 }
 
 /// The remaining node refuses the new data directories, so there is no leader.
@@ -132,12 +132,12 @@ fn empty_directories_on_a_majority_are_named() {
     fakes.world().forgetful = [(1, 0)].into();
     assert!(!status(&fakes).1.contains("recover"), "n2 and n3 can elect a leader");
     fakes.world().forgetful = [(1, 0), (2, 0)].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
     let line = "\nn1, n2 have new data directories, and only n3 has the earlier log, up to index 4006. Put the \
                 earlier directories of n1, n2 back. If they are lost, make a new cluster from the data of n3 with \
                 `raft-server recover`. Until then, keep n3 and its data directory\n";
-    assert!(said.ends_with(line) && !said.contains("election"), "{said}");
+    assert!(printed.ends_with(line) && !printed.contains("election"), "{printed}");
 }
 
 /// All nodes run on copies, and nothing else shows it. The cluster works, so it is not degraded.
@@ -145,15 +145,15 @@ fn empty_directories_on_a_majority_are_named() {
 fn copied_data_directories_are_named() {
     let fakes = started();
     fakes.world().copied = [1, 2, 3].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 0, "{said}");
-    assert!(said.contains("\nthe data directory of n1, n2, n3 is a copy. "), "{said}");
-    assert!(said.contains("`raft-server recover`"), "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 0, "{printed}");
+    assert!(printed.contains("\nthe data directory of n1, n2, n3 is a copy. "), "{printed}");
+    assert!(printed.contains("`raft-server recover`"), "{printed}");
     // n1 and n2 are a majority, so a new cluster from the data of n3 would be a second one.
     fakes.world().copied = [3].into();
-    let (_, said) = status(&fakes);
-    assert!(said.contains("\nthe data directory of n3 is a copy. "), "{said}");
-    assert!(said.contains("put the original back") && !said.contains("recover"), "{said}");
+    let (_, printed) = status(&fakes);
+    assert!(printed.contains("\nthe data directory of n3 is a copy. "), "{printed}");
+    assert!(printed.contains("put the original back") && !printed.contains("recover"), "{printed}");
 }
 
 /// A cluster without TLS works, so it is not degraded, but `status` names the risk.
@@ -161,11 +161,11 @@ fn copied_data_directories_are_named() {
 fn open_nodes_are_named() {
     let fakes = started();
     fakes.world().open = [1, 3].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 0, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 0, "{printed}");
     assert!(
-        said.contains("\nother machines can connect to n1, n3 without a certificate"),
-        "{said}"
+        printed.contains("\nother machines can connect to n1, n3 without a certificate"),
+        "{printed}"
     );
 }
 
@@ -173,10 +173,10 @@ fn open_nodes_are_named() {
 fn status_names_certificates_that_expire_soon() {
     let fakes = started();
     fakes.world().certificate_days_left = [(1, 20), (2, -1), (3, 0)].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 0, "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 0, "{printed}");
     for remark in ["n1 expires in 20 days", "n2 has expired", "n3 expires within a day"] {
-        assert!(said.contains(&format!("\na certificate of {remark}: ")), "{said}");
+        assert!(printed.contains(&format!("\na certificate of {remark}: ")), "{printed}");
     }
 }
 
@@ -185,15 +185,15 @@ fn status_names_certificates_that_expire_soon() {
 fn nodes_with_different_rights_are_a_problem() {
     let fakes = started();
     fakes.world().rights = [(1, 7), (2, 5), (3, 7)].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 8, "{said}");
-    assert!(said.contains("clients have other rights on n1, n3 than on n2: "), "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 8, "{printed}");
+    assert!(printed.contains("clients have other rights on n1, n3 than on n2: "), "{printed}");
 
     fakes.world().rights.insert(2, 7);
     fakes.world().open = [2].into();
-    let (code, said) = status(&fakes);
-    assert_eq!(code, 0, "{said}");
-    assert!(said.contains("remove `optional: true`"), "{said}");
+    let (code, printed) = status(&fakes);
+    assert_eq!(code, 0, "{printed}");
+    assert!(printed.contains("remove `optional: true`"), "{printed}");
 }
 
 /// The cluster file is older than the configuration. A removed member does not count as a node that
@@ -215,11 +215,11 @@ fn a_node_that_is_no_member_any_more_is_not_missed() {
     fakes.kill(3);
     assert_eq!(status().0, 8);
     fakes.world().members.remove(&3);
-    let (code, said) = status();
-    assert_eq!(code, 0, "{said}");
-    assert!(said.contains("   2/2 up   leader n1 term 1"), "{said}");
+    let (code, printed) = status();
+    assert_eq!(code, 0, "{printed}");
+    assert!(printed.contains("   2/2 up   leader n1 term 1"), "{printed}");
     let line = format!("\nn3 is listed in {} but is not a member\n", file.display());
-    assert!(said.ends_with(&line), "{said}");
+    assert!(printed.ends_with(&line), "{printed}");
 }
 
 /// All nodes have stopped, and only one of them runs again. Without a leader, it cannot know which
@@ -231,17 +231,17 @@ fn a_node_that_has_applied_nothing_does_not_call_a_key_unset() {
     assert!(put.status.success(), "{put:?}");
     (1..=3).for_each(|id| real.kill(id));
     real.start_node(1);
-    let up = |said: &str| said.contains("1/3 up");
+    let up = |printed: &str| printed.contains("1/3 up");
     let status = || String::from_utf8(real.run(&["status"]).stdout).unwrap();
-    let said = std::iter::repeat_with(status).find(|said| up(said)).unwrap();
+    let printed = std::iter::repeat_with(status).find(|printed| up(printed)).unwrap();
     assert!(
-        said.contains("\nn1 has applied nothing since its start, and answers no reads"),
-        "{said}"
+        printed.contains("\nn1 has applied nothing since its start, and answers no reads"),
+        "{printed}"
     );
     let get = real.run(&["--timeout", "2s", "get", "--stale", "k"]);
-    let said = String::from_utf8(get.stderr).unwrap();
-    assert!(!matches!(get.status.code(), Some(0 | 7)), "{said}");
-    assert!(said.contains("n1 has applied nothing since its start"), "{said}");
+    let printed = String::from_utf8(get.stderr).unwrap();
+    assert!(!matches!(get.status.code(), Some(0 | 7)), "{printed}");
+    assert!(printed.contains("n1 has applied nothing since its start"), "{printed}");
     real.start_node(2);
     let get = real.run(&["--timeout", "30s", "get", "--stale", "k"]);
     assert_eq!(get.stdout, b"v", "{get:?}");

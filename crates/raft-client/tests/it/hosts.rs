@@ -171,11 +171,11 @@ impl Drop for Hosts {
 fn ip(arguments: &[&str]) -> Result<(), String> {
     let output = Command::new("ip").args(arguments).output();
     let output = output.map_err(|error| format!("`ip` of iproute2 does not run: {error}"))?;
-    let said = String::from_utf8_lossy(&output.stderr);
+    let printed = String::from_utf8_lossy(&output.stderr);
     if output.status.success() {
         Ok(())
     } else {
-        Err(format!("ip {}: {said}", arguments.join(" ")))
+        Err(format!("ip {}: {printed}", arguments.join(" ")))
     }
 }
 

@@ -333,7 +333,7 @@ fn a_member_that_answers_elsewhere_is_not_missed() {
 /// The connection to a node that does not even say who it is breaks after a while. Asked again, the node is
 /// silent still.
 #[tokio::test]
-async fn a_node_that_stays_silent_is_said_to_be_silent_each_time() {
+async fn silent_node_is_reported_each_time() {
     let (_mute, mute) = mute();
     let attempt_timeout = Duration::from_millis(200);
     let client = Client::new(Options { attempt_timeout, ..Options::new([mute.clone()]) });

@@ -108,7 +108,7 @@ async fn a_silent_leader_does_not_hold_up_a_change() {
 
 /// The client repeats a change after a temporary refusal.
 #[tokio::test]
-async fn refusals_of_the_moment_are_no_end() {
+async fn change_is_retried_after_temporary_refusals() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
@@ -129,7 +129,7 @@ async fn refusals_of_the_moment_are_no_end() {
 }
 
 #[tokio::test]
-async fn a_refusal_is_told_as_the_leader_put_it() {
+async fn change_refusal_has_the_message_of_the_leader() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
@@ -153,7 +153,7 @@ async fn a_refusal_is_told_as_the_leader_put_it() {
 
 /// A client does not undo the change of another client.
 #[tokio::test]
-async fn a_change_gives_way_to_another_one() {
+async fn change_yields_to_a_concurrent_change() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
@@ -216,7 +216,7 @@ async fn a_client_survives_the_replacement_of_every_member() {
 /// Another client changes the members. A client that only writes learns the new members during its
 /// writes.
 #[tokio::test]
-async fn a_writer_hears_of_new_members() {
+async fn writer_learns_new_members() {
     let mut fakes = Fakes::start(3);
     let client = client(fakes.addrs());
     client.put("k".into(), "1".into()).await.unwrap();

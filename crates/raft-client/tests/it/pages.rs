@@ -47,8 +47,8 @@ fn bash_completes_a_command() {
         file.path().display()
     );
     let output = std::process::Command::new("bash").args(["-c", &test]).output().unwrap();
-    let said = String::from_utf8(output.stdout).unwrap();
-    assert_eq!(said.trim(), "get-leader", "{}", String::from_utf8_lossy(&output.stderr));
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(printed.trim(), "get-leader", "{}", String::from_utf8_lossy(&output.stderr));
 }
 
 #[test]
@@ -69,11 +69,11 @@ fn every_command_has_a_manual_page() {
 
 /// The help lists the same exit codes as the client's column in the manual.
 #[test]
-fn the_exit_codes_are_told_alike() {
+fn help_lists_the_exit_codes_of_the_manual() {
     let help = out(&["--help"]);
-    let told = help.split_once("Exit codes:\n").expect("they end the page").1;
+    let reported = help.split_once("Exit codes:\n").expect("they end the page").1;
     let is_code = |word: &&str| word.parse::<u8>().is_ok();
-    let mut helped: Vec<&str> = told.split_whitespace().filter(is_code).collect();
+    let mut helped: Vec<&str> = reported.split_whitespace().filter(is_code).collect();
     helped.sort_unstable();
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/troubleshooting.md");
     let page = std::fs::read_to_string(page).unwrap();

@@ -27,7 +27,7 @@ fn arrived(fakes: &Fakes) -> Vec<(u64, u64)> {
 }
 
 #[tokio::test]
-async fn many_at_once_are_each_done_once() {
+async fn stream_concurrent_writes_apply_once() {
     let fakes = Fakes::start(1);
     let client = client(&fakes);
     let receipts = join_all((0..500).map(|key| put(&client, key))).await;
@@ -41,7 +41,7 @@ async fn many_at_once_are_each_done_once() {
 /// writes after it, so the client sends them again with their old sequence numbers. All outcomes
 /// are known.
 #[tokio::test]
-async fn what_was_not_taken_up_goes_out_again() {
+async fn stream_unaccepted_writes_are_sent_again() {
     let fakes = Fakes::start(2);
     let client = client(&fakes);
     put(&client, 0).await.unwrap();
@@ -63,7 +63,7 @@ async fn what_was_not_taken_up_goes_out_again() {
 /// A write was applied although the answer says that the outcome is unknown. The node recognises
 /// its repetition.
 #[tokio::test]
-async fn a_repeat_is_recognised() {
+async fn stream_repeated_write_is_recognised() {
     let fakes = Fakes::start(1);
     let client = client(&fakes);
     put(&client, 0).await.unwrap();

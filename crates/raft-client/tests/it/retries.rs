@@ -31,7 +31,7 @@ fn arrived(fakes: &Fakes) -> Vec<(u64, u64, u64)> {
 }
 
 #[tokio::test]
-async fn each_write_has_the_next_number_and_forgets_the_answers_before() {
+async fn writes_have_consecutive_sequence_numbers() {
     let fakes = Fakes::start(1);
     let client = warm(&fakes).await;
     put(&client).await.unwrap();
@@ -72,7 +72,7 @@ async fn hints_in_a_circle_end_in_pauses() {
 
 /// The client repeats a write after a temporary refusal, because the write had no effect.
 #[tokio::test]
-async fn passing_refusals_are_waited_out() {
+async fn temporary_refusals_are_retried() {
     let fakes = Fakes::start(1);
     let client = warm(&fakes).await;
     let refusals = [Refusal::Overloaded, Refusal::Stopping, Refusal::DiskFull];
@@ -133,7 +133,7 @@ async fn an_expired_session_is_replaced_if_nothing_is_in_doubt() {
 /// A process exits during a write, and the next process resumes its session. It repeats the write,
 /// which is applied exactly once, whether or not the first process had already sent it.
 #[tokio::test]
-async fn a_resumed_session_recognises_the_write_of_before() {
+async fn resumed_session_recognises_the_earlier_write() {
     for was_made in [true, false] {
         let fakes = Fakes::start(1);
         let before = warm(&fakes).await;

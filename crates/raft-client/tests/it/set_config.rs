@@ -30,7 +30,7 @@ fn full(fakes: &Fakes, id: u64) -> String {
 
 /// A wrong address would cut off the voter, and no check tests the address before the change.
 #[test]
-fn whoever_moves_a_voter_is_warned() {
+fn set_config_warns_about_a_moved_voter() {
     let fakes = three_and_one();
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("moved.yaml");
@@ -61,7 +61,7 @@ fn whoever_moves_a_voter_is_warned() {
 }
 
 #[test]
-fn the_difference_is_shown_and_then_made() {
+fn set_config_shows_and_applies_the_differences() {
     let fakes = three_and_one();
     let difference = "  n1   voter             10.0.0.1:7001\n\
                       - n2   voter             10.0.0.1:7002\n\
@@ -89,7 +89,7 @@ fn the_difference_is_shown_and_then_made() {
 
 /// A file describes the whole configuration. Applying it again changes nothing.
 #[test]
-fn a_file_is_the_whole_configuration() {
+fn set_config_file_is_the_whole_configuration() {
     let fakes = three_and_one();
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("four.yaml");
@@ -118,7 +118,7 @@ fn a_file_is_the_whole_configuration() {
 /// If `--add` contains no address, it comes from cluster.yaml: from the node's own entry or from
 /// the default ports.
 #[test]
-fn the_file_tells_where_newcomers_are() {
+fn set_config_takes_new_addresses_from_the_file() {
     let fakes = three_and_one();
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.yaml");
@@ -149,7 +149,7 @@ fn the_file_tells_where_newcomers_are() {
 
 /// Wrong arguments cause exit code 2 and an error that names the mistake. The client sends nothing.
 #[test]
-fn senseless_wishes_exit_2() {
+fn set_config_invalid_edit_exits_2() {
     let fakes = three_and_one();
     let table: &[(&[&str], &str)] = &[
         (&[], "required"),
@@ -179,7 +179,7 @@ fn senseless_wishes_exit_2() {
 }
 
 #[test]
-fn what_the_leader_refuses_exits_4() {
+fn set_config_refusal_exits_4() {
     let fakes = three_and_one();
     let table = [
         (Refusal::MembershipUnreachable, "--force"),
@@ -211,7 +211,7 @@ fn what_the_leader_refuses_exits_4() {
 /// The new member did not catch up. The error names its current role and the command that removes
 /// it.
 #[test]
-fn a_newcomer_that_is_left_behind_is_named_with_the_way_back() {
+fn set_config_names_a_lagging_newcomer_and_its_remedy() {
     let fakes = three_and_one();
     fakes.twist(|world: &mut World, request| {
         world.stage(request);
@@ -270,7 +270,7 @@ fn a_change_that_leaves_no_leader_says_so() {
 }
 
 #[test]
-fn what_is_not_done_in_time_exits_124() {
+fn set_config_timeout_exits_124() {
     let fakes = three_and_one();
     fakes.twist(|world: &mut World, request| {
         world.stage(request);

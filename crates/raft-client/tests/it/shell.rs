@@ -9,7 +9,7 @@ use crate::fake::{Fakes, nobody};
 
 /// After an interrupted read, the message does not mention a possible write.
 #[test]
-fn a_shell_tells_a_read_that_was_broken_off_from_a_write() {
+fn shell_distinguishes_interrupted_reads_and_writes() {
     for (line, expected) in [
         ("get k\n", "\ninterrupted\n"),
         ("member list\n", "\ninterrupted\n"),
@@ -23,12 +23,12 @@ fn a_shell_tells_a_read_that_was_broken_off_from_a_write() {
             .spawn()
             .unwrap();
         shell.stdin.take().unwrap().write_all(line.as_bytes()).unwrap();
-        let mut said = BufReader::new(shell.stderr.take().unwrap());
+        let mut printed = BufReader::new(shell.stderr.take().unwrap());
         let mut all = String::new();
-        assert!(said.read_line(&mut all).unwrap() > 0, "it asks");
+        assert!(printed.read_line(&mut all).unwrap() > 0, "it asks");
         let process = shell.id().to_string();
         std::process::Command::new("kill").args(["-INT", &process]).status().unwrap();
-        said.read_to_string(&mut all).unwrap();
+        printed.read_to_string(&mut all).unwrap();
         assert!(all.ends_with(expected), "{line}: {all}");
         assert_eq!(shell.wait().unwrap().code(), Some(130));
     }
@@ -41,8 +41,8 @@ fn a_line_that_is_not_text_does_not_end_the_shell() {
     let mut command = Command::cargo_bin("raft-client").unwrap();
     command.args(["--endpoints", &fakes.addr(1), "shell"]);
     let output = command.write_stdin(&b"put a 1\nput b \xFF\nget a\n"[..]).output().unwrap();
-    let said = "error: the line is not valid UTF-8\nhint: `put KEY @FILE` stores any bytes\n";
-    assert_eq!((output.status.code(), stderr(&output)), (Some(0), said));
+    let printed = "error: the line is not valid UTF-8\nhint: `put KEY @FILE` stores any bytes\n";
+    assert_eq!((output.status.code(), stderr(&output)), (Some(0), printed));
     assert!(stdout(&output).ends_with("\n1\n"), "{}", stdout(&output));
     assert_eq!(fakes.world().writes.len(), 1);
 }

@@ -16,7 +16,7 @@ fn measured(node: &Value) -> Vec<&str> {
 /// Under load, the leader reports the stages of a write, the followers report their own stages, and
 /// the total is the sum of the parts. Without load, there are no measurements.
 #[test]
-fn tells_where_the_time_of_writes_goes() {
+fn stages_show_the_time_of_each_step() {
     let real = Real::start();
     assert!(real.run(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     let mut load = real.client(&["bench", "-c", "1", "-z", "10m", "--no-files"]);

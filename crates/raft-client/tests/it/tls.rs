@@ -136,12 +136,12 @@ fn a_node_needs_its_own_certificate() {
     fs::write(&false_file, file.replace("dir: certs", "dir: stolen")).unwrap();
     let refused = real.run_server(&["--id", "3", "--config", "false.yaml"]);
     assert_eq!(refused.status.code(), Some(2), "{}", text(&refused));
-    let told = text(&refused);
+    let reported = text(&refused);
     assert!(
-        told.contains("n2.real.raft-node.internal") && told.contains("and not for n3"),
-        "{told}"
+        reported.contains("n2.real.raft-node.internal") && reported.contains("and not for n3"),
+        "{reported}"
     );
-    assert!(told.contains("error: cannot use TLS: "), "{told}");
+    assert!(reported.contains("error: cannot use TLS: "), "{reported}");
 
     (1..=2).for_each(|id| real.start_node(id));
     assert!(real.run(&["put", "a", "1"]).status.success());

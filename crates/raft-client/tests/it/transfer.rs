@@ -20,7 +20,7 @@ fn nodes(done: &Transferred) -> (u64, u64) {
 }
 
 #[tokio::test]
-async fn leadership_goes_where_it_is_sent() {
+async fn transfer_reaches_the_named_node() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     let done = client.transfer_leadership(Some(3), LONG).await.unwrap();
@@ -36,7 +36,7 @@ async fn leadership_goes_where_it_is_sent() {
 /// The client repeats the request after a temporary refusal, and asks the new leader if the leader
 /// has changed.
 #[tokio::test]
-async fn a_transfer_goes_on_after_refusals_of_the_moment() {
+async fn transfer_is_retried_after_temporary_refusals() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     fakes.twist_transfer(|_, _| Some((Refusal::Transferring, "")));
@@ -50,7 +50,7 @@ async fn a_transfer_goes_on_after_refusals_of_the_moment() {
 
 /// A transfer without an answer counts as successful if the leader has changed as requested.
 #[tokio::test]
-async fn a_transfer_without_an_answer_is_looked_after() {
+async fn transfer_without_an_answer_checks_the_leader() {
     for to in [None, Some(2)] {
         let fakes = Fakes::start(3);
         let client = client(&fakes);
@@ -65,7 +65,7 @@ async fn a_transfer_without_an_answer_is_looked_after() {
 
 /// Another node is elected several times in a row.
 #[tokio::test]
-async fn a_transfer_that_leads_elsewhere_is_repeated_and_then_told() {
+async fn transfer_to_another_node_is_repeated_and_reported() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     for leader in [2, 1, 2] {
@@ -88,13 +88,13 @@ fn run(fakes: &Fakes, arguments: &[&str]) -> (i32, String, String) {
 }
 
 #[test]
-fn the_program_tells_from_whom_to_whom() {
+fn transfer_command_names_both_leaders() {
     let fakes = Fakes::start(3);
     let [one, two] = [fakes.addr(1), fakes.addr(2)];
     let (code, out, err) = run(&fakes, &["n2"]);
     assert_eq!((code, &*err), (0, ""));
-    let said = format!("n1 {one} term 1 -> n2 {two} term 2   in ");
-    assert!(out.starts_with(&said) && out.ends_with(" ms\n"), "{out}");
+    let printed = format!("n1 {one} term 1 -> n2 {two} term 2   in ");
+    assert!(out.starts_with(&printed) && out.ends_with(" ms\n"), "{out}");
     let again = run(&fakes, &["2"]);
     assert_eq!(again, (0, format!("n2 {two} term 2 is the leader already\n"), String::new()));
 

@@ -9,7 +9,7 @@ use std::net::Ipv6Addr;
 
 /// A text that YAML reads differently than people do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Slip {
+pub(super) struct Mistake {
     /// The line, from 1.
     pub(super) line: usize,
     /// The column, from 1, in characters.
@@ -30,7 +30,7 @@ const DASHES: [char; 5] = ['–', '—', '−', '•', '·'];
 
 /// Finds the mistake that makes the parser fail in this line. It is the nearest mistake in this
 /// line or before it.
-pub(super) fn before(lines: &[&str], line: usize) -> Option<Slip> {
+pub(super) fn before(lines: &[&str], line: usize) -> Option<Mistake> {
     let lines = lines.iter().enumerate().take(line).rev();
     let lines = lines.map(|(index, text)| (index + 1, bare(text)));
     let mut lines = lines.filter(|(_, text)| !text.trim().is_empty()).take(LINES_MAX);
@@ -39,33 +39,34 @@ pub(super) fn before(lines: &[&str], line: usize) -> Option<Slip> {
     })
 }
 
-fn comment(line: usize, text: &str) -> Option<Slip> {
+fn comment(line: usize, text: &str) -> Option<Mistake> {
     let begin = text.len() - text.trim_start().len();
     let hint = "begin a comment with `#`".to_owned();
     let is_foreign = text[begin..].starts_with("//") || text[begin..].starts_with("/*");
-    is_foreign.then(|| slip(line, text, begin, "this begins no comment in YAML", hint))
+    is_foreign.then(|| mistake(line, text, begin, "this begins no comment in YAML", hint))
 }
 
 /// Finds the mistake because of which a value in this line does not have the expected type.
-pub(super) fn within(lines: &[&str], line: usize) -> Option<Slip> {
+pub(super) fn within(lines: &[&str], line: usize) -> Option<Mistake> {
     let text = bare(lines.get(line.checked_sub(1)?)?);
-    misread(line, &text).or_else(|| first_sign(line, &text))
+    misread(line, &text).or_else(|| wrong_first_character(line, &text))
 }
 
 /// Finds a wrong character at the beginning of a line.
-fn first_sign(line: usize, text: &str) -> Option<Slip> {
+fn wrong_first_character(line: usize, text: &str) -> Option<Mistake> {
     let begin = text.len() - text.trim_start().len();
     let mut signs = text[begin..].chars();
     let (first, second) = (signs.next()?, signs.next()?);
-    let told = |what: String, hint: &str| Some(slip(line, text, begin, &what, hint.to_owned()));
+    let reported =
+        |what: String, hint: &str| Some(mistake(line, text, begin, &what, hint.to_owned()));
     if DASHES.contains(&first) {
-        return told(
+        return reported(
             format!("`{first}` begins no list item"),
             "begin it with a hyphen and a space",
         );
     }
     if first == '-' && second.is_alphabetic() {
-        return told("a `-` without a space after it".to_owned(), "put a space between them");
+        return reported("a `-` without a space after it".to_owned(), "put a space between them");
     }
     None
 }
@@ -105,21 +106,21 @@ fn bare(line: &str) -> String {
 }
 
 /// Returns a mistake at the byte offset `place` of this line.
-fn slip(line: usize, text: &str, place: usize, what: &str, hint: String) -> Slip {
+fn mistake(line: usize, text: &str, place: usize, what: &str, hint: String) -> Mistake {
     let column = text[..place].chars().count() + 1;
-    Slip { line, column, what: what.to_owned(), hint }
+    Mistake { line, column, what: what.to_owned(), hint }
 }
 
-fn tab(line: usize, text: &str) -> Option<Slip> {
+fn tab(line: usize, text: &str) -> Option<Mistake> {
     let indent = text.find(|symbol| symbol != ' ').filter(|at| text[*at..].starts_with('\t'))?;
     let hint = "replace the tabs at the beginning of lines by spaces".to_owned();
-    Some(slip(line, text, indent, "a tab: YAML is indented by spaces", hint))
+    Some(mistake(line, text, indent, "a tab: YAML is indented by spaces", hint))
 }
 
-fn misread(line: usize, text: &str) -> Option<Slip> {
+fn misread(line: usize, text: &str) -> Option<Mistake> {
     if let Some((place, name)) = strange_space(text) {
         let what = format!("{name}: it looks like a space, and is none to YAML");
-        return Some(slip(line, text, place, &what, "replace it by a space".to_owned()));
+        return Some(mistake(line, text, place, &what, "replace it by a space".to_owned()));
     }
     let mut place = 0;
     for word in text.split_inclusive(char::is_whitespace) {
@@ -128,7 +129,7 @@ fn misread(line: usize, text: &str) -> Option<Slip> {
             // Between double quotes, a backslash begins an escape sequence.
             let quote = if value.contains('\\') { '\'' } else { '"' };
             let hint = format!("put it in quotes: {quote}{value}{quote}");
-            return Some(slip(line, text, place + skipped, what, hint));
+            return Some(mistake(line, text, place + skipped, what, hint));
         }
         place += word.len();
     }
@@ -229,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn slips_are_found_where_they_are() {
+    fn mistakes_are_found_at_their_position() {
         for (lines, place, what) in [
             (&["a:", "\tb: 1"][..], (2, 1), "a tab"),
             (&["a: 1", "  \tb: 1"], (2, 3), "a tab"),
@@ -241,9 +242,9 @@ mod tests {
             (&["storage: {dir: data/n{id}}"], (1, 16), "a placeholder"),
             (&["// all", "a: 1"], (1, 1), "this begins no comment"),
         ] {
-            let slip = before(lines, lines.len()).unwrap_or_else(|| panic!("{lines:?}"));
-            assert_eq!((slip.line, slip.column), place, "{lines:?}");
-            assert!(slip.what.starts_with(what), "{}", slip.what);
+            let mistake = before(lines, lines.len()).unwrap_or_else(|| panic!("{lines:?}"));
+            assert_eq!((mistake.line, mistake.column), place, "{lines:?}");
+            assert!(mistake.what.starts_with(what), "{}", mistake.what);
         }
         let hint = within(&["storage: {dir: data/n{id}}"], 1).unwrap().hint;
         assert_eq!(hint, "put it in quotes: \"data/n{id}\"");
@@ -255,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_right_is_no_slip() {
+    fn valid_yaml_has_no_mistake() {
         for line in [
             "a: [1, 2]",
             "- {id: 1, addr: 'a:1'}",

@@ -12,7 +12,7 @@ pub(super) fn without_place(error: &serde_yaml::Error) -> String {
 }
 
 /// Returns where an unfinished element begins. The parser reports the error at a later position.
-pub(super) fn where_it_began(what: &str) -> Option<(usize, usize)> {
+pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
     let (_, begun) = what.split_once("while scanning a ")?;
     let (kind, place) = begun.split_once(" at line ")?;
     let (line, column) = place.split_once(" column ")?;
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_called_as_people_call_them() {
+    fn yaml_values_have_plain_names() {
         for (serde, ours) in [
             (
                 "rounds: invalid type: string \"1k\", expected u32",

@@ -111,24 +111,24 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_told_with_its_place() {
-        let told = |bytes: &[u8]| {
+    fn invalid_encoding_is_reported_with_its_position() {
+        let reported = |bytes: &[u8]| {
             let Unreadable { before, what, hint } = decode(bytes).unwrap_err();
             format!("{before}|{what}|{hint}")
         };
         let latin = "a: |the byte 0xe9 is no UTF-8 text|save the file in UTF-8; it may be in \
                      Latin-1 or Windows-1252, where this is `é`";
-        assert_eq!(told(b"a: \xe9\n"), latin);
+        assert_eq!(reported(b"a: \xe9\n"), latin);
         assert_eq!(
-            told(&[0; 100]),
+            reported(&[0; 100]),
             "|begins with null bytes: it holds no text|save the file in UTF-8"
         );
         let utf32: Vec<u8> = TEXT.chars().flat_map(|it| u32::from(it).to_le_bytes()).collect();
-        assert_eq!(told(&utf32), "|is in UTF-32|save the file in UTF-8");
-        assert_eq!(told(b"a: b\0\n"), "a: b|an invisible control character (0x00)|remove it");
+        assert_eq!(reported(&utf32), "|is in UTF-32|save the file in UTF-8");
+        assert_eq!(reported(b"a: b\0\n"), "a: b|an invisible control character (0x00)|remove it");
         let half = [&utf16_of("ab", u16::to_le_bytes)[..], b"c"].concat();
-        assert!(told(&half).starts_with("ab|the file ends in the middle"));
+        assert!(reported(&half).starts_with("ab|the file ends in the middle"));
         let lone = [&utf16_of("ab", u16::to_le_bytes)[..], &[0, 0xd8]].concat();
-        assert!(told(&lone).starts_with("ab|0xd800 is no UTF-16 text"));
+        assert!(reported(&lone).starts_with("ab|0xd800 is no UTF-16 text"));
     }
 }

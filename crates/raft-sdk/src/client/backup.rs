@@ -65,7 +65,7 @@ impl Client {
                 tries.attempts += 1;
                 match begin(&link).await {
                     Ok(stream) => return Ok(stream),
-                    Err(error) => self.go_past(&link, error, tries)?,
+                    Err(error) => self.on_member_error(&link, error, tries)?,
                 }
             }
             if tries.reasons.are_final() {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::{Client, LEADER_ALONE, ReadFrom};
-use crate::attempt::{Ask, AttemptError, Reply};
+use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{FailedKind, Fault, FaultKind};
@@ -39,7 +39,7 @@ impl Client {
     /// Asks the leader. If the leader does not answer for a while, asks the other members too.
     pub(super) async fn read_from_leader(
         &self,
-        ask: Ask<'_>,
+        ask: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut others = RetryState::new(&self.0.options, tries.left());
@@ -61,7 +61,7 @@ impl Client {
     /// Asks one member after the other, beginning at a random member.
     pub(super) async fn ask_any_member(
         &self,
-        ask: Ask<'_>,
+        ask: LeaderRequest<'_>,
         from: ReadFrom,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
@@ -81,13 +81,13 @@ impl Client {
                 }
                 let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, "").into());
                 let answer = timeout_at(ends, ask.send(&link, None)).await.unwrap_or_else(silent);
-                self.tell(&link, ask, began, &answer);
+                self.notify(&link, ask, began, &answer);
                 match answer {
                     Ok(mut reply) => {
                         reply.receipt.attempts = tries.attempts;
                         return Ok(reply);
                     }
-                    Err(error) => self.go_past(&link, error, tries)?,
+                    Err(error) => self.on_member_error(&link, error, tries)?,
                 }
             }
             if tries.reasons.are_final() {
@@ -116,7 +116,7 @@ impl Client {
     }
 
     /// Handles the failed attempt at a member. Returns an error if the whole operation has to end.
-    pub(super) fn go_past(
+    pub(super) fn on_member_error(
         &self,
         link: &Link,
         error: AttemptError,

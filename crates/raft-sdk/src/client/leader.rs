@@ -7,7 +7,7 @@ use raft_api::pb;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::Client;
-use crate::attempt::{Ask, AttemptError, Reply};
+use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::discover::{Directory, Leader};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
@@ -68,7 +68,7 @@ impl Client {
             let had_leader = tries.attempts > 0;
             let pause =
                 if had_leader { tries.backoff.pause_for_election() } else { tries.backoff.pause() };
-            tries.tell(&Step::Pause(pause));
+            tries.notify(&Step::Pause(pause));
             // The first task that finds the leader wakes the other tasks. In each case, the loop
             // looks again.
             if timeout(tries.left().min(pause), watch.changed()).await.is_err()
@@ -82,7 +82,7 @@ impl Client {
     /// Asks the leader until it answers or the time limit has passed.
     pub(super) async fn ask_leader(
         &self,
-        ask: Ask<'_>,
+        ask: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         loop {
@@ -99,7 +99,7 @@ impl Client {
             let attempt = std::pin::pin!(self.attempt(ask, &leader, began, ends));
             let answer = self.0.directory.learning_beside(&leader, attempt).await;
             tries.under_way = false;
-            self.tell(&leader.link, ask, began, &answer);
+            self.notify(&leader.link, ask, began, &answer);
             let error = match answer {
                 Ok(reply) => return Ok(self.receive(reply, &leader, tries)),
                 Err(error) => error,
@@ -124,7 +124,7 @@ impl Client {
             // After the first broken connection, the search for the leader begins at once. Without
             // any time left, the search would only blame nodes that had no time to answer.
             let is_first_loss = tries.attempts == 1 && !kind.is_answer() && !tries.left().is_zero();
-            if self.go_on(&leader, error, tries) && !is_first_loss {
+            if self.on_leader_error(&leader, error, tries) && !is_first_loss {
                 // An attempt without time for its answer would turn this refusal into a doubt.
                 if is_relayed && kind == FaultKind::NotLeader && tries.left() < SILENCE {
                     return Err(RequestError::Over(tries.end(FailedKind::NoLeader)));
@@ -135,10 +135,10 @@ impl Client {
     }
 
     /// Reports an attempt to the observer, if there is one.
-    pub(super) fn tell(
+    pub(super) fn notify(
         &self,
         link: &Link,
-        ask: Ask<'_>,
+        ask: LeaderRequest<'_>,
         began: Instant,
         answer: &Result<Reply, AttemptError>,
     ) {
@@ -150,7 +150,7 @@ impl Client {
                 (Some(&*error.fault), error.term, leader)
             }
         };
-        observer.tell(&Attempt {
+        observer.notify(&Attempt {
             addr: link.addr(),
             write: ask.is_write(),
             took: began.elapsed(),
@@ -162,7 +162,7 @@ impl Client {
 
     /// Handles the failure of an attempt. Returns whether the client should pause before the next
     /// attempt.
-    pub(crate) fn go_on(
+    pub(crate) fn on_leader_error(
         &self,
         leader: &Leader,
         error: AttemptError,
@@ -195,7 +195,7 @@ impl Client {
                     return true;
                 };
                 let link = directory.link(&addr);
-                tries.tell(&Step::Follow { node, addr: &addr });
+                tries.notify(&Step::Follow { node, addr: &addr });
                 directory.adopt(Leader::at(link, node, error.term));
                 false
             }
@@ -226,7 +226,7 @@ impl Client {
     /// another leader.
     pub(crate) async fn attempt(
         &self,
-        ask: Ask<'_>,
+        ask: LeaderRequest<'_>,
         leader: &Leader,
         began: Instant,
         ends: Instant,
@@ -240,7 +240,7 @@ impl Client {
         let mut watch = directory.watch();
         let watching = async {
             while Instant::now() < ends {
-                Box::pin(directory.look_around()).await;
+                Box::pin(directory.search_other_leader()).await;
                 let supersedes = watch.wait_for(|known| known.supersedes(leader));
                 // Do not keep the guard: the next search may have to write.
                 if timeout_at(ends.min(Instant::now() + SEARCH_AGAIN), supersedes).await.is_ok() {

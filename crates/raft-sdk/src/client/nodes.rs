@@ -7,7 +7,7 @@ use futures_util::future::{join, join_all};
 use raft_api::pb;
 use tokio::time::{Instant, timeout};
 
-use super::{Client, FINDING, LeaderInfo, NodeStatus};
+use super::{Client, DISCOVERY_TIMEOUT_MIN, LeaderInfo, NodeStatus};
 use crate::attempt::{ask_node, knock};
 use crate::connect::Api;
 use crate::identity::NodeIdentity;
@@ -115,7 +115,7 @@ impl Client {
     /// has found the leader, the list contains all members, and no endpoints of former members. A
     /// member that answers only at an endpoint, such as a load balancer, has the address of the endpoint.
     pub async fn status_all(&self) -> Vec<NodeStatus> {
-        let within = self.0.options.attempt_timeout.max(FINDING);
+        let within = self.0.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         let status = |link| status_of(link, within, pb::StatusRequest::default());
         let (mut members, mut stand_ins) =
             (self.0.directory.members(), self.0.directory.stand_ins());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::Client;
-use crate::attempt::Ask;
+use crate::attempt::LeaderRequest;
 use crate::retry::{RequestError, RetryState};
 use crate::{ClientError, Failed, FailedKind, FaultKind, Reasons, Unknown};
 
@@ -49,7 +49,7 @@ impl Client {
     /// the program of every member. Repeating the call changes nothing.
     pub async fn upgrade(&self, within: Duration) -> Result<Upgraded, UpgradeError> {
         let mut tries = RetryState::new(self.options(), within);
-        match self.ask_leader(Ask::Upgrade, &mut tries).await {
+        match self.ask_leader(LeaderRequest::Upgrade, &mut tries).await {
             Ok(reply) => Ok(reply.upgraded),
             Err(RequestError::Over(error)) => Err(judge(error)),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),

@@ -14,12 +14,12 @@ use tokio::time::{Instant, timeout_at};
 use tonic::{Response, Status};
 
 use super::{Directory, Leader, STRAGGLERS};
-use crate::attempt::ask_whom;
+use crate::attempt::ask_with_identity;
 use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign};
 use crate::link::Link;
-use crate::trace::Told;
+use crate::trace::TracedAnswer;
 use crate::{Fault, FaultKind, Reasons};
 
 /// A node's answer and identity.
@@ -45,7 +45,7 @@ struct Search<'a> {
 
 impl Directory {
     /// Asks all known nodes for the leader.
-    pub(super) async fn ask_everybody(&self, within: Duration) -> Result<Leader, Reasons> {
+    pub(super) async fn ask_all(&self, within: Duration) -> Result<Leader, Reasons> {
         let (floor, suspect) = {
             let known = self.known.borrow();
             (known.term, known.suspect.clone())
@@ -89,11 +89,11 @@ impl Directory {
                     asked.push(self.who_leads(other, within));
                     first_answer = None;
                 }
-                search.hear_removed(link, &answer);
+                search.on_removed_answer(link, &answer);
                 continue;
             }
             search.responders.add(link.addr(), &identity);
-            search.hear(&link, &answer, identity, suspect.as_ref());
+            search.on_answer(&link, &answer, identity, suspect.as_ref());
             if let Some(leader) = search.certain_leader() {
                 return Ok(leader);
             }
@@ -209,7 +209,7 @@ impl Directory {
 
     /// Asks a node. Its answer counts only if the node belongs to the client's cluster, as far as
     /// the client knows its cluster.
-    async fn ask_ours<T: Told>(
+    async fn ask_ours<T: TracedAnswer>(
         &self,
         link: Arc<Link>,
         within: Duration,
@@ -217,7 +217,7 @@ impl Directory {
         cluster: impl Fn(&T) -> &str,
     ) -> NodeAnswer<T> {
         let answer = async {
-            let (answer, identity) = ask_whom(&link, within, call).await?;
+            let (answer, identity) = ask_with_identity(&link, within, call).await?;
             let found = cluster(&answer);
             if let Some(meant) = self.meant().filter(|meant| !found.is_empty() && meant != found) {
                 return Err(NodeFault::of_other_name(found, &meant));
@@ -234,8 +234,8 @@ impl Directory {
 
     /// The name of the client's cluster: from the options, or that of the first leader found.
     fn meant(&self) -> Option<String> {
-        let told = self.options.cluster.clone();
-        told.or_else(|| self.known.borrow().cluster.clone())
+        let reported = self.options.cluster.clone();
+        reported.or_else(|| self.known.borrow().cluster.clone())
     }
 
     /// Selects this node's cluster, because its leader was found.
@@ -252,31 +252,35 @@ impl Directory {
 
 impl Search<'_> {
     /// Stores the answer of a member. `suspect` is the address and term of a leader that has failed.
-    fn hear(
+    fn on_answer(
         &mut self,
         link: &Arc<Link>,
         answer: &pb::GetLeaderResponse,
         identity: Arc<NodeIdentity>,
         suspect: Option<&(Arc<str>, u64)>,
     ) {
-        let own_word = answer.leader_id == answer.node_id;
-        if answer.leader_id == 0 || (!own_word && answer.leader_addr.is_empty()) {
+        let is_leader_itself = answer.leader_id == answer.node_id;
+        if answer.leader_id == 0 || (!is_leader_itself && answer.leader_addr.is_empty()) {
             self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "it knows no leader"));
             return;
         }
         let has_failed = suspect
             .is_some_and(|(addr, term)| **addr == *answer.leader_addr && answer.term <= *term);
-        if !own_word && has_failed {
+        if !is_leader_itself && has_failed {
             self.reasons.add(link.addr(), NodeFault::of_failed_leader(answer.leader_id, ""));
             self.relays.push((Leader::behind(link, answer), identity));
             return;
         }
-        let at = if own_word { Arc::clone(link) } else { self.directory.link(&answer.leader_addr) };
+        let at = if is_leader_itself {
+            Arc::clone(link)
+        } else {
+            self.directory.link(&answer.leader_addr)
+        };
         let leader = Leader::at(at, answer.leader_id, answer.term);
         self.candidates.push((leader, identity));
     }
 
-    fn hear_removed(&mut self, link: Arc<Link>, answer: &pb::GetLeaderResponse) {
+    fn on_removed_answer(&mut self, link: Arc<Link>, answer: &pb::GetLeaderResponse) {
         if answer.leader_id == answer.node_id {
             self.removed.get_or_insert(Leader::at(link, answer.node_id, answer.term));
             return;

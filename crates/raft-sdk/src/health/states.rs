@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn index_0_and_lower_indexes_do_not_count() {
+    fn state_hashes_ignore_index_0_and_lower_indexes() {
         let mut hashes = StateHashes::default();
         for report in [report(1, 0, 7), report(2, 0, 7)] {
             hashes.record(&report);
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn the_memory_is_limited() {
+    fn state_hashes_have_limited_memory() {
         let mut hashes = StateHashes::default();
         let max = u64::try_from(StateHashes::INDEXES_MAX).unwrap();
         for index in 1..=max + 1 {

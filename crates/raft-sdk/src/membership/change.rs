@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::plan::{self, PlanError};
 use super::{Configuration, Difference, Member, MemberRole, differences, member_to_wire};
-use crate::attempt::Ask;
+use crate::attempt::LeaderRequest;
 use crate::cause::NodeFault;
 use crate::link::Link;
 use crate::retry::RetryState;
@@ -101,7 +101,7 @@ pub enum ChangeError {
 
 /// How a configuration relates to the change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
+enum ChangeProgress {
     /// The members are still those before the change, perhaps with the new members as learners. The
     /// client can request the target.
     OnTheWay,
@@ -140,7 +140,7 @@ impl MembershipChange {
         !self.differences().iter().any(Difference::is_change)
     }
 
-    fn standing(&self, found: &Configuration) -> Standing {
+    fn standing(&self, found: &Configuration) -> ChangeProgress {
         let (base, target) = (Roles::of(&self.base.members), Roles::of(&self.target));
         let now = Roles::of(&found.members);
         if found.is_joint {
@@ -151,16 +151,16 @@ impl MembershipChange {
                 learners: target.learners.difference(&base.voters).copied().collect(),
                 voters: target.voters,
             };
-            return if now == joint { Standing::Joint } else { Standing::Elsewhere };
+            return if now == joint { ChangeProgress::Joint } else { ChangeProgress::Elsewhere };
         }
         let newcomers = target.everybody().difference(&base.everybody()).copied().collect();
         let staged = Roles { learners: &base.learners | &newcomers, ..base.clone() };
         if now == target {
-            Standing::Reached
+            ChangeProgress::Reached
         } else if now == base || now == staged {
-            Standing::OnTheWay
+            ChangeProgress::OnTheWay
         } else {
-            Standing::Elsewhere
+            ChangeProgress::Elsewhere
         }
     }
 
@@ -253,24 +253,24 @@ struct RunningChange<'a> {
 impl RunningChange<'_> {
     async fn run(mut self) -> Result<Changed, ChangeError> {
         loop {
-            self.look().await?;
+            self.refresh().await?;
             match self.change.standing(&self.found) {
-                Standing::Elsewhere => return Err(self.interfered()),
-                Standing::Joint => self.pause().await?,
+                ChangeProgress::Elsewhere => return Err(self.interfered()),
+                ChangeProgress::Joint => self.pause().await?,
                 // Only the leader's answer shows that the target is committed.
-                Standing::OnTheWay | Standing::Reached => {
+                ChangeProgress::OnTheWay | ChangeProgress::Reached => {
                     if self.ask().await? {
                         break;
                     }
                 }
             }
         }
-        self.look().await?;
+        self.refresh().await?;
         while self.found.is_joint {
             self.pause().await?;
-            self.look().await?;
+            self.refresh().await?;
         }
-        if self.change.standing(&self.found) != Standing::Reached {
+        if self.change.standing(&self.found) != ChangeProgress::Reached {
             return Err(self.interfered());
         }
         let took = self.tries.started.elapsed();
@@ -282,7 +282,7 @@ impl RunningChange<'_> {
     }
 
     /// Reads the configuration again.
-    async fn look(&mut self) -> Result<(), ChangeError> {
+    async fn refresh(&mut self) -> Result<(), ChangeError> {
         loop {
             let read = self.client.read_configuration(&mut self.tries).await;
             let found = read.map_err(|error| self.over(error))?;
@@ -304,7 +304,7 @@ impl RunningChange<'_> {
         }
         self.attempts += 1;
         let request = self.change.request(&self.found);
-        let ask = Ask::SetConfiguration(&request);
+        let ask = LeaderRequest::SetConfiguration(&request);
         let attempt = self.client.attempt(ask, &leader, Instant::now(), self.last_attempt_ends);
         let error = match attempt.await {
             Ok(reply) => {
@@ -330,7 +330,7 @@ impl RunningChange<'_> {
                 if let Some(error) = self.tries.final_ending(error.fault.kind) {
                     return Err(error.into());
                 }
-                if self.client.go_on(&leader, error, &mut self.tries) {
+                if self.client.on_leader_error(&leader, error, &mut self.tries) {
                     self.pause().await?;
                 }
             }
@@ -381,20 +381,20 @@ mod tests {
     }
 
     #[test]
-    fn a_change_knows_its_way() {
+    fn change_progress_of_each_configuration() {
         let table = [
-            (members(&[1, 2, 3], &[4], &[]), false, Standing::OnTheWay),
-            (members(&[1, 2, 3], &[4, 5, 6], &[]), false, Standing::OnTheWay),
-            (members(&[1, 4, 5], &[6], &[2, 3]), true, Standing::Joint),
-            (members(&[1, 4, 5], &[3, 6], &[]), false, Standing::Reached),
+            (members(&[1, 2, 3], &[4], &[]), false, ChangeProgress::OnTheWay),
+            (members(&[1, 2, 3], &[4, 5, 6], &[]), false, ChangeProgress::OnTheWay),
+            (members(&[1, 4, 5], &[6], &[2, 3]), true, ChangeProgress::Joint),
+            (members(&[1, 4, 5], &[3, 6], &[]), false, ChangeProgress::Reached),
             // Changes of another client: another learner, another voter, another set of leaving
             // voters.
-            (members(&[1, 2, 3], &[4, 5], &[]), false, Standing::Elsewhere),
-            (members(&[1, 2, 3], &[4, 5, 6, 7], &[]), false, Standing::Elsewhere),
-            (members(&[1, 2, 3, 4], &[], &[]), false, Standing::Elsewhere),
-            (members(&[1, 4, 5], &[6], &[2]), true, Standing::Elsewhere),
-            (members(&[1, 4, 5], &[3, 6], &[]), true, Standing::Elsewhere),
-            (members(&[1, 2, 3], &[4], &[]), true, Standing::Elsewhere),
+            (members(&[1, 2, 3], &[4, 5], &[]), false, ChangeProgress::Elsewhere),
+            (members(&[1, 2, 3], &[4, 5, 6, 7], &[]), false, ChangeProgress::Elsewhere),
+            (members(&[1, 2, 3, 4], &[], &[]), false, ChangeProgress::Elsewhere),
+            (members(&[1, 4, 5], &[6], &[2]), true, ChangeProgress::Elsewhere),
+            (members(&[1, 4, 5], &[3, 6], &[]), true, ChangeProgress::Elsewhere),
+            (members(&[1, 2, 3], &[4], &[]), true, ChangeProgress::Elsewhere),
         ];
         for (members, is_joint, expected) in table {
             let found = configuration(members, is_joint);
@@ -408,13 +408,13 @@ mod tests {
         let base = configuration(members(&[1], &[], &[]), false);
         let change = MembershipChange::new(base, members(&[1, 2, 3], &[], &[])).unwrap();
         let joint = configuration(members(&[1, 2, 3], &[], &[]), true);
-        assert_eq!(change.standing(&joint), Standing::Joint);
+        assert_eq!(change.standing(&joint), ChangeProgress::Joint);
     }
 
     /// The request names all members, expects the configuration that was found, and omits addresses
     /// that stay.
     #[test]
-    fn a_request_says_what_is_new() {
+    fn change_request_names_the_new_members() {
         let mut change = change();
         change.target[2].http = "127.0.0.1:9000".to_owned();
         change.target[0].peer.clear();
@@ -423,8 +423,8 @@ mod tests {
         let ids = |members: &[pb::Member]| members.iter().map(|m| m.id).collect::<Vec<_>>();
         assert_eq!(ids(&request.members), [1, 3, 4, 5, 6]);
         assert_eq!(ids(&request.expected), [1, 2, 3, 4, 5, 6]);
-        let told = request.members.iter().filter(|member| !member.peer_addr.is_empty());
-        assert_eq!(told.map(|member| member.id).collect::<Vec<_>>(), [4, 5, 6]);
+        let reported = request.members.iter().filter(|member| !member.peer_addr.is_empty());
+        assert_eq!(reported.map(|member| member.id).collect::<Vec<_>>(), [4, 5, 6]);
         assert_eq!(request.members[2].http_addr, "127.0.0.1:9000");
         assert!(!request.force);
         let forced = change.with_safeguards(Safeguards::Waived);
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_begins_and_ends_with_something_settled() {
+    fn change_begins_and_ends_with_a_settled_configuration() {
         let target = || members(&[1, 2], &[], &[]);
         let joint = configuration(members(&[1, 2], &[], &[3]), true);
         assert_eq!(MembershipChange::new(joint, target()), Err(PlanError::UnderWay));

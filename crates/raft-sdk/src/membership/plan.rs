@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn wishes_are_fulfilled_together() {
+    fn edits_are_applied_together() {
         let edits = [add(5, MemberRole::Voter), Edit::Remove(2), Edit::Promote(4), Edit::Demote(3)];
         assert_eq!(edited(&base(), &edits), Ok(members(&[1, 4, 5], &[3], &[])));
         assert_eq!(edited(&base(), &[]), Ok(base().members));
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn senseless_wishes_are_told_apart() {
+    fn invalid_edits_have_distinct_errors() {
         let (voter, learner) = (MemberRole::Voter, MemberRole::Learner);
         let shared = Member { http: "LOCALHOST:7103".to_owned(), ..member(5, voter) };
         let inward = Member { http: "127.0.0.1:7005".to_owned(), ..member(5, voter) };

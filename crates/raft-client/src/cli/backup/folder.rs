@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn each_name_is_recognised() {
+    fn backup_names_are_recognised() {
         let at = SystemTime::UNIX_EPOCH + Duration::from_hours(490_896);
         assert_eq!(name("prod", at), "prod-20260101T000000Z.backup");
         assert_eq!(name("a/b c", at), "a_b_c-20260101T000000Z.backup");

@@ -9,11 +9,11 @@ use raft_sdk::{
 
 use super::super::Failure;
 
-pub(super) fn senseless(error: &PlanError) -> Failure {
+pub(super) fn plan_failure(error: &PlanError) -> Failure {
     let hint = match error {
         PlanError::NotAMember(_) => "`raft-client get-config` shows the members",
         PlanError::AlreadyThat { id, .. } => {
-            &format!("`raft-client get-config` shows the members. {}", way_back(*id))
+            &format!("`raft-client get-config` shows the members. {}", rejoin_commands(*id))
         }
         PlanError::NoId => "ids begin at 1",
         PlanError::Twice(_) => "name each node only once",
@@ -33,7 +33,7 @@ pub(super) fn senseless(error: &PlanError) -> Failure {
 
 /// Explains how a node that has lost its disk can join again. Its id still belongs to the old data
 /// directory.
-fn way_back(id: u64) -> String {
+fn rejoin_commands(id: u64) -> String {
     format!(
         "If n{id} has lost its disk, the cluster still expects the lost disk: --remove {id} first, \
          then start it with an empty directory and --join, then --add {id}"
@@ -51,7 +51,7 @@ pub(super) async fn emptied(client: &Client, differences: &[Difference]) -> Opti
             if (status.node_id, status.commit_index) == (after.id, 0) {
                 let (id, addr) = (after.id, &after.client);
                 let what = format!("n{id} answers at {addr}, but has no data.");
-                return Some(format!("{what} {}", way_back(id)));
+                return Some(format!("{what} {}", rejoin_commands(id)));
             }
         }
     }
@@ -106,7 +106,7 @@ const LAST_LOOK: Duration = Duration::from_secs(1);
 
 /// Replaces the configuration in the error by the current configuration, from any member. A leader
 /// may have completed the change and lost its leadership by it.
-pub(super) async fn brought_up_to_date(client: &Client, error: ChangeError) -> ChangeError {
+pub(super) async fn with_current_members(client: &Client, error: ChangeError) -> ChangeError {
     let ChangeError::Unfinished { after, found, obstacles } = error else { return error };
     let found = match client.get_configuration_within(LAST_LOOK).await {
         Ok(answer) if !answer.removed => Box::new(Configuration::from(answer)),

@@ -18,7 +18,7 @@ use super::super::{Failure, say};
 /// A node whose log differs from the leader's removes the differing entries within this time.
 const TIME_LIMIT: Duration = Duration::from_millis(500);
 
-const BETWEEN_LOOKS: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Refuses to remove a member that has a longer log than the leader and does not follow it. Warns if
 /// the member does not answer and may have such a log.
@@ -76,8 +76,8 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
         if waited >= TIME_LIMIT {
             return Some(held.last_index);
         }
-        sleep(BETWEEN_LOOKS).await;
-        waited += BETWEEN_LOOKS;
+        sleep(POLL_INTERVAL).await;
+        waited += POLL_INTERVAL;
     }
 }
 

@@ -10,7 +10,7 @@ use super::rows::{Identities, last_index};
 use super::verdict::ProblemText;
 
 /// The nodes that belong to the same cluster.
-struct Party<'a> {
+struct ClusterGroup<'a> {
     /// Sorted by node id.
     reports: Vec<&'a StatusResponse>,
     identities: Vec<&'a NodeIdentity>,
@@ -24,29 +24,29 @@ pub(super) fn split(
     identities: &Identities,
     clusters: &[Vec<usize>],
 ) -> Vec<ProblemText> {
-    let parties: Vec<Party<'_>> =
-        clusters.iter().map(|cluster| Party::of(nodes, identities, cluster)).collect();
-    let [first, others @ ..] = &*parties else { return Vec::new() };
+    let groups: Vec<ClusterGroup<'_>> =
+        clusters.iter().map(|cluster| ClusterGroup::of(nodes, identities, cluster)).collect();
+    let [first, others @ ..] = &*groups else { return Vec::new() };
     if others.is_empty() {
         return Vec::new();
     }
-    let cluster_names: BTreeSet<&str> = parties.iter().map(Party::cluster).collect();
-    let count = parties.len();
-    let members: Vec<String> = parties.iter().map(Party::described).collect();
+    let cluster_names: BTreeSet<&str> = groups.iter().map(ClusterGroup::cluster).collect();
+    let count = groups.len();
+    let members: Vec<String> = groups.iter().map(ClusterGroup::described).collect();
     let members = members.join("; ");
     let what = match (cluster_names.len(), first.cluster()) {
         (1, name) => format!("{count} clusters have the name `{name}`: {members}"),
         _ => format!("the nodes belong to {count} clusters: {members}"),
     };
     let about =
-        |party: &Party<'_>, text| ProblemText { node: Some(party.reports[0].node_id), text };
+        |party: &ClusterGroup<'_>, text| ProblemText { node: Some(party.reports[0].node_id), text };
     let advice = others.iter().filter_map(|other| Some(about(other, advice(first, other)?)));
     std::iter::once(ProblemText { node: None, text: what }).chain(advice).collect()
 }
 
 /// Explains what to do about two clusters. The first has more nodes or, with equal numbers, the
 /// longer log.
-fn advice(first: &Party<'_>, other: &Party<'_>) -> Option<String> {
+fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> {
     if first.knows(other) && other.knows(first) {
         // Both were the same cluster before. Only a majority can found a new cluster, so the nodes
         // without a majority have the older data.
@@ -76,7 +76,7 @@ fn advice(first: &Party<'_>, other: &Party<'_>) -> Option<String> {
     ))
 }
 
-impl<'a> Party<'a> {
+impl<'a> ClusterGroup<'a> {
     fn of(nodes: &'a [NodeStatus], identities: &'a Identities, cluster: &[usize]) -> Self {
         let reports = cluster.iter().filter_map(|&at| nodes[at].status.as_ref().ok());
         let mut reports: Vec<&StatusResponse> = reports.collect();
@@ -112,7 +112,7 @@ impl<'a> Party<'a> {
 
     /// Whether a node of the other cluster is at the address of a member of this cluster. Two clusters
     /// that have nothing to do with each other use the same ids at different addresses.
-    fn knows(&self, other: &Party<'_>) -> bool {
+    fn knows(&self, other: &ClusterGroup<'_>) -> bool {
         let is_member = |node: &NodeIdentity| {
             let own = node.members.get(&node.node).filter(|addr| !addr.is_empty());
             self.identities.iter().any(|ours| {

@@ -37,9 +37,9 @@ pub(super) fn explained(survey: &Survey) -> Option<String> {
         refusals.entry(what).or_default().push(&node.addr);
     }
     if !refusals.is_empty() {
-        let told =
+        let reported =
             |(what, addrs): (_, Vec<_>)| format!("{}: the node runs, but {what}", addrs.join(", "));
-        let refusals = refusals.into_iter().map(told).collect::<Vec<_>>().join("; ");
+        let refusals = refusals.into_iter().map(reported).collect::<Vec<_>>().join("; ");
         return Some(format!("{refusals}, so the client cannot tell whether there is a leader"));
     }
     let voters = Voters::of(survey)?;
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_advice_depends_on_who_has_data() {
+    fn leaderless_advice_depends_on_the_nodes_with_data() {
         let table = [
             (
                 // A new cluster of which only one node was started.

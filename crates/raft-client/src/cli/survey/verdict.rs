@@ -133,8 +133,8 @@ impl ClusterVerdict {
             let found = found.into_iter().flatten();
             problems.extend(found.map(|text| about(Some(report.node_id), text)));
         }
-        let is_marred = health == Health::Ready && !problems.is_empty();
-        let health = if is_marred { Health::Degraded } else { health };
+        let has_problems = health == Health::Ready && !problems.is_empty();
+        let health = if has_problems { Health::Degraded } else { health };
         let latest = reports.iter().max_by_key(|report| (report.term, report.leader_id));
         let leader = latest.map(|it| (it.leader_id, it.term)).filter(|(leader, _)| *leader != 0);
         let shown_above = shown_above(survey, &reports, leader, &different);

@@ -67,7 +67,7 @@ impl Client {
             };
             let kind = fault.kind;
             tries.timeouts += u32::from(kind == FaultKind::TimedOut);
-            tries.blame(leader.link.addr(), fault);
+            tries.note_reason(leader.link.addr(), fault);
             if let Some(error) = tries.final_ending(kind) {
                 return Err(error);
             }
@@ -92,12 +92,16 @@ impl Client {
         let mut left: BTreeMap<u64, &Member> =
             members.iter().map(|member| (member.id, member)).collect();
         loop {
-            let looks = left.values().map(|member| self.lag(member, goal, tries.left()));
+            let queries = left.values().map(|member| self.lag(member, goal, tries.left()));
+            let lags = join_all(queries).await;
             let mut reasons = Reasons::default();
-            for (id, addr, lag) in join_all(looks).await {
+            for (member, lag) in left.clone().into_values().zip(lags) {
                 match lag {
-                    None => drop(left.remove(&id)),
-                    Some(fault) => reasons.add(&addr.as_str().into(), fault),
+                    None => drop(left.remove(&member.id)),
+                    Some(fault) if member.client.is_empty() => {
+                        reasons.add(&format!("n{}", member.id).into(), fault);
+                    }
+                    Some(fault) => reasons.add(&member.client.as_str().into(), fault),
                 }
             }
             if left.is_empty() {
@@ -120,7 +124,7 @@ impl Client {
                 Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
                 Err(fault) => fault,
             };
-            tries.blame(leader.link.addr(), fault);
+            tries.note_reason(leader.link.addr(), fault);
             self.directory().suspect(&leader);
             tries.pause(FailedKind::Unserved).await?;
         }
@@ -128,18 +132,12 @@ impl Client {
 
     /// Asks a member for its progress. Returns a fault if it has not applied the entries up to
     /// `goal`.
-    async fn lag(
-        &self,
-        member: &Member,
-        goal: u64,
-        left: Duration,
-    ) -> (u64, String, Option<Fault>) {
+    async fn lag(&self, member: &Member, goal: u64, left: Duration) -> Option<Fault> {
         if member.client.is_empty() {
-            let fault = Fault::new(FaultKind::Unreachable, "its address is unknown");
-            return (member.id, format!("n{}", member.id), Some(fault));
+            return Some(Fault::new(FaultKind::Unreachable, "its address is unknown"));
         }
         let asked = tokio::time::timeout(left, self.status(&member.client)).await;
-        let fault = match asked.map(|node| node.status) {
+        match asked.map(|node| node.status) {
             Ok(Ok(status)) if status.node_id != member.id => {
                 let who = format!("n{} answers there, not n{}", status.node_id, member.id);
                 Some(Fault::new(FaultKind::Behind, who))
@@ -151,7 +149,6 @@ impl Client {
             }
             Ok(Err(fault)) => Some(fault),
             Err(_elapsed) => Some(Fault::new(FaultKind::TimedOut, "")),
-        };
-        (member.id, member.client.clone(), fault)
+        }
     }
 }
