@@ -95,6 +95,10 @@ impl<T> Queue<T> {
         self.changed.notify_all();
     }
 
+    pub(crate) fn is_closed(&self) -> bool {
+        self.lock().closed
+    }
+
     fn lock(&self) -> MutexGuard<'_, QueueState<T>> {
         self.state.lock().expect("a panic ends the process before it can poison a lock")
     }
@@ -106,7 +110,7 @@ mod tests {
 
     /// After the queue is closed, it refuses new items and still returns the queued items in order.
     #[test]
-    fn hands_out_everything_and_then_ends() {
+    fn closed_queue_drains_and_ends() {
         let queue = Queue::new(2);
         queue.push(1).unwrap();
         queue.push(2).unwrap();
@@ -121,7 +125,7 @@ mod tests {
 
     /// Each wait with a time limit returns when the limit has passed.
     #[test]
-    fn does_not_wait_for_ever() {
+    fn queue_wait_times_out() {
         let queue = Queue::new(2);
         assert_eq!(queue.take_all_within(Duration::from_millis(1)), Some(VecDeque::new()));
         queue.push(1).unwrap();

@@ -247,6 +247,8 @@ pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<
                     has_warned = prepared.full().is_some();
                     drop(writer.push(Job::Prepared(prepared)));
                 }
+                // The node has stopped, and a program that embeds it may have removed the directory.
+                Err(_) if preparations.is_closed() => return,
                 Err(error) => fatal::end(
                     &error,
                     format_args!("could not make a segment of the log ready: {error}"),
