@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_no_address_is_told_on_one_short_line() {
+    fn invalid_address_error_is_one_short_line() {
         for good in ["127.0.0.1:7001", "[::1]:7001", "a-b_c.example:65535"] {
             assert_eq!(check(good), Ok(()));
         }

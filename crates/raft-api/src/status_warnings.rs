@@ -37,10 +37,10 @@ pub fn full_disk(status: &StatusResponse) -> Option<String> {
         DiskSpace::Out => "stores nothing",
     };
     let StatusResponse { node_id, data_dir, .. } = status;
-    let told = format!(
+    let warning = format!(
         "n{node_id} {effect}: its disk is full; free some space there, at {data_dir}, and it goes on"
     );
-    (!status.removed).then_some(told)
+    (!status.removed).then_some(warning)
 }
 
 #[cfg(test)]
@@ -48,8 +48,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_is_told_of_members() {
-        let told = |space: DiskSpace, removed| {
+    fn full_disk_is_reported_for_members() {
+        let warning = |space: DiskSpace, removed| {
             let data_dir = "/data/n2".to_owned();
             let disk_space = space.into();
             let status =
@@ -58,9 +58,9 @@ mod tests {
         };
         let rest = "its disk is full; free some space there, at /data/n2, and it goes on";
         let short = format!("n2 takes no writes from clients: {rest}");
-        assert_eq!(told(DiskSpace::Short, false), Some(short));
-        assert_eq!(told(DiskSpace::Out, false), Some(format!("n2 stores nothing: {rest}")));
-        assert_eq!(told(DiskSpace::Enough, false), None);
-        assert_eq!(told(DiskSpace::Out, true), None);
+        assert_eq!(warning(DiskSpace::Short, false), Some(short));
+        assert_eq!(warning(DiskSpace::Out, false), Some(format!("n2 stores nothing: {rest}")));
+        assert_eq!(warning(DiskSpace::Enough, false), None);
+        assert_eq!(warning(DiskSpace::Out, true), None);
     }
 }

@@ -146,7 +146,7 @@ mod tests {
 
     /// The reported times equal the recorded times, within 1 % and the bounds.
     #[test]
-    fn tells_what_was_recorded() {
+    fn stages_report_recorded_times() {
         let stages = WriteLatency::default();
         stages.fsync.record(Duration::from_micros(120));
         stages.fsync.record_all([Duration::ZERO, Duration::from_hours(1)]);

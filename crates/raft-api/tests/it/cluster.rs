@@ -245,7 +245,7 @@ fn mistakes_about_nodes_are_explained_where_they_are() {
 
 /// The number of nodes is limited, because a leader cannot serve any number of nodes.
 #[test]
-fn there_may_be_so_many_nodes() {
+fn node_count_has_a_limit() {
     let list = |count| (1..=count).map(|id| format!("\n- id: {id}")).collect::<Vec<_>>().concat();
     assert_eq!(load_ok(&format!("nodes:{}", list(31))).nodes.len(), 31);
     let (_dir, loaded) = load(&format!("nodes:{}", list(32)));
@@ -393,7 +393,7 @@ fn a_file_may_be_saved_in_any_usual_way() {
 
 /// Text that looks right but has another meaning in YAML is explained at its own line.
 #[test]
-fn usual_slips_are_explained_where_they_are() {
+fn common_yaml_mistakes_are_explained_where_they_are() {
     explained(&[
         ("cluster:\n\tname: a\nnodes: [id: 1]", (2, 1), "a tab: YAML is indented by", "spaces"),
         ("nodes:\n  - id: 1\n  \t  addr: a:1", (3, 3), "a tab", "spaces"),
@@ -480,7 +480,7 @@ fn nodes_on_different_hosts_may_have_the_same_directory() {
 /// Only a shell replaces `~` and `$HOME`. The programs do not create a directory with such a name.
 /// But if an older version has created it, it remains in use.
 #[test]
-fn no_directory_is_made_that_is_called_home() {
+fn shell_words_in_directories_are_refused() {
     for (written, word) in [
         ("~/raft/n{id}", "~"),
         ("~raft/n{id}", "~raft"),
@@ -512,7 +512,7 @@ fn no_directory_is_made_that_is_called_home() {
 }
 
 #[test]
-fn what_is_seldom_meant_is_warned_about() {
+fn unusual_settings_get_a_warning() {
     let warnings = |text| load_ok(text).warnings();
     assert_eq!(warnings("nodes: [id: 1]"), Vec::<String>::new());
     let even = warnings("nodes: [{id: 1}, {id: 2}]");
@@ -526,7 +526,7 @@ fn what_is_seldom_meant_is_warned_about() {
 
 /// YAML features that this file does not support.
 #[test]
-fn tricks_are_refused() {
+fn yaml_tricks_are_refused() {
     let tagged = load_err("nodes: !all [id: 1]");
     assert!(tagged.2.contains("without tags"), "{tagged:?}");
     let merged = load_err("raft: &r {heartbeat: 1s}\nstorage: {<<: *r}");
@@ -550,7 +550,7 @@ proptest! {
 
     /// A damaged file gives a valid cluster or an error message, never a panic.
     #[test]
-    fn damage_is_explained(
+    fn damaged_file_is_explained(
         edits in prop::collection::vec((any::<prop::sample::Index>(), 0..30_usize, ".{0,3}"), 1..5),
     ) {
         let mut text = include_str!("../../../../configs/cluster.yaml").to_owned();

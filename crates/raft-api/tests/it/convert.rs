@@ -145,7 +145,7 @@ fn variant(body: &Body) -> usize {
 const VARIANTS: usize = 16;
 
 #[test]
-fn every_body_is_tried() {
+fn strategy_covers_every_message_body() {
     use proptest::strategy::ValueTree as _;
     let mut runner = proptest::test_runner::TestRunner::deterministic();
     let mut seen = BTreeSet::new();
@@ -184,7 +184,7 @@ proptest! {
 
     /// A frame with changed bytes gives messages or an error, never a panic.
     #[test]
-    fn damage_is_survived(
+    fn damaged_frames_never_panic(
         body in bodies(),
         (position, byte) in any::<(prop::sample::Index, u8)>(),
     ) {
@@ -204,7 +204,7 @@ proptest! {
 
     /// Either all entries are decoded or none, whatever the bytes are.
     #[test]
-    fn entries_that_are_none_are_refused(garbage in data(), entries in proptest::collection::vec(entries(), 0..3)) {
+    fn invalid_entries_are_refused(garbage in data(), entries in proptest::collection::vec(entries(), 0..3)) {
         let (from, to) = (NodeId(1), NodeId(2));
         let body = Body::Append(Append { prev: LogId::ZERO, entries: entries.into(), commit: Index(0), met: BTreeMap::new() });
         let message = Message {
@@ -226,7 +226,7 @@ proptest! {
 
 /// Frames that a later version or a broken sender might send.
 #[test]
-fn parts_that_are_missing_are_named() {
+fn missing_message_parts_are_named() {
     use pb::peer_message::Body as Wire;
     let read = |body| {
         let messages = vec![pb::PeerMessage { term: 1, body }];

@@ -74,7 +74,7 @@ fn counts_are_read() {
 
 /// The error message contains the text and explains the problem.
 #[test]
-fn nonsense_is_explained() {
+fn invalid_units_are_explained() {
     fn refused<T: FromStr<Err = UnitError>>(rows: &[(&str, &str)]) {
         for (text, reason) in rows {
             let error = text.parse::<T>().err().unwrap_or_else(|| panic!("accepted {text}"));
@@ -112,7 +112,7 @@ fn nonsense_is_explained() {
 proptest! {
     /// A displayed quantity is parsed as the same quantity.
     #[test]
-    fn shown_is_read_again(a in any::<u64>(), b in any::<u64>(), small in 0..100_000_u64) {
+    fn displayed_units_parse_again(a in any::<u64>(), b in any::<u64>(), small in 0..100_000_u64) {
         for number in [a, small, small << 10, small * 1000] {
             prop_assert_eq!(ByteSize(number).to_string().parse(), Ok(ByteSize(number)));
             prop_assert_eq!(Count(number).to_string().parse(), Ok(Count(number)));
@@ -127,7 +127,7 @@ proptest! {
 
     /// Every text gives a quantity or an error, never a panic.
     #[test]
-    fn any_text_is_survived(text in "[0-9a-zA-Z. _µ-]{0,12}|.{0,12}") {
+    fn unit_parsers_never_panic(text in "[0-9a-zA-Z. _µ-]{0,12}|.{0,12}") {
         let read = (
             text.parse::<HumanDuration>().is_ok(),
             text.parse::<DurationRange>().is_ok(),

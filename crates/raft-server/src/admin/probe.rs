@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_are_of_all_that_was_measured() {
+    fn percentiles_cover_all_samples() {
         let millis = Duration::from_millis;
         let figures = Figures::of((1..=200).rev().map(millis).collect(), millis(400));
         let expected =

@@ -227,7 +227,7 @@ mod tests {
     /// When the process exits, the outcome of an open write is unknown, but an open read had no
     /// effect.
     #[test]
-    fn the_end_tells_the_truth() {
+    fn shutdown_answers_open_requests_with_their_outcome() {
         let mut requests = Requests::default();
         let (write, mut write_ended) =
             request(Operation::Propose(RequestKind::OpenSession, Owner::ANONYMOUS));

@@ -89,7 +89,7 @@ mod tests {
 
     /// The watchdog detects a job that takes too long. Each finished job restarts the count.
     #[test]
-    fn notices_a_stall() {
+    fn watchdog_notices_a_stall() {
         let mut watchdog = Watchdog::default();
         watchdog.started(at(10), 1);
         watchdog.started(at(10), 2);
@@ -104,7 +104,7 @@ mod tests {
 
     /// A full disk is not a dead disk, regardless of how long it is full.
     #[test]
-    fn does_not_count_while_it_is_paused() {
+    fn watchdog_ignores_a_pause() {
         let mut watchdog = Watchdog::default();
         watchdog.started(at(10), 1);
         watchdog.pause(at(11), true);
@@ -117,7 +117,7 @@ mod tests {
 
     /// The watchdog does not count the time during which the process was suspended.
     #[test]
-    fn does_not_count_a_suspension() {
+    fn watchdog_ignores_a_suspension() {
         let mut watchdog = Watchdog::default();
         watchdog.started(at(10), 1);
         assert!(!watchdog.is_stalled(at(3600)));

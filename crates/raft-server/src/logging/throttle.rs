@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_key_passes_once_in_a_while() {
+    fn throttle_passes_each_key_once_per_interval() {
         let (throttle, start) = (LogThrottle::default(), Instant::now());
         assert!(throttle.may_at(1, start));
         assert!(!throttle.may_at(1, start + PAUSE / 2));
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_cost_a_bounded_amount_of_memory() {
+    fn throttle_memory_is_bounded() {
         let (throttle, start) = (LogThrottle::default(), Instant::now());
         let passed = (0..10_000).filter(|&key| throttle.may_at(key, start)).count();
         assert_eq!(passed, KEYS_MAX);

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn this_process_uses_less_than_it_may() {
+    fn resident_memory_is_below_available_memory() {
         let used = resident();
         assert!(1 << 20 < used && used < available(1), "{used} of {}", available(1));
     }

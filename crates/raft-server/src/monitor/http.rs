@@ -32,7 +32,7 @@ use crate::driver::{HealthQuery, NodeHealth};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
 
-/// The maximum number of open connections. Further connections wait for a place.
+/// The maximum number of open connections. Further connections wait for a slot.
 const CONNECTIONS_MAX: usize = 32;
 
 /// The time that a connection to a full port has for its request, which follows the connection at
@@ -131,7 +131,7 @@ async fn serve(node: NodeId, address: &str, service: &HealthService) {
     connections.await;
 }
 
-/// Returns the next connection as soon as it has a place.
+/// Returns the next connection as soon as it has a slot.
 async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream, ConnectionSlot) {
     let stream = loop {
         match listener.accept().await {

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn something_is_left_for_files() {
+    fn connection_limits_leave_descriptors_for_files() {
         assert_eq!(Limits::within(128), Limits { clients: 64, peers: 32 });
         assert_eq!(Limits::within(1024), Limits { clients: 768, peers: 128 });
         assert_eq!(Limits::within(1 << 20), Limits { clients: 8192, peers: 128 });

@@ -206,7 +206,7 @@ mod tests {
     /// A process that must end does not wait for a disk that hangs. If the disk works, the whole
     /// buffer is written.
     #[test]
-    fn the_last_words_have_a_limit() {
+    fn exit_flush_has_a_limit() {
         let (shared, may_write, file) = recording();
         BufferSink(Arc::clone(&shared)).write(b"one");
         assert!(!shared.flush(Duration::from_millis(20)), "the disk hangs");

@@ -269,7 +269,7 @@ mod tests {
 
     /// A later version of the store on the leader could understand such a command.
     #[test]
-    fn what_cannot_be_decoded_is_refused() {
+    fn undecodable_request_is_denied() {
         let put = Command::Put { key: "web/a".into(), value: "1".into() }.encode();
         for keys in [web(), client(&[""], &[""])] {
             for bytes in [Bytes::new(), "?".into(), put.slice(..put.len() - 1)] {

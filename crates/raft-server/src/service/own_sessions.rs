@@ -110,7 +110,7 @@ mod tests {
 
     /// The cluster keeps the result of a write as long as this or an older write is in flight.
     #[test]
-    fn the_oldest_write_under_way_holds_the_results() {
+    fn oldest_write_in_flight_keeps_the_results() {
         let sessions = OwnSessions::default();
         assert!(sessions.ticket().is_none(), "no session is open");
         sessions.add(7);

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_is_another_file() {
+    fn origin_detects_a_copy() {
         let file = |inode: u64, created: Option<&str>, changed: Option<&str>| json!({ "inode": inode, "created_ns": created, "changed_ns": changed });
         let (old, new) = (Some("100"), Some("200"));
         for (written, now, is_copy) in [

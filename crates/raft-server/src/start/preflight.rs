@@ -220,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_say_which_machine_they_mean() {
+    fn loopback_and_unspecified_addresses_are_recognised() {
         for (address, is_on_loopback, is_nowhere) in [
             ("localhost:7001", true, false),
             ("127.0.1.1:7001", true, false),

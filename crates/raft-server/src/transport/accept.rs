@@ -38,11 +38,11 @@ struct Listener {
     limit: Arc<ConnectionLimit>,
     throttle: LogThrottle<&'static str>,
     handshakes: Option<Handshakes>,
-    /// An accepted connection that has no place yet.
+    /// An accepted connection that has no slot yet.
     waiting: Option<(TcpStream, SocketAddr)>,
 }
 
-/// The channels to the thread for the handshakes. They have room for all places of the port.
+/// The channels to the thread for the handshakes. They have room for all slots of the port.
 struct Handshakes {
     begun: Sender<PendingConnection>,
     done: Receiver<Admitted>,
@@ -73,7 +73,7 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// Returns the connections that a port accepts from `whom`. A connection that gets no place is
+/// Returns the connections that a port accepts from `whom`. A connection that gets no slot is
 /// closed. After an error, the port logs it and continues after a pause. Most errors concern a single
 /// connection, and a lack of file descriptors is temporary.
 pub(crate) fn accepted(
@@ -116,7 +116,7 @@ impl Listener {
         }
     }
 
-    /// Lets a new connection wait for a place.
+    /// Lets a new connection wait for a slot.
     fn wait(&mut self, connection: (TcpStream, SocketAddr)) {
         let (whom, max) = (self.whom, self.limit.max);
         if self.limit.open_count() == max && self.throttle.may("full") {
@@ -129,7 +129,7 @@ impl Listener {
         self.waiting = Some(connection);
     }
 
-    /// Gives the place to the waiting connection. Returns it, or passes it to the thread for the
+    /// Gives the slot to the waiting connection. Returns it, or passes it to the thread for the
     /// handshakes.
     fn receive(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
         let Some(((stream, address), slot)) = self.waiting.take().zip(slot) else {

@@ -12,11 +12,11 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
-/// The places for the connections to a port.
+/// The slots for the connections to a port.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimit {
     pub(crate) max: usize,
-    /// A connection keeps its place for at least this long.
+    /// A connection keeps its slot for at least this long.
     grace: Duration,
     free: Arc<Semaphore>,
     /// The silent connections by their numbers, each with its start and the signal that closes it.
@@ -28,7 +28,7 @@ pub(crate) struct ConnectionLimit {
     untrusted: AtomicU64,
 }
 
-/// The place of one connection. Dropping it frees the place.
+/// The slot of one connection. Dropping it frees the slot.
 #[derive(Debug)]
 pub(crate) struct ConnectionSlot {
     limit: Arc<ConnectionLimit>,
@@ -44,12 +44,12 @@ const HANDSHAKE_GRACE: Duration = Duration::from_millis(250);
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
 impl ConnectionLimit {
-    /// Creates places for this number of simultaneous gRPC connections.
+    /// Creates slots for this number of simultaneous gRPC connections.
     pub(crate) fn new(max: usize) -> Arc<Self> {
         Self::with_grace(max, HANDSHAKE_GRACE)
     }
 
-    /// Creates places that a connection keeps for at least `grace`.
+    /// Creates slots that a connection keeps for at least `grace`.
     pub(crate) fn with_grace(max: usize, grace: Duration) -> Arc<Self> {
         let max = max.min(Semaphore::MAX_PERMITS);
         let free = Arc::new(Semaphore::new(max));
@@ -66,8 +66,8 @@ impl ConnectionLimit {
         })
     }
 
-    /// Takes a place for a new connection. If the port is full, waits until a silent connection has
-    /// given up its place. Returns `None` if the port is full and no connection is silent.
+    /// Takes a slot for a new connection. If the port is full, waits until a silent connection has
+    /// given up its slot. Returns `None` if the port is full and no connection is silent.
     pub(crate) async fn take(self: &Arc<Self>) -> Option<ConnectionSlot> {
         let permit = loop {
             if let Ok(permit) = Arc::clone(&self.free).try_acquire_owned() {
@@ -122,7 +122,7 @@ impl ConnectionLimit {
         self.max.saturating_sub(self.free.available_permits())
     }
 
-    /// The number of connections that were refused since the start, because all places were taken.
+    /// The number of connections that were refused since the start, because all slots were taken.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
@@ -134,17 +134,17 @@ impl ConnectionLimit {
 }
 
 impl ConnectionSlot {
-    /// The places of the same port.
+    /// The slots of the same port.
     pub(crate) fn limit(&self) -> &ConnectionLimit {
         &self.limit
     }
 
-    /// Notes that the connection is no longer silent, so that it keeps its place.
+    /// Notes that the connection is no longer silent, so that it keeps its slot.
     pub(crate) fn keep(&self) {
         self.limit.silent_connections().remove(&self.number);
     }
 
-    /// Completes when the connection must close, because a new connection needs its place.
+    /// Completes when the connection must close, because a new connection needs its slot.
     pub(crate) fn needed(&self) -> WaitForCancellationFutureOwned {
         self.close.clone().cancelled_owned()
     }

@@ -251,7 +251,7 @@ mod tests {
     /// Messages are only queued for a connected peer. A batch contains all queued messages. A new
     /// connection gets no messages of the old connection, which ends.
     #[test]
-    fn belongs_to_one_connection_at_a_time() {
+    fn outbox_belongs_to_one_connection() {
         let outbox = Arc::new(Outbox::default());
         assert!(!outbox.push(heartbeat(1)), "nobody is connected");
         let mut first = outbox.begin();
@@ -275,7 +275,7 @@ mod tests {
     /// A starting node requests votes before it is connected to any peer. The last request waits
     /// for the connection.
     #[test]
-    fn keeps_the_last_question_for_a_vote() {
+    fn outbox_keeps_the_last_pre_vote() {
         let question = |term| {
             let request = VoteRequest {
                 last: LogId::ZERO,
@@ -299,7 +299,7 @@ mod tests {
 
     /// Messages for a peer that reads nothing use a limited amount of memory.
     #[test]
-    fn drops_what_does_not_fit() {
+    fn full_outbox_drops_messages() {
         let outbox = Arc::new(Outbox::default());
         let _batches = outbox.begin();
         outbox.open();

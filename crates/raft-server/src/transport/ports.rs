@@ -186,7 +186,7 @@ mod tests {
     /// A host name can have addresses of other machines, and another program can use the port at an
     /// address of this machine.
     #[tokio::test]
-    async fn the_other_addresses_are_told_from_those_that_are_taken() {
+    async fn bind_distinguishes_foreign_from_taken_addresses() {
         let port = free_port();
         let not_ours = "192.0.2.1";
         let bound = bind_all(addresses(port, &["127.0.0.1", not_ours])).unwrap();

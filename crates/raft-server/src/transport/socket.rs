@@ -38,7 +38,7 @@ enum Stream {
 #[derive(Debug)]
 struct Preface {
     missing: usize,
-    /// Completes at the time limit, or when another connection needs the place.
+    /// Completes at the time limit, or when another connection needs the slot.
     give_up: Pin<Box<Timeout<WaitForCancellationFutureOwned>>>,
 }
 

@@ -17,7 +17,7 @@ fn put(key: &str, value: &str) -> raft_kv::Command {
 /// Three nodes elect a leader, the leader's acknowledged writes reach all nodes, and a follower
 /// names the leader.
 #[tokio::test]
-async fn replicates() {
+async fn cluster_replicates() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;
@@ -85,7 +85,7 @@ async fn survives_the_death_of_leaders() {
 
 /// All nodes are killed at the same time. After their restart, every acknowledged write is there.
 #[tokio::test]
-async fn survives_the_death_of_all() {
+async fn cluster_survives_a_kill_of_all_nodes() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     for round in 0..2 {
@@ -108,7 +108,7 @@ async fn survives_the_death_of_all() {
 /// A suspended leader is replaced. When it continues, it follows the new leader and does not return
 /// old values for linearizable reads.
 #[tokio::test]
-async fn a_suspended_leader_steps_back_in_line() {
+async fn suspended_leader_steps_down() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"old").await;
@@ -141,7 +141,7 @@ async fn a_suspended_leader_steps_back_in_line() {
 /// A follower that was down while the leader compacted its log receives a snapshot and reaches the
 /// same state.
 #[tokio::test]
-async fn catches_up_by_snapshot() {
+async fn follower_catches_up_by_snapshot() {
     let low = "raft:\n  snapshot: {entries: 50, trailing: 10}\n";
     let mut cluster = Cluster::with(3, low);
     cluster.start_all();
@@ -165,7 +165,7 @@ async fn catches_up_by_snapshot() {
 
 /// A member that lost its data directory is not accepted, and both sides log that.
 #[tokio::test]
-async fn another_data_dir_is_not_listened_to() {
+async fn wrong_incarnation_is_ignored() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;

@@ -83,7 +83,7 @@ async fn a_copy_does_not_stand_in_for_its_original() {
 /// The copies of all nodes start first and serve clients. The original nodes do not connect to
 /// them, and the copies exit.
 #[tokio::test]
-async fn copies_that_started_first_give_way() {
+async fn copies_exit_when_the_originals_start() {
     let mut original = cluster_with_a_key().await;
     for id in original.ids() {
         original.kill(id);
@@ -102,7 +102,7 @@ async fn copies_that_started_first_give_way() {
 /// Copies of all data directories start while the original nodes are down, and no other node can
 /// object. The original directories are no copies when they are used again.
 #[tokio::test]
-async fn copies_of_all_nodes_say_what_they_are() {
+async fn copies_of_all_nodes_are_reported() {
     let mut original = cluster_with_a_key().await;
     for id in original.ids() {
         original.kill(id);

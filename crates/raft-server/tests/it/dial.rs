@@ -46,7 +46,7 @@ async fn hand_on(mut inner: TcpStream, target: String) {
 /// Each node reaches each other node only through a proxy of its own, because the addresses in its
 /// cluster file do not work. Clients still receive the usual addresses.
 #[tokio::test]
-async fn peers_are_dialled_where_it_is_said() {
+async fn dial_overrides_peer_addresses() {
     let mut cluster = Cluster::new(3);
     let mut relays = Vec::new();
     for id in cluster.ids() {
@@ -87,7 +87,7 @@ async fn peers_are_dialled_where_it_is_said() {
 
 /// Invalid --dial options are reported before the node opens any file.
 #[test]
-fn a_way_that_cannot_be() {
+fn dial_invalid_option_is_refused() {
     let cluster = Cluster::new(2);
     let table: [(&[&str], &str); 5] = [
         (&["2"], "the format is N=HOST:PORT"),

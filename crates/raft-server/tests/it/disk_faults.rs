@@ -183,7 +183,7 @@ async fn a_snapshot_without_space_is_reported() {
 /// A leader with a full disk transfers its leadership. The other nodes continue without it, for
 /// longer than the time limit for hanging disks. When there is free space, the node follows again.
 #[tokio::test]
-async fn a_leader_with_a_full_disk_makes_way() {
+async fn full_disk_transfers_leadership() {
     let mut cluster = Cluster::new(3);
     let disks: Vec<_> =
         cluster.ids().map_while(|id| SmallDisk::mount(&cluster.data_dir(id), "size=64m")).collect();
@@ -280,7 +280,7 @@ async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
 /// The only node of a cluster: after a failed sync, acknowledged writes must be there, and a write
 /// without an acknowledgement may be there.
 #[tokio::test]
-async fn a_lonely_node_acknowledges_nothing_after_a_failed_sync() {
+async fn single_node_acknowledges_nothing_after_a_failed_sync() {
     for when in [12, 13, 20] {
         let mut cluster = Cluster::new(1);
         let injection = format!("fdatasync:error=EIO:when={when}+");

@@ -7,7 +7,7 @@ use raft_api::pb;
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde_json::{Value, json};
 
-use crate::laboratory::{control, laboratory};
+use crate::fault_injection::{control, laboratory};
 use crate::support::{Cluster, server, until};
 
 /// Starts node 1 with a file for the cause of its exit, and without log lines.

@@ -8,7 +8,7 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::laboratory::{control, in_force, laboratory};
+use crate::fault_injection::{control, in_force, laboratory};
 use crate::support::{Cluster, until};
 
 /// Starts a node whose disk hangs, and a write that waits for the disk.
@@ -57,7 +57,7 @@ async fn a_disk_that_stops_ends_the_node() {
 
 /// A node that cannot finish its start because the disk hangs still exits on request.
 #[tokio::test]
-async fn a_node_that_starts_ends_when_it_is_told_to() {
+async fn signal_ends_a_starting_node() {
     for signal in [Signal::SIGTERM, Signal::SIGINT] {
         let mut cluster = Cluster::new(1);
         control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));

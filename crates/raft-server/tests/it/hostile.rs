@@ -74,7 +74,7 @@ pub(crate) fn frame(cluster: &Cluster) -> Frame {
 /// A stream without a first frame is closed after a while, because it would permanently occupy a
 /// place.
 #[tokio::test]
-async fn whoever_says_nothing_is_hung_up_on() {
+async fn silent_peer_stream_is_closed() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     let channel = connect(&cluster.peer_address(1)).await;
@@ -92,7 +92,7 @@ async fn whoever_says_nothing_is_hung_up_on() {
 /// A frame from another cluster, for another node or from an invalid node id is refused with the
 /// reason.
 #[tokio::test]
-async fn strangers_are_refused() {
+async fn foreign_frames_are_refused() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     let good = frame(&cluster);
@@ -113,7 +113,7 @@ async fn strangers_are_refused() {
 
 /// Repeated refusals of the same sender cause only one log line per minute.
 #[tokio::test]
-async fn a_stranger_does_not_fill_the_log() {
+async fn peer_refusals_are_logged_rarely() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     let stranger = Frame { cluster: 1, ..frame(&cluster) };
@@ -187,7 +187,7 @@ async fn garbage_ends_its_connection() {
 /// The node drops invalid frames from a member, and their stream continues. They neither stop the
 /// node nor the cluster.
 #[tokio::test]
-async fn a_mad_peer_does_not_stop_the_cluster() {
+async fn invalid_frames_do_not_stop_the_cluster() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;

@@ -10,7 +10,7 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::laboratory::{control, in_force, laboratory};
+use crate::fault_injection::{control, in_force, laboratory};
 use crate::support::{Cluster, until};
 
 /// Sends this request unchanged. Returns the status code and the body, or `None` if the node does

@@ -36,7 +36,7 @@ async fn unreachable_peers_cost_little() {
 
 /// The leader of an idle cluster is idle.
 #[tokio::test]
-async fn a_quiet_cluster_is_quiet() {
+async fn idle_cluster_costs_little() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;

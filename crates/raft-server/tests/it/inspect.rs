@@ -65,7 +65,7 @@ async fn output_that_cannot_be_written_is_an_error() {
 /// The directory of a running, a stopped and a damaged node: each is described correctly, and its
 /// files are unchanged.
 #[tokio::test]
-async fn a_directory_is_shown_as_it_is() {
+async fn inspect_shows_a_data_dir() {
     let mut cluster = Cluster::new(1);
     let dir = cluster.data_dir(1);
     cluster.start(1);
@@ -126,7 +126,7 @@ async fn a_directory_is_shown_as_it_is() {
 /// The content of a log after a damaged position is unknown. The report marks all values from the
 /// log as of the damage, and does not say which snapshots the log needs.
 #[tokio::test]
-async fn what_lies_behind_damage_is_unknown() {
+async fn inspect_reports_data_after_damage_as_unknown() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
     let dir = cluster.data_dir(1);
     cluster.start(1);
@@ -195,7 +195,7 @@ async fn what_lies_behind_damage_is_unknown() {
 }
 
 #[test]
-fn what_is_no_data_directory_is_said() {
+fn inspect_refuses_other_directories() {
     let dir = tempfile::tempdir().unwrap();
     let refused = |more: &[&str]| {
         let Output { status, stdout, stderr } = inspect(dir.path(), more);

@@ -56,7 +56,7 @@ async fn an_open_port_needs_tls_or_a_confirmation() {
 /// A node warns once if only its own machine can reach it, although another node is on another
 /// machine.
 #[tokio::test]
-async fn a_node_that_others_cannot_reach_says_so() {
+async fn unreachable_node_warns() {
     for (listen, addr, why) in [
         ("", "127.0.0.1", "the address of this node is a loopback address"),
         (", listen: 127.0.0.1", "192.0.2.1", "`cluster.listen` is a loopback address"),

@@ -23,6 +23,8 @@ mod environment;
 #[cfg(test)]
 mod exits;
 #[cfg(test)]
+mod fault_injection;
+#[cfg(test)]
 mod followers;
 #[cfg(test)]
 mod hanging_disk;
@@ -35,9 +37,9 @@ mod idle;
 #[cfg(test)]
 mod inspect;
 #[cfg(test)]
-mod laboratory;
-#[cfg(test)]
 mod listen;
+#[cfg(test)]
+mod log_output;
 mod membership;
 mod memory;
 #[cfg(test)]
@@ -58,6 +60,8 @@ mod probe;
 mod recording;
 #[cfg(test)]
 mod recover;
+#[cfg(test)]
+mod rejoin;
 #[cfg(test)]
 #[path = "generated/released.rs"]
 mod released;
@@ -84,10 +88,6 @@ mod support;
 #[cfg(test)]
 mod tls;
 #[cfg(test)]
-mod unheard;
-#[cfg(test)]
 mod unread;
 #[cfg(test)]
 mod upgrade;
-#[cfg(test)]
-mod way_back;

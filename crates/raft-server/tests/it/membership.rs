@@ -275,7 +275,7 @@ async fn leadership_is_handed_over() {
 /// A leader that stops while another node is down waits until that node is back. Without it, a
 /// successor would have no majority.
 #[tokio::test]
-async fn a_leader_waits_until_it_can_be_done_without() {
+async fn stopping_leader_waits_for_a_majority() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -395,7 +395,7 @@ async fn a_removed_node_is_not_dialled_any_more() {
 /// A new member that could not be reached, because its address was wrong, becomes a voter when it
 /// runs and is added again.
 #[tokio::test]
-async fn a_silent_newcomer_may_be_asked_for_again() {
+async fn adding_a_silent_node_can_be_repeated() {
     let mut cluster = Cluster::with_newcomers(1, 1);
     cluster.start(1);
     cluster.put("key", b"value").await;

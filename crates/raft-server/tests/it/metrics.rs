@@ -111,7 +111,7 @@ async fn histograms_are_consistent() {
 
 /// The gauges have the values of the status, on the leader and on a follower.
 #[tokio::test]
-async fn gauges_tell_the_state() {
+async fn gauges_show_the_state() {
     let mut cluster = started(3).await;
     cluster.put("key", b"value").await;
     let leader = cluster.leader().await;

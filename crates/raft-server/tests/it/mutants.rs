@@ -6,8 +6,8 @@ use std::process::Command;
 use raft_api::pb;
 use serde_json::json;
 
+use crate::fault_injection::{control, in_force, laboratory, ledger, lost};
 use crate::inspect;
-use crate::laboratory::{control, in_force, laboratory, ledger, lost};
 use crate::support::{Cluster, server, until};
 
 /// Returns the command with a deliberate bug.
@@ -45,7 +45,7 @@ async fn open_session(cluster: &Cluster, id: u64) -> u64 {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn an_acknowledgement_of_what_is_only_proposed() {
+async fn mutant_acknowledges_an_uncommitted_write() {
     let mut cluster = Cluster::new(3);
     start_all(&mut cluster, "a write is acknowledged when it is proposed");
     cluster.put("key", b"value").await;
@@ -63,7 +63,7 @@ async fn an_acknowledgement_of_what_is_only_proposed() {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn a_read_that_asks_nobody() {
+async fn mutant_reads_without_a_quorum() {
     let mut cluster = Cluster::new(3);
     start_all(&mut cluster, "a leader answers reads without contacting a majority");
     cluster.put("key", b"value").await;
@@ -78,7 +78,7 @@ async fn a_read_that_asks_nobody() {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn answers_that_are_not_in_the_snapshot() {
+async fn mutant_omits_session_results_from_the_snapshot() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 10, trailing: 1}}\n");
     start_all(&mut cluster, "a snapshot does not contain the answers of sessions");
     cluster.leader().await;
@@ -102,7 +102,7 @@ async fn answers_that_are_not_in_the_snapshot() {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn answers_that_the_leader_alone_knows() {
+async fn mutant_keeps_session_results_only_on_the_leader() {
     let mut cluster = Cluster::new(3);
     start_all(&mut cluster, "only the node that received a write remembers its answer");
     cluster.put("key", b"value").await;
@@ -118,7 +118,7 @@ async fn answers_that_the_leader_alone_knows() {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn a_log_that_is_cut_before_its_snapshot_is_durable() {
+async fn mutant_compacts_before_the_snapshot_is_durable() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 10, trailing: 1}}\n");
     let command = with_bug(laboratory(&cluster, 1), "a snapshot is not synced");
     cluster.run(1, command);
@@ -156,14 +156,14 @@ async fn damaged(bug: &str) -> Cluster {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn checksums_that_nobody_looks_at() {
+async fn mutant_ignores_checksums() {
     let cluster = damaged("the log's checksums are not checked").await;
     assert_eq!(cluster.get("two").await.as_deref(), Some(&b"Value"[..]));
 }
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn damage_that_is_cut() {
+async fn mutant_truncates_a_damaged_log() {
     let cluster = damaged("damage in the middle of the log is truncated").await;
     assert_eq!(cluster.get("one").await.as_deref(), Some(&b"value"[..]));
     assert_eq!(cluster.get("three").await, None);
@@ -171,7 +171,7 @@ async fn damage_that_is_cut() {
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn a_failed_sync_that_nobody_minds() {
+async fn mutant_ignores_a_failed_sync() {
     let mut cluster = Cluster::new(1);
     let command = with_bug(laboratory(&cluster, 1), "a failed sync is ignored");
     cluster.run(1, command);
@@ -198,7 +198,7 @@ async fn a_failed_sync_that_nobody_minds() {
 /// lost with the power, so injected faults would reveal the bug.
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn what_was_never_synced_is_really_lost() {
+async fn mutant_without_sync_loses_writes() {
     let mut cluster = Cluster::new(3);
     for id in cluster.ids() {
         let command =

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_api::pb;
 use serde_json::json;
 
-use crate::laboratory::{control, in_force, laboratory, ledger};
+use crate::fault_injection::{control, in_force, laboratory, ledger};
 use crate::support::{Cluster, until};
 
 const VALUE_BYTES: usize = 5_000;

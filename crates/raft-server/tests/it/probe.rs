@@ -23,7 +23,7 @@ fn is_empty(dir: &Path) -> bool {
 }
 
 #[test]
-fn what_is_measured_is_told_and_nothing_is_left() {
+fn probe_reports_and_removes_its_files() {
     let dir = tempfile::tempdir().unwrap();
     let output = probe(dir.path(), &["-n", "25", "--size", "3k", "-o", "json"]);
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
@@ -70,7 +70,7 @@ fn what_is_measured_is_told_and_nothing_is_left() {
 }
 
 #[test]
-fn where_nothing_can_be_measured_one_error_says_why() {
+fn probe_unusable_directory_is_one_error() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
     std::fs::write(&file, "").unwrap();
@@ -94,7 +94,7 @@ fn where_nothing_can_be_measured_one_error_says_why() {
 }
 
 #[tokio::test]
-async fn interrupted_it_removes_what_it_has_made() {
+async fn interrupted_probe_removes_its_files() {
     let dir = tempfile::tempdir().unwrap();
     let mut child = command(dir.path(), &["-n", "1m"]).stdout(Stdio::piped()).spawn().unwrap();
     until("it writes", async || !is_empty(dir.path())).await;

@@ -86,7 +86,7 @@ async fn every_recording_replays() {
 
 /// A changed byte is detected, and so is a file that is not a recording.
 #[tokio::test]
-async fn what_was_changed_is_noticed() {
+async fn replay_detects_a_changed_recording() {
     let mut cluster = Cluster::new(1);
     cluster.start_recorded(1);
     cluster.put("key", b"value that is changed afterwards").await;
@@ -116,7 +116,7 @@ async fn what_was_changed_is_noticed() {
 
 /// The original command line still works, and an invalid command line is rejected.
 #[test]
-fn the_command_line_is_as_it_was() {
+fn subcommands_keep_the_options_of_a_node() {
     let server = |args: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
         command.env_remove("RAFT_CONFIG").args(args).output().unwrap()

@@ -44,7 +44,7 @@ fn new_file(cluster: &Cluster, name: &str) -> PathBuf {
 /// everything that it had applied, and two new nodes join it. The remaining node of the old cluster
 /// cannot connect to the new cluster.
 #[tokio::test]
-async fn a_survivor_carries_on() {
+async fn recover_makes_a_cluster_from_a_survivor() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("first", b"value").await;

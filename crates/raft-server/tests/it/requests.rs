@@ -18,7 +18,7 @@ fn put(key: &str, value: Vec<u8>) -> bytes::Bytes {
 
 /// Each refusal names the violated limit, and the request has no effect.
 #[tokio::test]
-async fn what_makes_no_sense_is_refused() {
+async fn invalid_request_is_refused() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
@@ -107,7 +107,7 @@ fn with_timeout<T>(timeout: &str, message: T) -> Request<T> {
 /// error, because a response without a value would mean that the key is not set. This is also true
 /// for reads of the node's own state, as long as it has none.
 #[tokio::test]
-async fn without_a_leader() {
+async fn request_without_a_leader_times_out() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     cluster.kv(1).await;
@@ -251,7 +251,7 @@ async fn a_request_waits_for_the_election() {
 
 /// A node that stops answers the requests that it cannot complete.
 #[tokio::test]
-async fn the_end_leaves_nobody_waiting() {
+async fn shutdown_answers_open_requests() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;
@@ -271,7 +271,7 @@ async fn the_end_leaves_nobody_waiting() {
 
 /// After a second signal, the node exits without waiting for open requests.
 #[tokio::test]
-async fn a_second_signal_ends_it_at_once() {
+async fn second_signal_ends_the_node_at_once() {
     // With this timeout, the leader does not step down before the signals arrive.
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 2s}\n");
     cluster.start_all();
@@ -293,7 +293,7 @@ async fn a_second_signal_ends_it_at_once() {
 
 /// Clients that disconnect during their requests do not disturb the node.
 #[tokio::test]
-async fn clients_may_go_away() {
+async fn client_disconnects_do_no_harm() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);

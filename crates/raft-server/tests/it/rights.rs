@@ -2,6 +2,7 @@
 //! cannot read the data.
 
 use std::fs::{self, Permissions};
+use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command as Process;
@@ -237,6 +238,23 @@ async fn builder_sets_tls_rights_and_limits_without_a_file() {
     };
     let (ended, ()) = tokio::join!(run(with_tls("certs").memory(100 << 20).quota(4 << 10)), client);
     ended.unwrap();
+}
+
+#[tokio::test]
+async fn cluster_file_from_a_pipe_sets_the_rights() {
+    let mut cluster = Cluster::new(1);
+    certs(&cluster, &["web"]);
+    let text = fs::read_to_string(cluster.config()).unwrap();
+    let (reader, mut writer) = std::io::pipe().unwrap();
+    write!(writer, "{text}\naccess: {{{RIGHTS}}}\n").unwrap();
+    drop(writer);
+    let mut command = server(Path::new("/dev/stdin"), 1);
+    command.stdin(reader).current_dir(cluster.dir.path());
+    cluster.run(1, command);
+    logged(&cluster, "ready").await;
+    let web = connect(&cluster, "web").await;
+    assert_eq!(call(&web, "Kv/Put", put("web/a")).await, Ok(()));
+    assert_eq!(call(&web, "Kv/Put", put("secret")).await, Err(Code::PermissionDenied));
 }
 
 #[tokio::test]

@@ -15,7 +15,7 @@ use crate::support::{Cluster, is_gone};
 
 /// Tests every method of the typed key-value service.
 #[tokio::test]
-async fn serves_the_store() {
+async fn single_node_serves_the_store() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("a", b"1").await;
@@ -55,7 +55,7 @@ async fn serves_the_store() {
 /// After a SIGKILL under load, every acknowledged write is there, and the restarted node has the
 /// same incarnation.
 #[tokio::test]
-async fn keeps_acknowledged_writes_over_a_kill() {
+async fn single_node_keeps_acknowledged_writes_over_a_kill() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
@@ -108,7 +108,7 @@ async fn write_until_gone(mut kv: KvClient<Channel>, writer: u64) -> Vec<String>
 
 /// After SIGTERM or Ctrl-C, the node exits with code 0 and loses nothing.
 #[tokio::test]
-async fn ends_cleanly_when_asked_to() {
+async fn single_node_stops_cleanly() {
     let mut cluster = Cluster::new(1);
     for (round, signal) in [Signal::SIGTERM, Signal::SIGINT].into_iter().enumerate() {
         cluster.start(1);
@@ -123,7 +123,7 @@ async fn ends_cleanly_when_asked_to() {
 /// The health service reports which services are available and whether the node leads. The
 /// reflection service lists all services.
 #[tokio::test]
-async fn tells_its_health() {
+async fn single_node_reports_its_health() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);

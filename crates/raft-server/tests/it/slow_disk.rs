@@ -54,7 +54,7 @@ impl Drop for SlowDisk {
 /// other nodes do not elect it while the disk is slow. When the disk is fast again, the node can
 /// become leader again.
 #[tokio::test]
-async fn a_leader_whose_disk_stalls_makes_way() {
+async fn stalled_disk_transfers_leadership() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("before", b"value").await;

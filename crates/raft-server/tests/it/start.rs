@@ -24,7 +24,7 @@ fn refused(config: &Path, id: u64) -> (String, String) {
 }
 
 #[test]
-fn an_unknown_id() {
+fn start_unknown_id() {
     let cluster = Cluster::new(3);
     let (error, hint) = refused(&cluster.config(), 9);
     let file = cluster.config().display().to_string();
@@ -35,7 +35,7 @@ fn an_unknown_id() {
 /// An address that is computed from the node's id is on the loopback interface, so members on other
 /// machines could not reach it.
 #[test]
-fn a_newcomer_that_the_others_could_not_reach() {
+fn start_unreachable_joining_node() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.yaml");
     std::fs::write(&file, "nodes: [{id: 1, addr: '192.0.2.1:7001'}]").unwrap();
@@ -52,7 +52,7 @@ fn a_newcomer_that_the_others_could_not_reach() {
 
 /// An error in an address from the command line is not reported as an error in the cluster file.
 #[test]
-fn an_address_that_cannot_be() {
+fn start_invalid_address() {
     let cluster = Cluster::new(1);
     let taken = cluster.peer_address(1);
     let file = cluster.config().display().to_string();
@@ -83,7 +83,7 @@ fn an_address_that_cannot_be() {
 }
 
 #[test]
-fn a_missing_file() {
+fn start_named_file_missing() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("nowhere.yaml");
     let (error, hint) = refused(&file, 1);
@@ -93,7 +93,7 @@ fn a_missing_file() {
 
 /// Without a cluster file, the hint says how to name a file.
 #[test]
-fn no_file_at_all() {
+fn start_without_a_file() {
     let dir = tempfile::tempdir().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
     let output = command.args(["--id", "1"]).current_dir(&dir).env_remove("RAFT_CONFIG").output();
@@ -109,7 +109,7 @@ fn no_file_at_all() {
 
 /// An error in the cluster file is reported with its position.
 #[test]
-fn a_wrong_key() {
+fn start_unknown_key() {
     let cluster = Cluster::with(1, "raft: {hartbeat: 50ms}\n");
     let output = Command::from_std(server(&cluster.config(), 1)).output().unwrap();
     assert_eq!(output.status.code(), Some(2));
@@ -121,7 +121,7 @@ fn a_wrong_key() {
 
 /// The node creates no directory named `~`, because a user might remove it with `rm -r ~`.
 #[test]
-fn a_data_dir_that_is_written_for_a_shell() {
+fn start_data_dir_with_tilde() {
     let cluster = Cluster::new(1);
     let yaml = cluster.yaml("test", "").replace("dir: data/n{id}", "dir: ~/raft/n{id}");
     std::fs::write(cluster.config(), yaml).unwrap();
@@ -135,7 +135,7 @@ fn a_data_dir_that_is_written_for_a_shell() {
 
 /// The data directory is a link to a disk that is not mounted.
 #[test]
-fn a_data_dir_that_is_a_link_to_nowhere() {
+fn start_data_dir_is_a_broken_link() {
     let cluster = Cluster::new(1);
     let dir = cluster.data_dir(1);
     std::fs::create_dir_all(dir.parent().unwrap()).unwrap();
@@ -146,7 +146,7 @@ fn a_data_dir_that_is_a_link_to_nowhere() {
 }
 
 #[tokio::test]
-async fn a_data_dir_in_use() {
+async fn start_data_dir_in_use() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
@@ -157,7 +157,7 @@ async fn a_data_dir_in_use() {
 
 /// The previous process of the node was killed, and the kernel has not released its lock yet.
 #[tokio::test]
-async fn a_data_dir_that_is_released_soon() {
+async fn start_data_dir_released_soon() {
     let mut cluster = Cluster::new(1);
     let dir = cluster.data_dir(1);
     std::fs::create_dir_all(&dir).unwrap();
@@ -170,7 +170,7 @@ async fn a_data_dir_that_is_released_soon() {
 
 /// If the lock file is deleted, the directory remains locked, even for a process with other ports.
 #[tokio::test]
-async fn a_data_dir_in_use_without_its_lock_file() {
+async fn start_data_dir_in_use_without_lock_file() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
@@ -200,7 +200,7 @@ fn a_taken_port_leaves_no_data_dir() {
 }
 
 #[test]
-fn a_taken_port() {
+fn start_port_in_use() {
     for (whom, address) in
         [("peers", Cluster::peer_address as fn(&_, _) -> _), ("clients", Cluster::client_address)]
     {
@@ -217,7 +217,7 @@ fn a_taken_port() {
 
 /// Node 2 cannot use the data directory of node 1.
 #[tokio::test]
-async fn the_data_dir_of_another_node() {
+async fn start_data_dir_of_another_node() {
     let mut cluster = Cluster::new(2);
     cluster.start(1);
     drop(cluster.management(1).await);
@@ -230,7 +230,7 @@ async fn the_data_dir_of_another_node() {
 
 /// A cluster cannot use the data directory of another cluster.
 #[tokio::test]
-async fn the_data_dir_of_another_cluster() {
+async fn start_data_dir_of_another_cluster() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     drop(cluster.management(1).await);
@@ -244,7 +244,7 @@ async fn the_data_dir_of_another_cluster() {
 
 /// The error names the damaged file and the position of the damage.
 #[tokio::test]
-async fn a_damaged_data_dir() {
+async fn start_data_dir_damaged() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     for number in 0..20 {
@@ -264,7 +264,7 @@ async fn a_damaged_data_dir() {
 
 /// When the recovery removes a removed an incomplete write from the log, the node logs the file and the position.
 #[tokio::test]
-async fn a_torn_log() {
+async fn start_torn_log() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
@@ -286,7 +286,7 @@ async fn a_torn_log() {
 }
 
 #[test]
-fn an_unwritable_data_dir() {
+fn start_data_dir_unwritable() {
     let cluster = Cluster::new(1);
     let parent = cluster.data_dir(1).parent().unwrap().to_owned();
     std::fs::create_dir(&parent).unwrap();
@@ -304,7 +304,7 @@ fn an_unwritable_data_dir() {
 }
 
 #[test]
-fn usage() {
+fn start_usage_errors() {
     let program = || Command::new(env!("CARGO_BIN_EXE_raft-server"));
     let output = program().arg("--version").output().unwrap();
     assert_eq!(output.status.code(), Some(0));

@@ -45,7 +45,7 @@ async fn stream(
 /// Even with many writes in flight, each write gets into the log once, and the log and the answers
 /// have the order of the requests.
 #[tokio::test]
-async fn writes_are_carried_out_and_answered_in_their_order() {
+async fn stream_applies_and_answers_writes_in_order() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
@@ -127,7 +127,7 @@ async fn a_follower_ends_the_stream() {
 /// have, has an answer that says so, and the stream ends without an error. Writes without an answer
 /// had no effect, which the store's own count confirms.
 #[tokio::test]
-async fn a_change_of_the_leader_ends_the_stream_and_leaves_no_write_in_the_dark() {
+async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;

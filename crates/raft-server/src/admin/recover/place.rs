@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn other_files_stay() {
+    fn recovery_keeps_other_files() {
         let root = tempfile::tempdir().unwrap();
         fs::create_dir(root.path().join("wal")).unwrap();
         let error = create(root.path(), None, fill).unwrap_err().to_string();

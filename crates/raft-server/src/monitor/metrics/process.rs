@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_system_knows_this_process() {
+    fn process_age_is_plausible() {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs_f64();
         let age = age().unwrap().as_secs_f64();
         // A test process runs for less than a day.

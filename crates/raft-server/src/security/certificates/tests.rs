@@ -59,7 +59,7 @@ async fn trust(client: &Credentials, node: &Credentials) -> bool {
 }
 
 #[tokio::test]
-async fn a_second_call_changes_nothing_and_a_new_node_gets_its_own() {
+async fn issue_is_idempotent_and_adds_new_nodes() {
     let dir = tempfile::tempdir().unwrap();
     let mut wanted = wanted(dir.path());
     let done = issue(&wanted, Change::Renew).unwrap();

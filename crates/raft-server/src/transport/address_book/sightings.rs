@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_recent_and_intact_file_counts() {
+    fn sightings_file_must_be_recent_and_intact() {
         let dir = tempfile::tempdir().unwrap();
         let (path, now) = (dir.path().join(FILE), 1 << 40);
         assert_eq!(read(&path, now), Sightings::new());

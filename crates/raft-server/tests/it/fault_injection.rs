@@ -128,12 +128,12 @@ async fn survives(size: usize, writeback: f64) {
 }
 
 #[tokio::test]
-async fn one_node_loses_nothing_acknowledged_with_its_power() {
+async fn power_loss_of_a_single_node_keeps_acknowledged_writes() {
     survives(1, 0.0).await;
 }
 
 #[tokio::test]
-async fn three_nodes_lose_nothing_acknowledged_with_all_their_power() {
+async fn power_loss_of_all_nodes_keeps_acknowledged_writes() {
     survives(3, 0.3).await;
 }
 
@@ -210,7 +210,7 @@ async fn a_full_disk_refuses_until_there_is_space() {
 
 /// If a bit in the middle of the log is read incorrectly, the node does not start.
 #[tokio::test]
-async fn what_is_read_wrong_is_noticed() {
+async fn flipped_bit_prevents_the_start() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, laboratory(&cluster, 1));
     for key in ["a", "b", "c"] {
@@ -227,7 +227,7 @@ async fn what_is_read_wrong_is_noticed() {
 
 /// A node does not start with an invalid control. A running node ignores an invalid control.
 #[tokio::test]
-async fn a_control_that_makes_no_sense() {
+async fn invalid_control_file_is_refused() {
     let mut cluster = Cluster::new(1);
     let table = [
         ("{", "control.json: EOF while parsing an object at line 1 column 1"),

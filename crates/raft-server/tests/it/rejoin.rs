@@ -10,7 +10,7 @@ use crate::support::{Cluster, until};
 /// A node restarts with an empty data directory and does not know that it lost data. Its log then
 /// contains the commands that make it a member again: it is removed and added.
 #[tokio::test]
-async fn a_lost_disk_comes_back_by_the_words_of_the_log() {
+async fn lost_disk_rejoins_with_the_logged_commands() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -99,7 +99,7 @@ async fn an_older_copy_of_a_disk_is_noticed() {
 /// For a damaged data directory, the hint contains the same commands, after the advice to restore
 /// the file.
 #[tokio::test]
-async fn a_damaged_disk_is_told_the_way_back() {
+async fn damaged_disk_gets_rejoin_commands() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;

@@ -24,13 +24,13 @@ async fn serves_with(stderr: impl Fn() -> Stdio) {
 
 /// The log is on a full disk.
 #[tokio::test]
-async fn no_space_for_a_log_line_ends_nothing() {
+async fn log_output_on_a_full_disk_does_no_harm() {
     serves_with(|| File::options().write(true).open("/dev/full").unwrap().into()).await;
 }
 
 /// The program that collects the log has exited.
 #[tokio::test]
-async fn nobody_to_read_a_log_line_ends_nothing() {
+async fn log_output_without_a_reader_does_no_harm() {
     serves_with(|| {
         let (reader, writer) = pipe().unwrap();
         drop(reader);
@@ -50,14 +50,14 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 
 /// The program that collects the log hangs. No log line is written, but the node works normally.
 #[tokio::test]
-async fn a_reader_that_stands_still_holds_up_nothing() {
+async fn blocked_log_output_does_not_delay_the_node() {
     let (_reader, writer) = full_pipe();
     serves_with(|| writer.try_clone().unwrap().into()).await;
 }
 
 /// A process that cannot start exits nevertheless.
 #[tokio::test]
-async fn a_reader_that_stands_still_keeps_no_process_alive() {
+async fn blocked_log_output_does_not_prevent_the_exit() {
     let (_reader, writer) = full_pipe();
     let mut cluster = Cluster::new(1);
     let _taken = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
