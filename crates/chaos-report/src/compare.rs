@@ -1,16 +1,13 @@
 //! Compares two runs: two versions of a server, two systems, or a calm run and a run with faults.
-//!
-//! A difference counts only if equal runs would rarely differ as much. Otherwise the comparison says that
-//! the difference is within the noise, or that there are too few outages or operations to tell.
 
 mod names;
-mod spread;
 
 use std::path::{Path, PathBuf};
 
 use chaos_run::load_report::{Latency, LoadReport};
 use chaos_run::results::Results;
-use raft_console::numbers::grouped;
+use chaos_run::statistics::{self, Estimate, NOISE, Prefer, Trend};
+use raft_console::numbers::{grouped, rounded};
 use serde::Serialize;
 
 use crate::run::Run;
@@ -18,14 +15,6 @@ use crate::run::span::Span;
 use crate::run::states::States;
 use crate::text::{micros, real};
 use crate::{ReportError, page};
-
-/// Latencies and rates of fewer operations allow no comparison. The 99th percentile then rests on ten
-/// operations.
-const OPERATIONS_MIN: u64 = 1_000;
-
-/// Rates and latencies of two runs must differ by more than this fraction. It is a fixed limit, not a
-/// statistical test: equal runs on a shared machine have differed by a third.
-const NOISE: f64 = 0.5;
 
 /// Internal: the directory of the calm run, in the directory of the run with faults.
 pub const CALM_DIR: &str = "calm";
@@ -91,22 +80,6 @@ pub struct Figure {
     pub verdict: Trend,
 }
 
-/// What the difference of two figures means.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Trend {
-    /// The second run is better.
-    Better,
-    /// The second run is worse.
-    Worse,
-    /// Chance can explain the difference.
-    Same,
-    /// The figure rests on too few faults or operations.
-    TooFew,
-    /// The figure is neither good nor bad, or one run has no such figure.
-    NotCompared,
-}
-
 impl Comparison {
     /// Reads two runs. The timelines of both get the same time axis.
     pub fn read(dirs: [&Path; 2]) -> Result<Self, ReportError> {
@@ -158,9 +131,8 @@ impl Comparison {
     pub fn limits(&self) -> String {
         let ratio = 1.0 + NOISE;
         format!(
-            "Rates and latencies count as different if the higher one is more than {ratio:.1} times the lower one, \
-             because equal runs can differ by a third. Outages count as different if their spread within the \
-             runs does not explain the difference."
+            "A figure counts as different if the higher value is more than {ratio:.1} times the lower one, and \
+             its variation within the runs does not explain the difference."
         )
     }
 
@@ -214,46 +186,32 @@ fn summary(dir: &Path, run: &Run) -> RunSummary {
 /// Programs may rely on the order of the figures, so new figures go to the end.
 fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figure> {
     let outages = results.map(Results::outages);
-    let [before, after] = [&outages[0], &outages[1]];
-    let value = |of: fn(&Vec<u64>) -> Option<u64>| [of(before), of(after)];
-    let clients = results.map(Results::clients);
-    let count =
-        |clients: &[&LoadReport]| clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);
-    let counts = [count(&clients[0]), count(&clients[1])];
-    let rate = |clients: &[&LoadReport]| {
-        (!clients.is_empty()).then(|| rounded(clients.iter().map(|it| it.ops_per_s).sum()))
+    let outage = |of: fn(&[u64]) -> Option<Estimate>| outages.each_ref().map(|it| of(it));
+    let latency = |name: &str, above, of: fn(&Latency) -> u64| {
+        results.map(|it| {
+            let report = it.registers.as_ref().filter(|it| of(&it.latency_us) > 0)?;
+            let us = of(&report.latency_us);
+            Some(Estimate::latency(us, report.ok, above, report.variation.get(name)))
+        })
     };
-    let latency = |of: fn(&Latency) -> u64| {
-        results.map(|it| Some(of(&it.registers.as_ref()?.latency_us)).filter(|us| *us > 0))
-    };
-    let answered = results.map(|it| it.registers.as_ref().map_or(0, |it| it.ok));
-    let (p50, p99, mean) = (latency(|it| it.p50), latency(|it| it.p99), latency(|it| it.mean));
+    let counts = outages.each_ref().map(|it| Some(it.len() as u64));
     let without_write = results.map(|it| it.lists.as_ref().map(|it| it.longest_gap_us));
     let plain = |name, title, both| Figure::new(name, title, both, Trend::NotCompared);
-    let longer = |both| noisy(both, answered, Trend::Worse);
+    let time = |name, title, both| Figure::judged(name, title, both, Prefer::Lower);
     let mut figures = vec![
-        plain("write_outages", "faults with an outage", value(|it| Some(it.len() as u64))),
-        Figure::new(
-            "median_outage_us",
-            "median outage of a fault",
-            value(|it| it.get(it.len() / 2).copied()),
-            spread::medians(before, after),
+        plain("write_outages", "faults with an outage", counts),
+        time("median_outage_us", "median outage of a fault", outage(Estimate::median)),
+        time("longest_outage_us", "longest outage of a fault", outage(Estimate::maximum)),
+        Figure::judged(
+            "operations_per_s",
+            "requests per second",
+            results.map(rate),
+            Prefer::Higher,
         ),
-        Figure::new(
-            "longest_outage_us",
-            "longest outage of a fault",
-            value(|it| it.last().copied()),
-            spread::longest(before, after),
-        ),
-        {
-            let rates = [rate(&clients[0]), rate(&clients[1])];
-            let trend = noisy(rates, counts, Trend::Better);
-            Figure::new("operations_per_s", "requests per second", rates, trend)
-        },
-        Figure::new("latency_p50_us", "p50 latency", p50, longer(p50)),
-        Figure::new("latency_p99_us", "p99 latency", p99, longer(p99)),
+        time("latency_p50_us", "p50 latency", latency("p50", 0.5, |it| it.p50)),
+        time("latency_p99_us", "p99 latency", latency("p99", 0.01, |it| it.p99)),
         plain("leader_changes", "leader changes", leader_changes),
-        Figure::new("latency_mean_us", "average latency", mean, longer(mean)),
+        time("latency_mean_us", "average latency", latency("mean", 0.5, |it| it.mean)),
         // A single value does not show how much equal runs differ.
         plain("longest_without_write_us", "longest time without a write", without_write),
         plain("writes_lost", "writes lost", results.map(|it| it.writes_lost)),
@@ -267,28 +225,28 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     figures
 }
 
-/// Compares two figures that differ a little between equal runs. `more` is the meaning of a higher
-/// figure.
-fn noisy(both: [Option<u64>; 2], operations: [u64; 2], more: Trend) -> Trend {
-    let [Some(before), Some(after)] = both else { return Trend::NotCompared };
-    if operations.into_iter().any(|count| count < OPERATIONS_MIN) {
-        return Trend::TooFew;
-    }
-    let (low, high) = (real(before.min(after)), real(before.max(after)));
-    let less = if more == Trend::Better { Trend::Worse } else { Trend::Better };
-    match (high <= low * (1.0 + NOISE), before < after) {
-        (true, _) => Trend::Same,
-        (false, true) => more,
-        (false, false) => less,
-    }
-}
-
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a rate, for showing")]
-fn rounded(rate: f64) -> u64 {
-    rate.round() as u64
+/// The rate of all clients. It varies as the rate of the first load generator does.
+fn rate(results: &Results) -> Option<Estimate> {
+    let clients = results.clients();
+    let count = clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);
+    let rate = clients.iter().map(|it| it.ops_per_s).sum();
+    Some(Estimate::rate(rate, count, &clients.first()?.variation))
 }
 
 impl Figure {
+    fn judged(
+        name: &'static str,
+        title: &'static str,
+        both: [Option<Estimate>; 2],
+        prefer: Prefer,
+    ) -> Self {
+        let verdict = match both {
+            [Some(before), Some(after)] => statistics::trend([before, after], prefer, NOISE),
+            _ => Trend::NotCompared,
+        };
+        Self::new(name, title, both.map(|it| Some(rounded(it?.value))), verdict)
+    }
+
     fn new(
         name: &'static str,
         title: &'static str,
@@ -312,12 +270,9 @@ impl Figure {
         })
     }
 
-    /// The difference for readers: `+12 %, worse`, `25 times worse`, `-3 %, within noise` or `too few
-    /// to tell`. If the figures are not judged, it is only their ratio, and empty without a ratio.
+    /// The difference for readers: `+12 %, worse`, `25 times worse`, `-3 %, within noise` or `+70 %, cannot
+    /// tell`. If the figures are not judged, it is only their ratio, and empty without a ratio.
     pub fn difference(&self) -> String {
-        if self.verdict == Trend::TooFew {
-            return "too few to tell".to_owned();
-        }
         let Some(change) = self.change else { return String::new() };
         let (ratio, comma) = match 1.0 + change {
             ratio @ 10.0.. => (format!("{ratio:.0} times"), ""),
@@ -328,7 +283,8 @@ impl Figure {
             Trend::Better => format!("{ratio}{comma} better"),
             Trend::Worse => format!("{ratio}{comma} worse"),
             Trend::Same => format!("{ratio}, within noise"),
-            Trend::TooFew | Trend::NotCompared => ratio,
+            Trend::TooFew => format!("{ratio}, cannot tell"),
+            Trend::NotCompared => ratio,
         }
     }
 }

@@ -27,10 +27,11 @@ use raft_console::files;
 
 pub use chaos_run::check::is_busy;
 pub use chaos_run::load_report::LAG_US_MIN;
+pub use chaos_run::statistics::Trend;
 use chart::picture::{self, Scheme};
 #[doc(hidden)]
 pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
-pub use compare::{Comparison, Figure, RunSummary, Trend};
+pub use compare::{Comparison, Figure, RunSummary};
 pub use dashboard::dashboard_page;
 pub use raft_console::numbers::{Shown, grouped};
 use run::Run;

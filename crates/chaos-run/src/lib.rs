@@ -13,3 +13,4 @@ pub mod outage;
 pub mod progress;
 pub mod results;
 pub mod states;
+pub mod statistics;

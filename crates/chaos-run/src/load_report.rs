@@ -18,6 +18,7 @@ pub use self::parts::{
     Cluster, GapSummary, Latency, Quantile, Service, Stall, Verification, VerifyResult,
 };
 use crate::outage::Window;
+use crate::statistics::Variation;
 
 /// The name of the format.
 pub const SCHEMA: &str = "raft-bench/1";
@@ -53,6 +54,8 @@ pub struct LoadReport {
     pub schedule_lag_us: Option<Latency>,
     #[serde(skip_serializing)]
     pub ops: Vec<OpReport>,
+    #[serde(skip_serializing_if = "Variation::is_empty")]
+    pub variation: Variation,
     pub writes: Option<Service>,
     pub reads: Option<Service>,
     pub longest_gap_us: u64,

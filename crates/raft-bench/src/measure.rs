@@ -7,3 +7,4 @@ pub(crate) mod outages;
 pub(crate) mod recent;
 pub(crate) mod recorder;
 pub(crate) mod stall;
+pub(crate) mod variation;

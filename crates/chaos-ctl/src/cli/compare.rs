@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_fits_into_80_columns() {
+    fn table_fits_into_80_columns() {
         let run = Path::new(env!("CARGO_MANIFEST_DIR")).join("../chaos-report/tests/run");
         let comparison = Comparison::read([&run, &run]).unwrap();
         let width = TextWidth::of(80);
@@ -91,6 +91,6 @@ mod tests {
         let table = lines.iter().skip_while(|line| !line.is_empty());
         assert!(table.clone().all(|line| width.fits(line)), "{lines:#?}");
         let median = table.clone().find(|line| line.starts_with("median outage")).unwrap();
-        assert_eq!(median, "median outage of a fault      50.0 ms  50.0 ms  too few to tell");
+        assert_eq!(median, "median outage of a fault      50.0 ms  50.0 ms  +0 %, cannot tell");
     }
 }

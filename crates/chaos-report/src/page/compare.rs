@@ -1,10 +1,11 @@
 //! Shows two runs side by side: on a page of their own, or in the report of a run with faults.
 
 use super::{cell, close, head, note, open};
+use crate::Trend;
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
-use crate::compare::{CALM_NAMES, Comparison, Figure, Trend, against_calm};
+use crate::compare::{CALM_NAMES, Comparison, Figure, against_calm};
 use crate::run::{Part, Run};
 use crate::text::{Escaped, put, px};
 

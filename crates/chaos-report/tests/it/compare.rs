@@ -19,6 +19,7 @@ fn run(faults: u64, outage_us: u64, change: impl Fn(&mut Value)) -> tempfile::Te
     };
     results["faults"] = (0..faults).map(fault).collect::<Vec<_>>().into();
     results["registers"]["ok"] = 50_000.into();
+    results["registers"]["variation"] = json!({"op/s": [0.9, 1.1], "p99": [0.8, 1.3]});
     change(&mut results);
     set_results(dir.path(), &results);
     dir
@@ -42,21 +43,21 @@ fn clear_differences_are_better_or_worse() {
         results["registers"]["latency_us"] = json!({"p50": 2_500, "p99": 1_000});
     });
     let comparison = compared(&before, &after);
-    let said = |name| trend(&comparison, name);
-    assert_eq!(said("write_outages"), (Trend::NotCompared, "+0 %".to_owned()));
-    assert_eq!(said("median_outage_us"), (Trend::Worse, "70 times worse".to_owned()));
-    assert_eq!(said("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
+    let judged = |name| trend(&comparison, name);
+    assert_eq!(judged("write_outages"), (Trend::NotCompared, "+0 %".to_owned()));
+    assert_eq!(judged("median_outage_us"), (Trend::Worse, "70 times worse".to_owned()));
+    assert_eq!(judged("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
     // 45 operations per second of each type of clients, and then 5 and 45.
-    assert_eq!(said("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
-    assert_eq!(said("latency_p50_us"), (Trend::Same, "+4 %, within noise".to_owned()));
-    assert_eq!(said("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
+    assert_eq!(judged("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
+    assert_eq!(judged("latency_p50_us"), (Trend::Same, "+4 %, within noise".to_owned()));
+    assert_eq!(judged("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
     assert_eq!(comparison.runs()[1].system, "etcd");
     assert_eq!(comparison.names(), ["raft", "etcd"]);
     assert!(comparison.notes().is_empty(), "{:?}", comparison.notes());
 }
 
 #[test]
-fn few_faults_and_operations_tell_nothing() {
+fn few_faults_and_operations_are_not_judged() {
     let before = run(5, 13_000, |_| ());
     let after = run(10, 1_250_000, |results| {
         results["registers"]["ok"] = 300.into();
@@ -66,11 +67,8 @@ fn few_faults_and_operations_tell_nothing() {
     });
     let comparison = compared(&before, &after);
     for name in ["median_outage_us", "longest_outage_us", "operations_per_s", "latency_p99_us"] {
-        assert_eq!(
-            trend(&comparison, name),
-            (Trend::TooFew, "too few to tell".to_owned()),
-            "{name}"
-        );
+        let (trend, difference) = trend(&comparison, name);
+        assert!(trend == Trend::TooFew && difference.ends_with(", cannot tell"), "{name}");
     }
     assert_eq!(comparison.notes(), ["the runs have different seeds, so their faults differ"]);
     let json = comparison.json();

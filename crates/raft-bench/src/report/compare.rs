@@ -5,76 +5,22 @@ mod row;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use chaos_run::load_report::{LoadReport, Verification};
+use chaos_run::statistics::{Estimate, RATE, Trend};
+use raft_console::numbers::{as_float, grouped, micros, rounded, three_digits};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 
+use self::row::{ComparisonRow, Unit};
 use super::summary::Load;
 use super::verdict::show_lost_entries;
 use crate::target::plan::Plan;
-use chaos_run::load_report::Latency;
-use raft_console::numbers::{as_float, grouped, rounded, three_digits};
 
-use row::{ComparisonRow, OPERATIONS_MIN, Trend, Unit};
-
-/// The part of a run's report that is needed for the comparison.
+/// The report of a run, for a comparison.
 #[derive(Clone, Debug, Deserialize)]
+#[serde(transparent)]
 pub struct Run {
-    schema: String,
-    load: serde_json::Map<String, Value>,
-    cluster: Size,
-    client_debug_build: bool,
-    #[serde(default)]
-    interrupted: bool,
-    #[serde(default)]
-    gave_up: bool,
-    ops_per_s: f64,
-    ops: Vec<Op>,
-    // Reports of older versions may lack the following fields.
-    #[serde(default)]
-    failed: u64,
-    #[serde(default)]
-    unknown: u64,
-    #[serde(default)]
-    dropped: u64,
-    #[serde(default)]
-    writes: Option<Class>,
-    #[serde(default)]
-    reads: Option<Class>,
-    #[serde(default)]
-    verify: Option<Checked>,
-    /// Signs that the cluster lost data.
-    #[serde(default)]
-    forgotten: Vec<String>,
-}
-
-/// The outages of writes or reads.
-#[derive(Clone, Copy, Debug, Deserialize)]
-struct Class {
-    longest_us: u64,
-    total_us: u64,
-}
-
-/// The results of reading back, or the reason why the writes were not read back.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-struct Checked {
-    lost: u64,
-    applied_twice: u64,
-    unexpected: u64,
-    wrong_reads: u64,
-    error: Option<String>,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-struct Size {
-    nodes: u64,
-    debug_build: bool,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-struct Op {
-    op: String,
-    latency_us: Latency,
+    report: LoadReport,
 }
 
 /// The reason why two runs cannot be compared.
@@ -94,9 +40,6 @@ const REPORT_BYTES_MAX: u64 = 256 << 20;
 /// The doubt about a run that ended because of `--give-up`.
 const ENDED_EARLY: &str = "ended early, because the cluster acknowledged nothing any more";
 
-/// The supported schema of a report.
-const SCHEMA: &str = "raft-bench/1";
-
 impl Run {
     /// Reads a `bench.json`. `path` is this file or its directory.
     pub fn load(path: &Path) -> Result<Self, CompareError> {
@@ -110,21 +53,16 @@ impl Run {
             return Err(unreadable("it is too large for a report".to_owned()));
         }
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(error.to_string()))?;
-        let run: Self =
-            serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
-        if run.schema == SCHEMA {
-            Ok(run)
-        } else {
-            Err(unreadable(format!("its schema is `{}`, not `{SCHEMA}`", run.schema)))
-        }
+        Ok(Self { report: LoadReport::parse(&text).map_err(unreadable)? })
     }
 
     /// Checks whether a run with this plan will be comparable with this run, as far as that can be
     /// known in advance.
     pub fn check(&self, plan: &Plan, connections: usize) -> Result<(), CompareError> {
         let load = serde_json::to_value(Load::of(plan, connections)).unwrap_or_default();
-        let mut unlike = load_differences(&self.load, load.as_object().unwrap_or(&self.load));
-        if self.client_debug_build != cfg!(debug_assertions) {
+        let own = &self.report.load;
+        let mut unlike = load_differences(own, load.as_object().unwrap_or(own));
+        if self.report.client_debug_build != cfg!(debug_assertions) {
             unlike.push("the builds of the client".to_owned());
         }
         if unlike.is_empty() { Ok(()) } else { Err(CompareError::Unlike(unlike.join(", "))) }
@@ -135,7 +73,7 @@ impl Run {
 #[derive(Clone, Debug)]
 pub struct Comparison {
     rows: Vec<ComparisonRow>,
-    /// Relative changes up to this value count as noise.
+    /// A value counts as changed only if the higher one exceeds the lower one by this fraction.
     noise: f64,
     /// Remarks about the runs.
     notes: Vec<String>,
@@ -159,41 +97,28 @@ pub enum Ending {
 }
 
 impl Comparison {
-    /// Compares two runs. Relative changes up to `noise` do not count.
+    /// Compares two runs. A value is better or worse only if the higher one exceeds the lower one by
+    /// the fraction `noise`, and the variation within the runs does not explain the difference.
     pub fn of(before: &Run, after: &Run, noise: f64) -> Result<Self, CompareError> {
+        let both @ [before, after] = [&before.report, &after.report];
         let unlike = differences(before, after);
         if !unlike.is_empty() {
             return Err(CompareError::Unlike(unlike.join(", ")));
         }
-        let both = [before, after];
-        let rate = ComparisonRow::new("op/s", Unit::Rate, both.map(|run| run.ops_per_s));
-        let rate = rate.with_label("requests per second".to_owned());
-        let mut rows = vec![rate.measured_with(before.measured().min(after.measured()))];
-        rows.extend(outages(both));
-        rows.extend(counts(both));
-        for op in &before.ops {
-            let Some(other) = after.ops.iter().find(|it| it.op == op.op) else { continue };
-            let pairs = op.latency_us.quantiles().into_iter().zip(other.latency_us.quantiles());
-            for ((name, old, above), (_, new, _)) in pairs {
-                let fewer = op.latency_us.count.min(other.latency_us.count);
-                // The highest percentiles differ strongly even between two runs of the same
-                // program.
-                if as_float(fewer) * above < 10.0 || name == "p99.99" {
-                    continue;
-                }
-                let name = format!("{} {name}", op.op);
-                let row = ComparisonRow::new(name, Unit::Micros, [old, new].map(as_float));
-                rows.push(row.measured_with(fewer));
-            }
-        }
+        let rates = both.map(|run| Estimate::rate(run.ops_per_s, measured(run), &run.variation));
+        let rate = ComparisonRow::new(RATE, Unit::Rate, rates, noise);
+        let mut rows = vec![ComparisonRow { label: "requests per second".to_owned(), ..rate }];
+        rows.extend(outages(both, noise));
+        rows.extend(counts(both, noise));
+        rows.extend(latencies(both, noise));
         let named = [("first", before), ("second", after)];
-        let doubt = |(name, run): (&str, &Run)| Some(format!("the {name} run {}", run.doubt()?));
-        let note = |(name, run): (&str, &Run)| {
+        let doubt = |(name, run)| Some(format!("the {name} run {}", doubt(run)?));
+        let note = |(name, run): (&str, &LoadReport)| {
             let undone = run.failed + run.unknown + run.dropped;
             let count = grouped(undone);
             (undone > 0).then(|| format!("in the {name} run, {count} operations did not succeed"))
         };
-        let is_unsafe = after.damage().unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
+        let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
         let doubts = named.into_iter().filter_map(doubt).collect();
         let notes = named.into_iter().filter_map(note).collect();
         Ok(Self { rows, noise, notes, doubts, is_unsafe })
@@ -207,7 +132,7 @@ impl Comparison {
             Ending::Inconclusive
         } else if self.is_worse() {
             Ending::Worse
-        } else if self.may_be_worse() {
+        } else if self.rows.iter().any(|row| row.may_be_worse) {
             Ending::Inconclusive
         } else {
             Ending::NoWorse
@@ -216,16 +141,7 @@ impl Comparison {
 
     /// Whether a value is worse by more than the noise, or data was lost.
     fn is_worse(&self) -> bool {
-        self.is_unsafe || self.worse_rows().any(|row| !row.is_thin)
-    }
-
-    /// Whether a value looks worse, but a run had too few operations for it.
-    fn may_be_worse(&self) -> bool {
-        self.worse_rows().any(|row| row.is_thin)
-    }
-
-    fn worse_rows(&self) -> impl Iterator<Item = &ComparisonRow> {
-        self.rows.iter().filter(|row| row.trend(self.noise) == Trend::Worse)
+        self.is_unsafe || self.rows.iter().any(|row| row.trend == Trend::Worse)
     }
 
     /// Internal to the program `raft-client`. Removes the values that are 0 in both runs.
@@ -245,28 +161,23 @@ impl Comparison {
                 Unit::Micros if value == 0.0 => "0".to_owned(),
                 Unit::Micros => format!("{} ms", three_digits(rounded(value))),
             };
-            let word = match row.trend(self.noise) {
-                _ if row.is_thin => "",
-                Trend::Same => "",
+            let word = match row.trend {
+                Trend::Same | Trend::NotCompared => "",
+                Trend::TooFew => "  cannot tell",
                 Trend::Better => "  better",
                 Trend::Worse => "  WORSE",
             };
-            let change = row.change().map(|change| format!("{:+.1}%", change * 100.0));
-            let change = if row.is_thin {
-                "  too few to tell".to_owned()
-            } else {
-                change.unwrap_or_else(|| "new".to_owned())
-            };
+            let change = row.change().map_or("new".to_owned(), |it| format!("{:+.1}%", it * 100.0));
             let (before, after) = (shown(row.before), shown(row.after));
             writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
                 .expect("a string takes all");
         }
-        let noise = self.noise * 100.0;
-        writeln!(out, "changes up to {noise}% are noise").expect("a string takes all");
-        if self.rows.iter().any(|row| row.is_thin) {
-            let min = grouped(OPERATIONS_MIN);
-            writeln!(out, "too few to tell: a run had fewer than {min} operations of this kind")
-                .expect("a string takes all");
+        writeln!(out, "differences up to a factor of {:.2} are noise", 1.0 + self.noise)
+            .expect("a string takes all");
+        if self.rows.iter().any(|row| row.trend == Trend::TooFew) {
+            out.push_str(
+                "cannot tell: the runs are too short for this figure, or it varies too much\n",
+            );
         }
         for note in &self.notes {
             writeln!(out, "note: {note}").expect("a string takes all");
@@ -275,11 +186,9 @@ impl Comparison {
             writeln!(out, "INCONCLUSIVE: {doubt}").expect("a string takes all");
         }
         if self.ending() == Ending::Inconclusive && self.doubts.is_empty() {
-            writeln!(
-                out,
-                "INCONCLUSIVE: the second run may be worse, but there are too few operations"
-            )
-            .expect("a string takes all");
+            out.push_str(
+                "INCONCLUSIVE: the second run may be worse; compare longer runs (-z 30s)\n",
+            );
         }
         out
     }
@@ -298,8 +207,8 @@ impl Serialize for Comparison {
                 "before": row.before,
                 "after": row.after,
                 "change": row.change(),
-                "verdict": match row.trend(self.noise) {
-                    _ if row.is_thin => "unclear",
+                "verdict": match row.trend {
+                    Trend::TooFew | Trend::NotCompared => "unclear",
                     Trend::Same => "same",
                     Trend::Better => "better",
                     Trend::Worse => "worse",
@@ -319,67 +228,93 @@ impl Serialize for Comparison {
     }
 }
 
-impl Run {
-    /// The reason why the run has no valid measurement, if there is a reason.
-    fn doubt(&self) -> Option<String> {
-        let unchecked = self.verify.as_ref().and_then(|checked| checked.error.as_ref());
-        Some(match () {
-            () if self.gave_up => ENDED_EARLY.to_owned(),
-            () if self.interrupted => "was interrupted".to_owned(),
-            () if self.ops_per_s <= 0.0 || self.measured() == 0 => "measured nothing".to_owned(),
-            () if !self.forgotten.is_empty() => {
-                format!("found that the cluster had lost data: {}", self.forgotten[0])
-            }
-            () => return unchecked.map(|why| format!("could not be verified: {why}")),
-        })
-    }
+/// The reason why a run has no valid measurement, if there is a reason.
+fn doubt(run: &LoadReport) -> Option<String> {
+    Some(match &run.verify {
+        _ if run.gave_up => ENDED_EARLY.to_owned(),
+        _ if run.interrupted => "was interrupted".to_owned(),
+        _ if run.ops_per_s <= 0.0 || measured(run) == 0 => "measured nothing".to_owned(),
+        _ if !run.forgotten.is_empty() => {
+            format!("found that the cluster had lost data: {}", run.forgotten[0])
+        }
+        Some(Verification::Undone(why)) => format!("could not be verified: {why}"),
+        _ => return None,
+    })
+}
 
-    /// Number of measured latencies.
-    fn measured(&self) -> u64 {
-        self.ops.iter().map(|op| op.latency_us.count).sum()
-    }
+/// Number of measured latencies.
+fn measured(run: &LoadReport) -> u64 {
+    run.ops.iter().map(|op| op.latency_us.count).sum()
+}
 
-    /// Number of lost, repeated and unexpected writes and of wrong reads. `None` if the writes were
-    /// not read back.
-    fn damage(&self) -> Option<u64> {
-        let checked = self.verify.as_ref().filter(|checked| checked.error.is_none())?;
-        let Checked { lost, applied_twice, unexpected, wrong_reads, .. } = checked;
-        Some(lost + applied_twice + unexpected + wrong_reads)
-    }
+/// Number of lost, repeated and unexpected writes and of wrong reads. `None` if the writes were not
+/// read back.
+fn damage(run: &LoadReport) -> Option<u64> {
+    let Some(Verification::Done(found)) = &run.verify else { return None };
+    Some(found.lost + found.applied_twice + found.unexpected + found.wrong_reads)
 }
 
 /// Compares the lengths of the outages.
-fn outages(both: [&Run; 2]) -> Vec<ComparisonRow> {
-    type ClassOf = fn(&Run) -> Option<Class>;
-    let classes: [(&str, ClassOf); 2] = [("writes", |run| run.writes), ("reads", |run| run.reads)];
+fn outages([before, after]: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let classes = [("write", [before.writes, after.writes]), ("read", [before.reads, after.reads])];
     let mut rows = Vec::new();
-    for (name, class) in classes {
-        let [Some(before), Some(after)] = both.map(class) else { continue };
+    for (class, services) in classes {
+        let [Some(before), Some(after)] = services else { continue };
+        // A run without outages may have had a pause of almost this length.
+        let least = before.outage_min.max(after.outage_min);
         let figures = [
-            ("away", "outages (total)", [before.total_us, after.total_us]),
-            ("longest", "outages (longest)", [before.longest_us, after.longest_us]),
+            ("away", "total", [before.total, after.total]),
+            ("longest", "longest", [before.longest, after.longest]),
         ];
-        let row = |(what, label, pair): (&str, &str, [u64; 2])| {
+        for (name, label, both) in figures {
+            let estimates =
+                both.map(|length| Estimate::single(as_float(micros(length.max(least)))));
             let row =
-                ComparisonRow::new(format!("{name} {what}"), Unit::Micros, pair.map(as_float));
-            row.with_label(format!("{} {label}", name.trim_end_matches('s')))
-        };
-        rows.extend(figures.map(row));
+                ComparisonRow::new(&format!("{class}s {name}"), Unit::Micros, estimates, noise);
+            let [before, after] = both.map(|length| as_float(micros(length)));
+            let label = format!("{class} outages ({label})");
+            rows.push(ComparisonRow { label, before, after, ..row });
+        }
     }
     rows
 }
 
 /// Compares the numbers of unsuccessful operations and of errors in the data.
-fn counts(both: [&Run; 2]) -> Vec<ComparisonRow> {
-    let count =
-        |name, counts: [u64; 2]| ComparisonRow::new(name, Unit::Count, counts.map(as_float));
+fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let count = |name, counts: [u64; 2]| {
+        ComparisonRow::new(name, Unit::Count, counts.map(as_float).map(Estimate::single), noise)
+    };
     let mut rows = vec![
         count("failed", both.map(|run| run.failed)),
         count("unknown", both.map(|run| run.unknown)),
         count("dropped", both.map(|run| run.dropped)),
     ];
-    if let [Some(before), Some(after)] = both.map(Run::damage) {
+    if let [Some(before), Some(after)] = both.map(damage) {
         rows.push(count("lost or wrong", [before, after]));
+    }
+    rows
+}
+
+/// Compares the percentiles of each kind of operation.
+fn latencies([before, after]: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let mut rows = Vec::new();
+    for op in &before.ops {
+        let Some(other) = after.ops.iter().find(|it| it.op == op.op) else { continue };
+        let fewer = op.latency_us.count.min(other.latency_us.count);
+        let pairs = op.latency_us.quantiles().into_iter().zip(other.latency_us.quantiles());
+        // The last percentile, p99.99, differs strongly even between equal runs.
+        for ((name, old, above), (_, new, _)) in pairs.take(4) {
+            if as_float(fewer) * above < 10.0 {
+                continue;
+            }
+            let name = format!("{} {name}", op.op);
+            let both = [(before, old), (after, new)]
+                .map(|(run, us)| Estimate::latency(us, fewer, above, run.variation.get(&name)));
+            let mut row = ComparisonRow::new(&name, Unit::Micros, both, noise);
+            // A percentile above the median often looks worse in one of two equal runs.
+            row.may_be_worse &= above >= 0.5;
+            rows.push(row);
+        }
     }
     rows
 }
@@ -401,7 +336,7 @@ fn load_differences(
 }
 
 /// Lists the differences that make two runs incomparable.
-fn differences(before: &Run, after: &Run) -> Vec<String> {
+fn differences(before: &LoadReport, after: &LoadReport) -> Vec<String> {
     let mut unlike = load_differences(&before.load, &after.load);
     let mut differ = |name: &str, old: String, new: String| {
         if old != new {
@@ -417,6 +352,8 @@ fn differences(before: &Run, after: &Run) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::statistics::NOISE;
+
     use super::*;
     use crate::report::example;
 
@@ -438,12 +375,15 @@ mod tests {
     }
 
     #[test]
-    fn only_more_than_noise_is_a_change() {
-        let before = whole(|_| ());
+    fn change_must_exceed_noise_and_variation() {
+        let steady = json!({"put p50": [0.98, 1.02], "put p90": [0.8, 1.2], "put p99": [0.9, 1.0]});
+        let before = whole(|json| json["variation"] = steady.clone());
         let after = whole(|json| {
+            json["variation"] = steady.clone();
             json["ops_per_s"] = 980.0.into();
             json["ops"][0]["latency_us"]["p50"] = 9_000.into();
-            json["ops"][0]["latency_us"]["p99"] = 30_000.into();
+            json["ops"][0]["latency_us"]["p90"] = 20_000.into();
+            json["ops"][0]["latency_us"]["p99"] = 3_000.into();
             json["load"]["seed"] = 8.into();
         });
         let comparison = Comparison::of(&before, &after, 0.03).unwrap();
@@ -462,8 +402,8 @@ mod tests {
             "dropped                            0           0     +0.0%",
             "lost or wrong                      0           0     +0.0%",
             "put p50                      8.47 ms     9.00 ms     +6.3%  WORSE",
-            "put p90                      15.7 ms     15.7 ms     +0.0%",
-            "put p99                      34.4 ms     30.0 ms    -12.8%  better",
+            "put p90                      15.7 ms     20.0 ms    +27.4%  cannot tell",
+            "put p99                      34.4 ms     3.00 ms    -91.3%  better",
         ];
         assert_eq!(rows[..13], expected);
         assert!(!text.contains("get p99.9"), "2000 values carry none: {text}");
@@ -478,13 +418,30 @@ mod tests {
         );
     }
 
+    /// These runs are too short to show their variation, like most runs of 10 000 operations.
+    #[test]
+    fn equal_runs_pass_and_half_the_rate_is_worse() {
+        let table: [(Change, Ending); 6] = [
+            (|json| json["ops_per_s"] = 819.0.into(), Ending::NoWorse),
+            (|json| json["ops"][0]["latency_us"]["p99"] = 100_000.into(), Ending::NoWorse),
+            (|json| json["reads"]["total_us"] = 126_000.into(), Ending::NoWorse),
+            (|json| json["reads"]["total_us"] = 500_000.into(), Ending::Inconclusive),
+            (|json| json["ops_per_s"] = 600.0.into(), Ending::Inconclusive),
+            (|json| json["ops_per_s"] = 484.75.into(), Ending::Worse),
+        ];
+        for (change, ending) in table {
+            let comparison = Comparison::of(&whole(|_| ()), &whole(change), NOISE).unwrap();
+            assert_eq!(comparison.ending(), ending, "{}", comparison.text());
+        }
+    }
+
     /// The second run is as fast as the first, but it has outages or operations that were never
     /// done.
     #[test]
-    fn what_was_not_done_is_worse() {
+    fn outages_failures_and_lost_data_are_worse() {
         let changes: [(&str, Change); 4] = [
-            ("read outages (total)", |json| json["reads"]["total_us"] = 900_000.into()),
-            ("write outages (longest)", |json| json["writes"]["longest_us"] = 500_000.into()),
+            ("read outages (total)", |json| json["reads"]["total_us"] = 2_000_000.into()),
+            ("write outages (longest)", |json| json["writes"]["longest_us"] = 5_000_000.into()),
             ("failed", |json| json["failed"] = 5.into()),
             ("dropped", |json| json["dropped"] = 900.into()),
         ];
@@ -507,7 +464,7 @@ mod tests {
 
     /// The result of 300 operations depends on chance.
     #[test]
-    fn few_operations_tell_nothing() {
+    fn few_operations_are_inconclusive() {
         let few = |rate: f64| {
             whole(|json| {
                 json["ops_per_s"] = rate.into();
@@ -518,12 +475,9 @@ mod tests {
         let compared = |after: &Run| Comparison::of(&few(100.0), after, 0.03).unwrap();
         let slower = compared(&few(40.0));
         let text = slower.text();
-        let row = "requests per second              100          40  too few to tell\n";
-        assert!(
-            text.contains(row) && !text.contains("-60.0%") && !text.contains("WORSE"),
-            "{text}"
-        );
-        assert!(text.ends_with("may be worse, but there are too few operations\n"), "{text}");
+        let row = "requests per second              100          40    -60.0%  cannot tell\n";
+        assert!(text.contains(row) && !text.contains("WORSE"), "{text}");
+        assert!(text.ends_with("may be worse; compare longer runs (-z 30s)\n"), "{text}");
         assert_eq!(slower.ending(), Ending::Inconclusive);
         assert_eq!(serde_json::to_value(&slower).unwrap()["rows"][0]["verdict"], "unclear");
         assert_eq!(compared(&few(250.0)).ending(), Ending::NoWorse);
@@ -533,7 +487,7 @@ mod tests {
 
     /// An interrupted run, or a run without measurements, is never reported as "no worse".
     #[test]
-    fn what_is_no_measure_shows_nothing() {
+    fn invalid_run_is_inconclusive() {
         let changes: [(&str, Change); 4] = [
             ("was interrupted", |json| json["interrupted"] = true.into()),
             (ENDED_EARLY, |json| {

@@ -123,6 +123,7 @@ pub(in super::super) fn summary() -> Summary {
         ops_per_s: 969.5,
         latency_us: latency(11_644, 361_000),
         ops: vec![put, op("get", 2_000)],
+        variation: [].into(),
         histogram: bins(),
         empty_trip_us: Some(latency(5_000, 361_000)),
         cpu: Cpu { client: MS(400), nodes: vec![NodeCpu { node: 3, leads: true, cpu: MS(800) }] },

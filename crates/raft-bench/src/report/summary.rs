@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use chaos_run::load_report::{Cluster, GapSummary, Latency, Micros, Service, Stall, Verification};
+use chaos_run::statistics::Variation;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
@@ -109,6 +110,11 @@ pub struct Summary {
     pub latency_us: Latency,
     /// Results of each kind of operation.
     pub ops: Vec<OpSummary>,
+    /// For the rate (`op/s`) and each latency (`p99`, `put p99`), its lowest and its highest value in six
+    /// parts of the run, as multiples of its value in the whole run. A run of fewer than six intervals
+    /// has none.
+    #[serde(skip_serializing_if = "Variation::is_empty")]
+    pub(crate) variation: Variation,
     /// All latencies in bins of increasing width.
     pub histogram: Vec<Bin>,
     /// Round-trip times of requests before the run that the leader answered at once. `None` if they

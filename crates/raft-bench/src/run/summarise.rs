@@ -14,6 +14,7 @@ use crate::measure::failover::{FaultEvent, failovers};
 use crate::measure::intervals::{Interval, Intervals, histogram};
 use crate::measure::latency::{bins, percentiles};
 use crate::measure::recorder::{KindTally, Recorder};
+use crate::measure::variation::variation;
 use crate::report::summary::{Load, OpSummary, Slices, Summary};
 use crate::report::verdict::SESSION_GONE;
 use crate::target::cpu::Cpu;
@@ -53,6 +54,7 @@ impl Bench {
             ops_per_s: if elapsed.is_zero() { 0.0 } else { per_second(ok, elapsed) },
             latency_us: percentiles(&all),
             ops: recorder.tallies.iter().map(|it| op(it, &recorder, &unsteady)).collect(),
+            variation: variation(&recorder.intervals),
             histogram: bins(&all),
             empty_trip_us: shared.round_trips.as_ref().map(percentiles),
             cpu: cpu.with_leader(recorder.leader_term()),

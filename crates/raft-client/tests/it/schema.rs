@@ -34,6 +34,12 @@ impl<'a> Check<'a> {
                 },
                 "minimum" => json.as_f64().is_none_or(|it| wanted.as_f64().unwrap() <= it),
                 "maximum" => json.as_f64().is_none_or(|it| it <= wanted.as_f64().unwrap()),
+                "minItems" => {
+                    json.as_array().is_none_or(|it| Some(it.len() as u64) >= wanted.as_u64())
+                }
+                "maxItems" => {
+                    json.as_array().is_none_or(|it| Some(it.len() as u64) <= wanted.as_u64())
+                }
                 "anyOf" | "oneOf" => {
                     let each = wanted.as_array().unwrap().iter();
                     let fitting = each.filter(|one| self.apart(one, json) == 0).count();

@@ -1,7 +1,6 @@
 //! A value of two runs, and its change.
 
-/// Minimum number of operations for a comparison of rates or latencies.
-pub(super) const OPERATIONS_MIN: u64 = 1_000;
+use chaos_run::statistics::{Estimate, Prefer, Trend, apparent_trend, trend};
 
 /// The unit of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,31 +21,24 @@ pub(super) struct ComparisonRow {
     pub(super) before: f64,
     pub(super) after: f64,
     pub(super) unit: Unit,
-    /// Whether a run had too few operations for this value.
-    pub(super) is_thin: bool,
-}
-
-/// The direction of a change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Trend {
-    Same,
-    Better,
-    Worse,
+    pub(super) trend: Trend,
+    /// Whether the value makes the comparison inconclusive, unless another value is clearly worse.
+    pub(super) may_be_worse: bool,
 }
 
 impl ComparisonRow {
-    pub(super) fn new(name: impl Into<String>, unit: Unit, [before, after]: [f64; 2]) -> Self {
-        let name = name.into();
-        Self { label: name.clone(), name, before, after, unit, is_thin: false }
-    }
-
-    /// `operations` is the smaller number of operations in the two runs.
-    pub(super) fn measured_with(self, operations: u64) -> Self {
-        Self { is_thin: operations < OPERATIONS_MIN, ..self }
-    }
-
-    pub(super) fn with_label(self, label: String) -> Self {
-        Self { label, ..self }
+    pub(super) fn new(name: &str, unit: Unit, both: [Estimate; 2], noise: f64) -> Self {
+        let prefer = if unit == Unit::Rate { Prefer::Higher } else { Prefer::Lower };
+        let [before, after] = both.map(|estimate| estimate.value);
+        Self {
+            name: name.to_owned(),
+            label: name.to_owned(),
+            before,
+            after,
+            unit,
+            trend: trend(both, prefer, noise),
+            may_be_worse: apparent_trend([before, after], prefer, noise) == Trend::Worse,
+        }
     }
 
     /// The relative change. `None` if the value was 0 and no longer is.
@@ -55,18 +47,6 @@ impl ComparisonRow {
             (0.0, 0.0) => Some(0.0),
             (0.0, _) => None,
             (before, after) => Some(after / before - 1.0),
-        }
-    }
-
-    pub(super) fn trend(&self, noise: f64) -> Trend {
-        let change = self.change().unwrap_or(f64::INFINITY);
-        let gain = if self.unit == Unit::Rate { change } else { -change };
-        if gain.abs() <= noise {
-            Trend::Same
-        } else if gain > 0.0 {
-            Trend::Better
-        } else {
-            Trend::Worse
         }
     }
 }

@@ -1,0 +1,246 @@
+//! The rule that tells a difference between two runs from noise. `docs/bench.md` explains it.
+//!
+//! The seconds of a run are correlated, so their number says little about the precision of a figure. The
+//! rule therefore uses the range of the figure over a few long parts of the run. No run shows how the
+//! machine changes between runs, so a difference must also exceed a fixed limit.
+
+use std::collections::BTreeMap;
+
+use raft_console::numbers::{as_float, rounded};
+use serde::Serialize;
+
+/// The default for the fixed limit: the higher figure must exceed the lower one by this fraction.
+/// Equal runs on a shared machine have differed by 38 %.
+pub const NOISE: f64 = 0.5;
+
+/// The number of parts of a run, and the minimum number of outages. The range of six values contains
+/// their true median in 97 % of all cases.
+pub const SAMPLES: usize = 6;
+
+/// The name of the rate in a [`Variation`]. Latencies have names like `p99` and `put p99`.
+pub const RATE: &str = "op/s";
+
+/// Fewer operations allow no comparison of rates and latencies.
+const OPERATIONS_MIN: u64 = 1_000;
+
+/// A single pause delays an operation of each worker, so it can decide a percentile with fewer
+/// operations above it.
+const TAIL_MIN: f64 = 100.0;
+
+/// If a run does not show its variation, its rate is taken to be uncertain by this factor. Half the rate
+/// is then just worse.
+const RATE_FACTOR: f64 = 1.4;
+
+/// Like [`RATE_FACTOR`], for latencies.
+const LATENCY_FACTOR: f64 = 2.0;
+
+/// A figure that rests on single events is uncertain by this factor. It is also the limit for the
+/// variation of a run, because the outages of a run must not hide their own effect.
+const EVENT_FACTOR: f64 = 3.0;
+
+/// For each figure, its lowest and its highest value in the parts of a run, as multiples of its value in
+/// the whole run. Empty for short runs and older versions.
+pub type Variation = BTreeMap<String, [f64; 2]>;
+
+/// What the difference of two figures means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Trend {
+    /// The second run is better.
+    Better,
+    /// The second run is worse.
+    Worse,
+    /// Chance can explain the difference.
+    Same,
+    /// The figure rests on too few faults or operations, or varies too much within a run.
+    TooFew,
+    /// The figure is neither good nor bad, or one run has no such figure.
+    NotCompared,
+}
+
+/// Which values of a figure are the better ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Prefer {
+    /// As for rates.
+    Higher,
+    /// As for latencies.
+    Lower,
+}
+
+/// A figure of a run, and the range in which an equal run may measure it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Estimate {
+    /// The measured value.
+    pub value: f64,
+    /// `None` if there is too little data.
+    range: Option<[f64; 2]>,
+}
+
+impl Estimate {
+    /// The rate of so many operations.
+    pub fn rate(value: f64, operations: u64, variation: &Variation) -> Self {
+        Self::varying(value, variation.get(RATE), RATE_FACTOR).of_operations(operations)
+    }
+
+    /// A latency of so many operations. The fraction `above` of them took longer.
+    pub fn latency(us: u64, operations: u64, above: f64, variation: Option<&[f64; 2]>) -> Self {
+        let estimate = if as_float(operations) * above < TAIL_MIN {
+            Self::single(as_float(us))
+        } else {
+            Self::varying(as_float(us), variation, LATENCY_FACTOR)
+        };
+        estimate.of_operations(operations)
+    }
+
+    /// A figure that rests on single events, such as the total length of a few outages.
+    pub fn single(value: f64) -> Self {
+        Self::varying(value, None, EVENT_FACTOR)
+    }
+
+    /// The median of a sorted list, with its confidence interval of 95 %.
+    pub fn median(sorted: &[u64]) -> Option<Self> {
+        let (count, value) = (sorted.len(), as_float(*sorted.get(sorted.len() / 2)?));
+        // The normal approximation of the binomial distribution, rounded down.
+        let size = as_float(count as u64);
+        let rank =
+            usize::try_from(rounded((size / 2.0 + 0.5 - 0.98 * size.sqrt()).floor())).ok()?;
+        let range = (count >= SAMPLES).then(|| [sorted[rank - 1], sorted[count - rank]]);
+        Some(Self { value, range: range.map(|range| range.map(as_float)) })
+    }
+
+    /// The maximum of a sorted list. It exceeds another maximum only if [`SAMPLES`] values do.
+    pub fn maximum(sorted: &[u64]) -> Option<Self> {
+        let value = as_float(*sorted.last()?);
+        let range = sorted.last_chunk::<SAMPLES>().map(|highest| [as_float(highest[0]), value]);
+        Some(Self { value, range })
+    }
+
+    fn varying(value: f64, measured: Option<&[f64; 2]>, assumed: f64) -> Self {
+        let [low, high] = measured.copied().unwrap_or([1.0 / assumed, assumed]);
+        let factors = [low.clamp(1.0 / EVENT_FACTOR, 1.0), high.clamp(1.0, EVENT_FACTOR)];
+        Self { value, range: Some(factors.map(|factor| value * factor)) }
+    }
+
+    fn of_operations(self, operations: u64) -> Self {
+        Self { range: self.range.filter(|_| operations >= OPERATIONS_MIN), ..self }
+    }
+}
+
+/// Judges the change of a figure. It counts if it exceeds `noise` and the two ranges do not overlap.
+pub fn trend([before, after]: [Estimate; 2], prefer: Prefer, noise: f64) -> Trend {
+    let (Some(first), Some(second)) = (before.range, after.range) else { return Trend::TooFew };
+    match apparent_trend([before.value, after.value], prefer, noise) {
+        Trend::Same => Trend::Same,
+        trend if first[1] < second[0] || second[1] < first[0] => trend,
+        _ => Trend::TooFew,
+    }
+}
+
+/// Judges the change of a figure by `noise` alone.
+pub fn apparent_trend([before, after]: [f64; 2], prefer: Prefer, noise: f64) -> Trend {
+    if before.max(after) <= before.min(after) * (1.0 + noise) {
+        Trend::Same
+    } else if (after > before) == (prefer == Prefer::Higher) {
+        Trend::Better
+    } else {
+        Trend::Worse
+    }
+}
+
+/// The lowest and the highest of the `parts`, as an entry of a [`Variation`].
+pub fn variation(whole: f64, parts: impl Iterator<Item = f64>) -> [f64; 2] {
+    let range = parts.fold([whole; 2], |[low, high], part| [low.min(part), high.max(part)]);
+    range.map(|value| (value / whole * 1000.0).round() / 1000.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The next of a fixed sequence of numbers with a standard normal distribution.
+    fn normal(state: &mut u64) -> f64 {
+        let uniform = |_| {
+            *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            as_float(*state >> 32) / as_float(1 << 32)
+        };
+        (0..12).map(uniform).sum::<f64>() - 6.0
+    }
+
+    /// The rate of a run on a shared machine. As in measured runs, the whole run deviates by about
+    /// 12 %, and its correlated seconds by about 20 %.
+    fn run(state: &mut u64, rate: f64, seconds: usize) -> Estimate {
+        let (level, mut deviation) = (0.08 * normal(state), 0.2 * normal(state));
+        let second = |_| {
+            deviation = 0.5 * deviation + 0.173 * normal(state);
+            rate * (level + deviation).exp()
+        };
+        let rates: Vec<f64> = (0..seconds).map(second).collect();
+        let mean = |rates: &[f64]| rates.iter().sum::<f64>() / as_float(rates.len() as u64);
+        let range = variation(mean(&rates), rates.chunks(seconds / SAMPLES).map(mean));
+        Estimate::rate(mean(&rates), 10_000, &[(RATE.to_owned(), range)].into())
+    }
+
+    /// In how many of 1000 pairs of runs the trend is among the `wanted` ones.
+    fn count(rates: [f64; 2], seconds: usize, wanted: &[Trend]) -> usize {
+        let mut state = 7;
+        let pair = |_| trend(rates.map(|it| run(&mut state, it, seconds)), Prefer::Higher, NOISE);
+        (0..1000).map(pair).filter(|trend| wanted.contains(trend)).count()
+    }
+
+    #[test]
+    fn equal_runs_rarely_differ() {
+        for seconds in [6, 12, 60] {
+            let alarms = count([2000.0; 2], seconds, &[Trend::Better, Trend::Worse]);
+            assert!(alarms <= 50, "{alarms} false alarms in runs of {seconds} s");
+        }
+    }
+
+    #[test]
+    fn half_the_rate_is_worse_and_rarely_the_same() {
+        for (seconds, worse_min) in [(12, 850), (60, 950)] {
+            let count = |trend| count([2000.0, 1000.0], seconds, &[trend]);
+            let (worse, same) = (count(Trend::Worse), count(Trend::Same));
+            assert!(worse >= worse_min && same <= 100, "{seconds} s: {worse} worse, {same} same");
+        }
+    }
+
+    #[test]
+    fn rates_without_variation_need_a_larger_difference() {
+        let table = [
+            (845.0, Trend::Same),
+            (1_378.0, Trend::Same),
+            (600.0, Trend::TooFew),
+            (500.0, Trend::Worse),
+            (2_000.0, Trend::Better),
+        ];
+        for (after, expected) in table {
+            let both = [1_000.0, after].map(|it| Estimate::rate(it, 10_000, &Variation::new()));
+            assert_eq!(trend(both, Prefer::Higher, NOISE), expected, "{after}");
+        }
+    }
+
+    /// Two equal runs of ten seconds had these values of p99.9, because one had two pauses.
+    #[test]
+    fn percentile_needs_enough_operations_above_it() {
+        let table = [(999, Trend::TooFew), (18_000, Trend::TooFew), (100_000, Trend::Worse)];
+        for (operations, expected) in table {
+            let estimate = |us| Estimate::latency(us, operations, 0.001, Some(&[0.8, 1.2]));
+            assert_eq!(trend([21_381, 143_523].map(estimate), Prefer::Lower, NOISE), expected);
+        }
+    }
+
+    #[test]
+    fn outages_are_compared_by_their_ranks() {
+        let judge = |before: &[u64], after: &[u64]| {
+            [Estimate::median, Estimate::maximum]
+                .map(|of| trend([before, after].map(|it| of(it).unwrap()), Prefer::Lower, NOISE))
+        };
+        let long = [100, 101, 102, 103, 104, 105];
+        assert_eq!(judge(&[1, 2, 3, 4, 5], &long), [Trend::TooFew; 2]);
+        assert_eq!(judge(&[1, 2, 3, 4, 5, 6], &long), [Trend::Worse; 2]);
+        assert_eq!(judge(&[100, 101, 102, 103, 104, 900], &long), [Trend::Same, Trend::TooFew]);
+        // Ranks 6 and 15 of 20 enclose the median in 96 % of all cases.
+        let twenty: Vec<u64> = (1..=20).collect();
+        assert_eq!(Estimate::median(&twenty).unwrap().range, Some([6.0, 15.0]));
+    }
+}

@@ -1,0 +1,74 @@
+//! How much the rate and the latencies vary within a run.
+
+use std::collections::BTreeMap;
+
+use chaos_run::statistics::{self, RATE, SAMPLES, Variation};
+use hdrhistogram::Histogram;
+use raft_console::numbers::as_float;
+
+use super::intervals::{Interval, Intervals, histogram};
+use super::latency::percentiles;
+
+/// Divides the complete intervals into parts, and compares their figures with those of the whole.
+pub(crate) fn variation(intervals: &Intervals) -> Variation {
+    let count = intervals.done.iter().take_while(|it| it.length == intervals.every).count();
+    if count < SAMPLES {
+        return Variation::new();
+    }
+    let part = |number: usize| number * count / SAMPLES..(number + 1) * count / SAMPLES;
+    let parts: Vec<_> =
+        (0..SAMPLES).map(|it| figures(intervals, &intervals.done[part(it)])).collect();
+    let range = |(name, whole): (String, f64)| {
+        let range = statistics::variation(whole, parts.iter().map(|part| part[&name]));
+        (whole > 0.0).then_some((name, range))
+    };
+    figures(intervals, &intervals.done[..count]).into_iter().filter_map(range).collect()
+}
+
+/// The rate and the latencies in some consecutive intervals.
+fn figures(intervals: &Intervals, part: &[Interval]) -> BTreeMap<String, f64> {
+    let mut figures = BTreeMap::new();
+    let mut add = |prefix: &str, nanos: &Histogram<u64>| {
+        let latency = percentiles(nanos);
+        let quantiles = latency.quantiles().map(|(name, us, _)| (name, us));
+        for (name, us) in quantiles.into_iter().chain([("mean", latency.mean)]) {
+            figures.insert(format!("{prefix}{name}"), as_float(us));
+        }
+    };
+    let (starts, mut all) = (part[0].at..=part[part.len() - 1].at, histogram());
+    for kind in &intervals.kinds {
+        let nanos = intervals.sum(*kind, |interval| starts.contains(&interval.at));
+        add(&format!("{} ", kind.name()), &nanos);
+        all.add(nanos).expect("all have the same bounds");
+    }
+    add("", &all);
+    let seconds: f64 = part.iter().map(|interval| interval.length.as_secs_f64()).sum();
+    figures.insert(RATE.to_owned(), as_float(all.len()) / seconds);
+    figures
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::load::operation::Kind;
+
+    /// The short last interval has no operations, and must not count as a slow part.
+    #[test]
+    fn variation_is_the_range_of_six_parts() {
+        let measure = |counts: &[u64]| {
+            let mut intervals = Intervals::new(Duration::from_secs(1), vec![Kind::Put, Kind::Get]);
+            for (second, count) in (1..).zip(counts) {
+                (0..*count).for_each(|_| intervals.record(Kind::Put, 100_000_000 / count));
+                intervals.roll(Duration::from_secs(second), 0, None);
+            }
+            intervals.finish(Duration::from_millis(counts.len() as u64 * 1000 + 5), None);
+            variation(&intervals)
+        };
+        let found = measure(&[100, 50, 100, 125, 125, 100]);
+        assert_eq!((found[RATE], found["put p50"]), ([0.5, 1.25], [0.8, 2.0]));
+        assert_eq!((found.get("p50"), found.get("get p50")), (found.get("put p50"), None));
+        assert_eq!(measure(&[100; 5]), Variation::new());
+    }
+}
