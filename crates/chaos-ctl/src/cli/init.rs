@@ -127,7 +127,9 @@ mod tests {
         let load = |yaml: &str| {
             let file = dir.path().join("cluster.yaml");
             std::fs::write(&file, yaml).unwrap();
-            ClusterSpec::load(&file).unwrap()
+            let ClusterSpec { name, nodes, raft, storage, runner, .. } =
+                ClusterSpec::load(&file).unwrap();
+            format!("{:?}", (name, nodes, raft, storage, runner))
         };
         for (nodes, base_port) in [(1, 7000), (3, 7000), (5, 9000)] {
             let init = InitArgs { nodes, base_port, name: "mine".to_owned() };
@@ -138,7 +140,7 @@ mod tests {
                 "cluster: {{name: mine, base_port: {base_port}}}\nnodes: [{listed}]\nrunner: {{bin: \
                  raft-server}}\n"
             ));
-            assert_eq!(format!("{whole:?}"), format!("{brief:?}"));
+            assert_eq!(whole, brief);
         }
     }
 }

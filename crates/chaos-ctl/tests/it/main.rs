@@ -35,6 +35,8 @@ mod readme;
 #[path = "generated/released.rs"]
 mod released;
 #[cfg(test)]
+mod released_run;
+#[cfg(test)]
 mod replaced;
 #[cfg(test)]
 mod reports;
