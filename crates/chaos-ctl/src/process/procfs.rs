@@ -91,10 +91,10 @@ impl ProcessIdentity {
     /// a signal, group numbers up to 0 stand for other groups, for example for the group of this
     /// program.
     pub fn group_members(&self) -> Vec<i32> {
-        let stranger = |stat: &Stat| stat.pid == self.pid && stat.start_ticks != self.start_ticks;
+        let is_reused = |stat: &Stat| stat.pid == self.pid && stat.start_ticks != self.start_ticks;
         if self.pid <= 1
             || self.boot != boot_id()
-            || Stat::of(self.pid).is_some_and(|stat| stranger(&stat))
+            || Stat::of(self.pid).is_some_and(|stat| is_reused(&stat))
         {
             return Vec::new();
         }
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn this_process_is_alive_and_a_later_namesake_is_not_it() {
+    fn identity_differs_from_a_later_process_with_its_pid() {
         let me = ProcessIdentity::of(i32::try_from(std::process::id()).unwrap()).unwrap();
         assert!(me.is_alive());
         let namesake = ProcessIdentity { start_ticks: me.start_ticks + 1, ..me };

@@ -59,8 +59,8 @@ mod tests {
             ((Inconclusive, SPEED_OPEN), Done, 10, SPEED_OPEN),
             ((Inconclusive, SPEED_OPEN), Inconclusive, 10, "calm run: seen"),
         ];
-        for ((chaos, said), calm, code, why) in table {
-            let mut both = ended(chaos, said);
+        for ((chaos, chaos_why), calm, code, why) in table {
+            let mut both = ended(chaos, chaos_why);
             add_calm(&mut both, Ok(ended(calm, "seen")));
             assert_eq!((both.code.unwrap(), both.why.as_str()), (code, why), "{chaos:?} {calm:?}");
             assert_eq!(both.verdict == VerdictWord::Pass, code == 0);

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_and_the_rest_is_not() {
+    fn hgrm_lines_without_numbers_are_skipped() {
         let text = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n\
             1.5 0.0 1 1.00\n2.5 0.5 10 2.00\nnonsense 0.6\n9.0 0.95 19 20.00\n9.0 1.0 20 inf\n\
             #[Mean    =        6.130, StdDeviation   =       52.581]\n";

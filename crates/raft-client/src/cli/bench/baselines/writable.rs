@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_be_written_is_known_before() {
+    fn unwritable_path_is_found_before_the_run() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("a/b/c.json");
         assert_eq!(check(&path, 1), Ok(()));
