@@ -1,7 +1,7 @@
 //! Connections to the nodes, with TLS if the cluster uses it.
 
 use hyper_util::rt::TokioIo;
-use raft_api::cluster::{ClusterConfig, TlsMode};
+use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_sdk::ClientCertificate;
 use tokio::net::TcpStream;
 use tonic::codegen::http::Uri;
@@ -10,8 +10,8 @@ use tonic::transport::{Channel, Endpoint};
 use crate::exit::Failure;
 
 /// Reads the certificate of the client `admin` if the cluster uses TLS.
-pub(crate) fn certificate(config: &ClusterConfig) -> Result<Option<ClientCertificate>, Failure> {
-    let TlsMode::On(files) = config.tls()? else { return Ok(None) };
+pub(crate) fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertificate>, Failure> {
+    let TlsMode::On(files) = &config.tls else { return Ok(None) };
     let read = ClientCertificate::read(&files.dir.join("admin.pem"));
     let certificate = read.map_err(|error| {
         Failure::usage(error).hint("`raft-server certs` creates missing certificates")
