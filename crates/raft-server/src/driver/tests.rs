@@ -7,12 +7,11 @@ use std::pin::pin;
 use bytes::Bytes;
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Config, Heartbeat, Incarnation, LogId, Membership, Term, VoteRequest};
-use raft_replica::{Consistency, Disk, MemoryUse, Options, RealDisk, RequestKind};
+use raft_replica::{Consistency, Disk, KvStore, MemoryUse, Options, RealDisk, RequestKind};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::*;
-use crate::KvStore;
 use crate::handle::{ClientRequest, Handle, Operation, ReplyChannel};
 
 /// Creates the driver of node 1, whose log begins with this membership. No other node runs.
