@@ -322,8 +322,10 @@ impl Bench {
             events.read().iter().filter(|event| event.at <= elapsed).cloned().collect()
         });
         let mut summary = self.summarise(events.unwrap_or_default(), cpu);
-        if self.shared.plan.final_reads {
+        if self.shared.plan.final_reads && !summary.gave_up {
+            self.shared.reading_back.store(true, Ordering::Relaxed);
             self.shared.read_all(workers.len()).await;
+            summary.interrupted |= self.shared.leave.is_cancelled();
         }
         if let Some(journal) = &self.shared.journal {
             summary.history_error = journal.finish().err().map(|error| error.to_string());
@@ -409,7 +411,8 @@ impl RunState {
             let reader = lock().pop().expect("there are as many as read at the same time");
             let within = self.plan.operation_timeout;
             let called = self.since_start(Instant::now());
-            let ended = target.execute(&task.operation, within, &self.abort).await;
+            // The end of the load, even an abrupt one, is no reason to give up these reads.
+            let ended = target.execute(&task.operation, within, &self.leave).await;
             let span = CallSpan { called, returned: self.since_start(Instant::now()) };
             if let Some(journal) = &self.journal {
                 journal.add(

@@ -107,10 +107,8 @@ fn a_bench_reports_json() {
     }
 }
 
-/// After the operations, the live views still show them.
-#[tokio::test]
-async fn the_progress_keeps_the_operations_while_they_are_read_back() {
-    let fakes = Fakes::start(1);
+/// A plan with 50 writes to 10 keys, which are read back.
+fn short_plan() -> Plan {
     let minute = Duration::from_mins(1);
     let shape = Shape {
         mix: Mix::only(Kind::Append),
@@ -120,7 +118,7 @@ async fn the_progress_keeps_the_operations_while_they_are_read_back() {
         key_size: 16,
         seed: 1,
     };
-    let plan = Plan {
+    Plan {
         system: System::Raft,
         concurrency: 2,
         pipeline: 1,
@@ -140,7 +138,33 @@ async fn the_progress_keeps_the_operations_while_they_are_read_back() {
         history: None,
         final_reads: false,
         events: None,
-    };
+    }
+}
+
+/// A stopped run gives up its open operations after a short time. On a slow machine, this also ended the
+/// final reads.
+#[tokio::test]
+async fn final_reads_survive_an_abort_of_the_load() {
+    let (fakes, dir) = (Fakes::start(1), tempfile::tempdir().unwrap());
+    let path = dir.path().join("history.jsonl");
+    let plan =
+        Plan { verify: None, history: Some(path.clone()), final_reads: true, ..short_plan() };
+    let plan = Plan { shape: Shape { mix: Mix::only(Kind::Put), ..plan.shape }, ..plan };
+    let options = Options::new([fakes.addr(1)]);
+    let mut bench = Bench::prepare(options, plan, Duration::from_mins(1)).await.unwrap();
+    bench.open_history().unwrap();
+    bench.stop_handle().abort();
+    bench.run().await;
+    let history = std::fs::read_to_string(path).unwrap();
+    let lines = history.lines().map(|it| serde_json::from_str::<serde_json::Value>(it).unwrap());
+    assert_eq!(lines.filter(|it| it["outcome"]["ok"].is_object()).count(), 10, "{history}");
+}
+
+/// After the operations, the live views still show them.
+#[tokio::test]
+async fn the_progress_keeps_the_operations_while_they_are_read_back() {
+    let fakes = Fakes::start(1);
+    let (plan, minute) = (short_plan(), Duration::from_mins(1));
     let bench = Bench::prepare(Options::new([fakes.addr(1)]), plan, minute).await.unwrap();
     let watch = bench.watch();
     assert_eq!(bench.run().await.ok, 50);
