@@ -22,8 +22,6 @@ mod etcd;
 #[cfg(test)]
 mod help;
 #[cfg(test)]
-mod layers;
-#[cfg(test)]
 mod manual;
 #[cfg(test)]
 mod no_file;

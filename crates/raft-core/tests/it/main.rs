@@ -10,6 +10,8 @@ mod every_step;
 #[cfg(test)]
 mod fuzz;
 #[cfg(test)]
+mod imports;
+#[cfg(test)]
 mod lockstep;
 #[cfg(test)]
 mod names;

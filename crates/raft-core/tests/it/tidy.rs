@@ -35,8 +35,8 @@ const NEVER: [(&str, &[&str]); 4] = [
     ("raft-sim", &["tokio", "tonic", "rand"]),
 ];
 
-/// The maximum number of packages in the tree of the client library alone, with itself.
-const CLIENT_PACKAGES_MAX: usize = 95;
+/// The maximum number of packages of others in the tree of the client library alone.
+const CLIENT_PACKAGES_MAX: usize = 90;
 
 /// The maximum number of lines of a source file, including its tests.
 const LINES_MAX: usize = 700;
@@ -114,7 +114,8 @@ fn each_program_alone_gets_the_features_of_the_whole_build() {
 /// An application that needs only the client library compiles little else.
 #[test]
 fn the_client_library_stands_alone() {
-    let packages = tree(&["--package=raft-sdk", "--edges=normal"]);
+    let mut packages = tree(&["--package=raft-sdk", "--edges=normal"]);
+    packages.retain(|package| IMPORTS.iter().all(|(ours, _)| !package.starts_with(ours)));
     assert!(packages.len() <= CLIENT_PACKAGES_MAX, "{} packages: {packages:#?}", packages.len());
 }
 

@@ -1,0 +1,54 @@
+//! Inside the large crates, the imports between folders point in one direction.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use super::tidy::{root, sources};
+
+/// The modules of each crate from the bottom to the top. A module imports only modules before the last
+/// `<` on its left.
+const LAYERS: [(&str, &str); 3] = [
+    (
+        "raft-server",
+        "error, allocator < latency < logging < process < memory < identity < security < admin < transport \
+         < handle < storage < driver < service < monitor < start < compat < cli",
+    ),
+    ("raft-bench", "load < measure < target < check < report < run"),
+    (
+        "chaos-ctl",
+        "exit < output < process, plan < system, events, control < observe < supervisor < faults \
+         < verdict, dashboard < scenario < cli",
+    ),
+];
+
+/// The first names of the paths that begin with `crate::`, outside of comments.
+fn imports(text: &str) -> BTreeSet<&str> {
+    let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
+    let paths = code.flat_map(|line| line.split("crate::").skip(1));
+    let names =
+        paths.filter_map(|path| path.split(|it: char| !it.is_alphanumeric() && it != '_').next());
+    // chaos-ctl exports this type of raft-core.
+    names.filter(|name| *name != "NodeId").collect()
+}
+
+#[test]
+fn modules_import_only_lower_layers() {
+    for (name, layers) in LAYERS {
+        let layer_of = |module: &str| {
+            layers.split('<').position(|layer| layer.split(',').any(|it| it.trim() == module))
+        };
+        let src = root().join("crates").join(name).join("src");
+        for file in sources(&src) {
+            let path = file.strip_prefix(&src).unwrap().to_str().unwrap();
+            let module = path.split(['/', '.']).next().unwrap();
+            if ["lib", "main"].contains(&module) {
+                continue;
+            }
+            let own = layer_of(module).unwrap_or_else(|| panic!("{module} of {name} has no layer"));
+            for import in imports(&fs::read_to_string(&file).unwrap()) {
+                let is_lower = layer_of(import).is_some_and(|layer| layer < own);
+                assert!(import == module || is_lower, "{name}: {path} imports `crate::{import}`");
+            }
+        }
+    }
+}
