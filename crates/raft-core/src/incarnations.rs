@@ -41,7 +41,7 @@ impl Node {
     /// same id. Any other sender with another incarnation has lost its disk, and with it all its
     /// promises. This node tells it so. (In another project, a node that obeyed such a sender split
     /// the database.)
-    pub(crate) fn register_stream(&mut self, message: &Message) -> Result<(), DropReason> {
+    pub(crate) fn verify_sender(&mut self, message: &Message) -> Result<(), DropReason> {
         if message.cluster != self.config.cluster {
             return Err(DropReason::WrongCluster);
         }

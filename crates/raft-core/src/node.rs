@@ -321,7 +321,7 @@ impl Node {
 
     fn on_message(&mut self, message: Message) {
         let from = message.from;
-        match self.register_stream(&message) {
+        match self.verify_sender(&message) {
             Ok(()) => (),
             Err(reason) => return self.drop_message(from, reason),
         }
