@@ -96,7 +96,7 @@ mod tests {
 
     fn lists(lost: u64, twice: u64) -> String {
         format!(
-            "{{\"ok\":500,\"failed\":0,\"unknown\":0,\"retries\":3,\"elapsed_us\":1,\"ops_per_s\":1.0,\
+            "{{\"schema\":\"raft-bench/1\",\"ok\":500,\"retries\":3,\"ops_per_s\":1.0,\
              \"longest_gap_us\":0,\"latency_us\":{{\"p50\":1,\"p99\":2}},\"verify\":{{\"checked\":500,\
              \"lost\":{lost},\"applied_twice\":{twice},\"unexpected\":0,\"findings\":[]}}}}"
         )

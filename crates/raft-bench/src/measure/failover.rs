@@ -79,7 +79,7 @@ impl FaultLog {
     fn new_lines(&mut self) -> io::Result<String> {
         let mut file = File::open(&self.path)?;
         if file.metadata()?.len() < self.offset {
-            self.offset = 0; // The runner has begun a new log.
+            self.offset = 0; // The supervisor has begun a new log.
         }
         file.seek(SeekFrom::Start(self.offset))?;
         let mut new = Vec::new();
@@ -133,16 +133,16 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     let (leader_after, term_after) = split(change.after);
     let end = change.at + change.length;
     let pause = Window { from_us: micros(change.at), to_us: micros(end) };
-    let at_node = |node: u64| {
-        events.iter().rfind(|event| event.node == node && pause.is_effect_of(micros(event.at)))
-    };
-    // Some faults, such as partitions, name no node.
-    let fault = at_node(leader_before).or_else(|| at_node(0));
+    // Of several faults, the latest on the old leader is the likeliest cause. Next are those that name no
+    // node, such as partitions.
+    let causes = events.iter().filter(|event| pause.is_effect_of(micros(event.at)));
+    let fault = causes.max_by_key(|event| (event.node == leader_before, event.node == 0));
     // The last successful operation may have ended shortly before or after the recorded time of the
     // fault.
     let lost = fault.map_or(change.at, |fault| fault.at);
     let failed = change.first_fault.map(|at| at.max(lost));
-    let told = change.first_new_term.unwrap_or(end).max(failed.unwrap_or(lost)).min(end.max(lost));
+    let elected =
+        change.first_new_term.unwrap_or(end).max(failed.unwrap_or(lost)).min(end.max(lost));
     Failover {
         at: lost,
         fault: fault.map(|fault| fault.kind.clone()),
@@ -151,8 +151,8 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
         leader_after,
         term_after,
         detect_us: failed.map(|at| micros(at.saturating_sub(lost))),
-        elect_us: micros(told.saturating_sub(failed.unwrap_or(lost))),
-        redirect_us: micros(end.saturating_sub(told)),
+        elect_us: micros(elected.saturating_sub(failed.unwrap_or(lost))),
+        redirect_us: micros(end.saturating_sub(elected)),
         outage: change.length,
         retries: change.faults,
     }
@@ -181,29 +181,31 @@ mod tests {
     }
 
     #[test]
-    fn a_failover_is_told_in_three_parts() {
-        let told = failover(&change(), &[]);
-        assert_eq!((told.at, told.fault, told.detect_us), (ms(1000), None, Some(20_000)));
-        assert_eq!((told.elect_us, told.redirect_us), (250_000, 30_000));
+    fn failover_has_three_phases() {
+        let found = failover(&change(), &[]);
+        assert_eq!((found.at, found.fault, found.detect_us), (ms(1000), None, Some(20_000)));
+        assert_eq!((found.elect_us, found.redirect_us), (250_000, 30_000));
         let event =
             |at, node| FaultEvent { at: ms(at), kind: "kill".into(), node, role: String::new() };
-        let told = failover(&change(), &[event(1005, 1), event(1100, 3), event(1700, 1)]);
-        assert_eq!((told.at, told.fault), (ms(1005), Some("kill".to_owned())));
+        let found = failover(&change(), &[event(1005, 1), event(1100, 3), event(1700, 1)]);
+        assert_eq!((found.at, found.fault), (ms(1005), Some("kill".to_owned())));
         assert_eq!(
-            (told.detect_us, told.elect_us, told.redirect_us),
+            (found.detect_us, found.elect_us, found.redirect_us),
             (Some(15_000), 250_000, 30_000)
         );
         let partition = FaultEvent { kind: "partition".into(), ..event(990, 0) };
-        let told = failover(&change(), &[event(1005, 1), partition.clone()]);
-        assert_eq!(told.fault, Some("kill".to_owned()), "it affected the leader for certain");
-        let told = failover(&change(), &[event(1005, 3), partition]);
-        assert_eq!((told.at, told.fault), (ms(990), Some("partition".to_owned())));
+        let found = failover(&change(), &[event(1005, 1), partition.clone()]);
+        assert_eq!(found.fault, Some("kill".to_owned()), "it affected the leader for certain");
+        let found = failover(&change(), &[event(1005, 3), partition]);
+        assert_eq!((found.at, found.fault), (ms(990), Some("partition".to_owned())));
+        let found = failover(&change(), &[event(1005, 3)]);
+        assert_eq!(found.fault, Some("kill".to_owned()), "the bench may not have seen n3 lead");
         let quiet = Gap { first_fault: None, first_new_term: None, ..change() };
-        let told = failover(&quiet, &[]);
-        assert_eq!((told.detect_us, told.elect_us, told.redirect_us), (None, 300_000, 0));
+        let found = failover(&quiet, &[]);
+        assert_eq!((found.detect_us, found.elect_us, found.redirect_us), (None, 300_000, 0));
     }
 
-    /// The runner writes the log while the bench reads it.
+    /// The supervisor writes the log while the bench reads it.
     #[test]
     fn faults_are_read_from_a_growing_log() {
         let mut file = tempfile::NamedTempFile::new().unwrap();

@@ -48,6 +48,7 @@ impl From<Gap> for GapSummary {
 /// A leader and its term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LeaderTerm {
+    /// 0 if an answer names only the term, as those of etcd do.
     pub(crate) leader: u64,
     pub(crate) term: u64,
 }
@@ -168,6 +169,9 @@ impl OutageTracker {
     /// Records a successful operation. `leader_term` is the leader according to the answer, if the answer
     /// names it.
     pub(crate) fn done(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
+        if let Some(named) = leader_term.filter(|it| it.leader != 0) {
+            self.name_leader(named);
+        }
         let before = self.leader_term;
         if let Some(leader_term) = leader_term
             && before.is_none_or(|before| before.term < leader_term.term)
@@ -182,6 +186,17 @@ impl OutageTracker {
         self.idle_since = self.since.is_none().then_some(now);
         self.since_ok = SinceOk::Nothing;
         (self.first_fault, self.first_new_term, self.faults) = (None, None, 0);
+    }
+
+    /// Adds the leader to the records of its term, if the first answer of the term did not name it.
+    fn name_leader(&mut self, named: LeaderTerm) {
+        let unnamed = Some(LeaderTerm { leader: 0, ..named });
+        if self.leader_term == unnamed {
+            let gaps = self.gaps.iter_mut().chain(&mut self.changes);
+            let records = gaps.flat_map(|gap| [&mut gap.before, &mut gap.after]);
+            records.filter(|it| **it == unnamed).for_each(|it| *it = Some(named));
+            self.leader_term = Some(named);
+        }
     }
 
     /// Records that the cluster refused an operation.
@@ -354,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_says_when_how_long_and_between_whom() {
+    fn gap_has_its_times_and_leaders() {
         let (start, mut tracker) = tracker();
         tracker.begin(start);
         tracker.begin(start);
@@ -392,7 +407,7 @@ mod tests {
 
     /// A second without pending operations is no outage.
     #[test]
-    fn what_nobody_asked_for_is_not_missed() {
+    fn idle_time_is_no_gap() {
         let (start, mut tracker) = tracker();
         for second in 0..3 {
             let at = start + ms(1000 * second);
@@ -406,7 +421,7 @@ mod tests {
     /// While all workers wait for writes, they send no reads. The availability for reads is then
     /// unknown.
     #[test]
-    fn what_nobody_asked_for_is_known_as_such() {
+    fn unusual_idle_times_are_recorded() {
         let unasked = |lengths: &[u64]| {
             let (start, mut tracker) = tracker();
             let mut now = start;
@@ -429,7 +444,7 @@ mod tests {
 
     /// If an operation usually succeeds every 50 ms, a pause of 300 ms is not unusual.
     #[test]
-    fn an_outage_is_longer_than_what_the_load_leaves() {
+    fn outage_is_longer_than_the_usual_pauses() {
         let (start, mut tracker) = tracker();
         tracker.begin(start);
         let mut now = start;
@@ -441,6 +456,18 @@ mod tests {
         assert_eq!(tracker.gaps.len(), 2);
         let lengths: Vec<Duration> = tracker.outages().map(|gap| gap.length).collect();
         assert_eq!(lengths, [ms(1500)]);
+    }
+
+    #[test]
+    fn failover_ends_with_the_new_term_even_if_its_leader_is_named_later() {
+        let (start, mut tracker) = tracker();
+        tracker.begin(start);
+        tracker.begin(start);
+        tracker.done(start + ms(900), Some(LeaderTerm { leader: 0, ..SECOND }));
+        tracker.done(start + ms(930), Some(SECOND));
+        let changes: Vec<_> = tracker.changes.iter().map(|it| (it.length, it.after)).collect();
+        assert_eq!(changes, [(ms(900), Some(SECOND))]);
+        assert_eq!((&tracker.gaps, tracker.leader_changes()), (&tracker.changes, 1));
     }
 
     /// A late answer of an old leader must not count as two changes of the leader.

@@ -332,7 +332,8 @@ impl Etcd {
         let term = header?.raft_term;
         let (known, leader) = *self.leader_term();
         if term <= known {
-            return Some(LeaderTerm { leader: number(leader?), term });
+            // Another worker may still be looking for the leader of this term.
+            return Some(LeaderTerm { leader: leader.map_or(0, number), term });
         }
         *self.leader_term() = (term, None);
         let ends = Instant::now() + self.options.attempt_timeout;
