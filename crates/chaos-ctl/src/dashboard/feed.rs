@@ -57,7 +57,7 @@ pub(super) struct AttachedRun {
 #[derive(Clone, Debug)]
 pub(crate) struct Feed {
     kind: RunKind,
-    runner: Arc<SetOnce<AttachedRun>>,
+    run: Arc<SetOnce<AttachedRun>>,
     shared: Arc<Mutex<FeedState>>,
 }
 
@@ -145,7 +145,7 @@ impl Feed {
             kept_us: 0,
             nodes: BTreeMap::new(),
         };
-        Self { kind, runner: Arc::default(), shared: Arc::new(Mutex::new(shared)) }
+        Self { kind, run: Arc::default(), shared: Arc::new(Mutex::new(shared)) }
     }
 
     /// Connects a run. From now on it sends its events, and commands go to it.
@@ -153,7 +153,7 @@ impl Feed {
         let cluster = faults.supervisor.cluster();
         let run =
             AttachedRun { run_dir: cluster.run_dir().clone(), config: cluster.config().clone() };
-        let first = self.runner.set(run).is_ok();
+        let first = self.run.set(run).is_ok();
         debug_assert!(first, "one run tells one feed");
         self.shared().board.cluster.has_proxies = faults.capabilities.net.is_some();
         self.shared().board.fault.costs = faults.supervisor.journal().costs.clone();
@@ -161,8 +161,8 @@ impl Feed {
     }
 
     /// The run, as soon as it is attached.
-    pub(super) async fn runner(&self) -> &AttachedRun {
-        self.runner.wait().await
+    pub(super) async fn attached(&self) -> &AttachedRun {
+        self.run.wait().await
     }
 
     fn shared(&self) -> MutexGuard<'_, FeedState> {
@@ -220,7 +220,7 @@ impl Feed {
 
     /// Sends a command to the supervisor, and waits for the answer.
     pub(super) async fn ask(&self, command: &ControlCommand) -> Result<Vec<String>, Failure> {
-        match self.runner.get() {
+        match self.run.get() {
             Some(run) => ask(&run.run_dir, &run.config.name, command).await.and_then(Answer::lines),
             None => Err(Failure::usage("the cluster has not been started yet")),
         }

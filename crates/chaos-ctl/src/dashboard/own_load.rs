@@ -49,10 +49,10 @@ impl OwnLoad {
         if running.is_some() {
             return Err(Failure::usage("a load is already running"));
         }
-        let runner = self.feed.runner().await;
+        let run = self.feed.attached().await;
         let load = Load {
-            client: find_program(Path::new("raft-client"), &runner.config)?,
-            config: Some(runner.config.path.clone()),
+            client: find_program(Path::new("raft-client"), &run.config)?,
+            config: Some(run.config.path.clone()),
             events: None,
             concurrency: CLIENTS,
             value_bytes: None,
@@ -60,7 +60,7 @@ impl OwnLoad {
             more: vec![OsString::from("--no-files")],
         };
         let spawner = Spawner::start(Handle::current()).map_err(anyhow::Error::from)?;
-        let bench = load.start(&spawner, Some(LASTS), &runner.run_dir.dir().join(FILES)).await?;
+        let bench = load.start(&spawner, Some(LASTS), &run.run_dir.dir().join(FILES)).await?;
         *running = Some(RunningLoad { bench, _spawner: spawner });
         self.feed.set_own_load(true);
         Ok(format!("{CLIENTS} clients write for {} s", LASTS.as_secs()))

@@ -282,8 +282,8 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
     let mut bench = Command::new(built("raft-client"));
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--duration", "2m", "--bin", server.to_str().unwrap()];
-    let mut runner = stage.command(&args).spawn().unwrap();
-    let mut stream = Page::of(&mut runner).events();
+    let mut supervisor = stage.command(&args).spawn().unwrap();
+    let mut stream = Page::of(&mut supervisor).events();
     next(&mut stream, |it| it["kind"] == "ready");
     bench.arg("-f").arg(stage.path("cluster.yaml"));
     bench.args(["bench", "-c", "4", "-z", "2m", "--no-files", "--json"]);
@@ -294,8 +294,8 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
     let on_page = cost_on_page(&mut stream);
     signal(&bench, Signal::SIGINT);
     let report = finish(bench).stdout;
-    signal(&runner, Signal::SIGINT);
-    finish(runner);
+    signal(&supervisor, Signal::SIGINT);
+    finish(supervisor);
     let expected = format!("writes stopped for {}", Shown(failover_us(&report)));
     assert_eq!(cost_in(answer.lines().last().unwrap()).as_ref(), Some(&expected), "{answer}");
     assert_eq!(on_page, expected);

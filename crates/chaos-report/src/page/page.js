@@ -51,13 +51,13 @@
     for (const pattern of patterns) pattern.setAttribute('patternTransform', 'scale(' + (to - from) / long + ' 1)');
     let free = 0;
     for (const text of texts) {
-      const reign = text.classList.contains('reigns');
+      const isTerm = text.classList.contains('leader-terms');
       const a = Math.max(+text.dataset.a, from), b = Math.min(+text.dataset.b, to);
       const x0 = px(a), x1 = px(b), room = 7 * text.textContent.length + 6;
-      let seen = b > a && (reign ? x0 >= free : x1 - x0 >= room);
-      if (seen && reign) free = x0 + room + 2;
+      let seen = b > a && (isTerm ? x0 >= free : x1 - x0 >= room);
+      if (seen && isTerm) free = x0 + room + 2;
       text.style.display = seen ? '' : 'none';
-      text.setAttribute('x', reign ? x0 + 4 : (x0 + x1) / 2);
+      text.setAttribute('x', isTerm ? x0 + 4 : (x0 + x1) / 2);
     }
     drawAxis();
   }

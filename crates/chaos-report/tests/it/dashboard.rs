@@ -109,7 +109,7 @@ fn request(stream: &TcpStream) -> Option<(String, String)> {
 }
 
 #[test]
-fn it_draws_what_it_is_sent_and_says_what_to_do() {
+fn page_draws_its_feed_and_sends_commands() {
     let Some(browser) = chromium() else { return crate::browser::skipped() };
     let page = dashboard_page("a&b").replace("</body>", PRESS);
     let page = page.replace("img-src data:", "img-src data: 'self'");

@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_and_is_there_is_clean() {
+    fn complete_lists_are_clean() {
         assert_eq!(judged(0..50, &[]), VerifyResult { checked: 50, ..VerifyResult::default() });
     }
 

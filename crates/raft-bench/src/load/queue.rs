@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_due_is_given_out_in_order_and_the_rest_is_counted() {
+    async fn queue_yields_due_operations_in_order_and_counts_the_rest() {
         let queue = late(|due| Due { duration: Some(60 * SECOND), requests: Some(5), ..due });
         assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
         assert_eq!(take(&queue).await, Some((Duration::from_micros(1), 0)));
@@ -188,7 +188,7 @@ mod tests {
 
     /// Ten million operations were due before the end, and no worker has taken any of them.
     #[tokio::test]
-    async fn nothing_is_begun_after_the_end() {
+    async fn queue_yields_nothing_after_its_end() {
         let queue = late(|due| Due { duration: Some(10 * SECOND), ..due });
         assert_eq!(take(&queue).await, None);
         assert_eq!(queue.finish().await, 10_000_000);

@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_knows_whose_it_is() {
+    fn value_names_its_writer() {
         let workload = workload(16);
         assert_eq!(workload.author(&workload.payload(4, 99)), Some((4, 99)));
         assert_eq!(workload.author(b"something else of some length"), None);

@@ -1,4 +1,4 @@
-//! The results that the runner of the cluster has not received yet.
+//! The results that the supervisor of the cluster has not received yet.
 
 use std::time::Duration;
 

@@ -86,7 +86,7 @@ pub(crate) struct Recorder {
     pub(crate) messages: Vec<String>,
     /// Whether the run ended because no operation had succeeded for too long.
     pub(crate) gave_up: bool,
-    /// The results that the runner has not received yet. `None` if no runner listens.
+    /// The results that the supervisor has not received yet. `None` if no supervisor listens.
     pub(crate) recent: Option<RecentLoad>,
 }
 
@@ -386,7 +386,7 @@ mod tests {
     /// The program is stopped for three seconds. Meanwhile a write is in flight, and another
     /// operation is due.
     #[test]
-    fn what_this_program_slept_through_is_not_blamed_on_the_cluster() {
+    fn stall_of_the_bench_is_no_outage() {
         let (started, mut recorder) = recorder(true);
         let sent = started + ms(10);
         recorder.begin(Kind::Put, sent, sent);

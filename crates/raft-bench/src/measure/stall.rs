@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pulse_that_misses_is_noticed_and_taken_off() {
+    fn stall_is_detected_and_subtracted() {
         let start = Instant::now();
         let at = |millis| start + ms(millis);
         let mut stall_detector = StallDetector::new(start, ms(7));

@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_keeps_what_it_keeps() {
+    fn expectations_are_judged_by_their_figures() {
         let mut summary = example::summary();
         let yes = |shown: &str| Kept::Yes(shown.to_owned());
         let no = |shown: &str| Kept::No(shown.to_owned());
@@ -413,7 +413,7 @@ mod tests {
 
     /// The cluster may have been unavailable in times that the run did not observe.
     #[test]
-    fn what_was_not_seen_is_not_kept() {
+    fn expectation_is_not_met_in_unobserved_time() {
         let mut summary = example::summary();
         let reads = summary.reads.as_mut().unwrap();
         (reads.unasked, reads.longest_unasked) = (MS(3_000), MS(1_500));
@@ -432,7 +432,7 @@ mod tests {
     /// More than 1 % of the operations were never done. So no successful operation gives the 99th
     /// percentile.
     #[test]
-    fn what_was_never_done_was_not_fast() {
+    fn latency_expectation_counts_failed_operations() {
         let mut summary = example::summary();
         (summary.dropped, summary.unknown) = (300, 0);
         let never = Kept::No("300 operations did not succeed".to_owned());
@@ -450,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_said() {
+    fn invalid_expectation_is_refused() {
         let table = [
             ("p99", "write a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms"),
             ("p98<1ms", "unknown metric `p98`: use p50, "),
@@ -458,8 +458,8 @@ mod tests {
             ("lost=none", "invalid number `none`"),
         ];
         for (text, error) in table {
-            let said = text.parse::<Expectation>().unwrap_err();
-            assert!(said.starts_with(error), "{text}: {said}");
+            let message = text.parse::<Expectation>().unwrap_err();
+            assert!(message.starts_with(error), "{text}: {message}");
         }
         assert!("p99<50".parse::<Expectation>().is_err(), "a time has a unit");
     }

@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn what_happened_decides_the_exit_code() {
+    fn exit_code_is_that_of_the_worst_result() {
         type SummaryChange = fn(&mut Summary);
         let table: [(&str, u8, SummaryChange); 13] = [
             ("every operation was done", 0, |_| ()),

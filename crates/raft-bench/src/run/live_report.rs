@@ -1,8 +1,8 @@
-//! Reports the load to the runner of the cluster while the run goes on. The runner shows it on its live
+//! Reports the load to the supervisor of the cluster while the run goes on. The supervisor shows it on its live
 //! page, and takes the costs of its faults from it.
 //!
-//! The runner listens on a socket beside its event log. The bench sends a line of
-//! JSON for each tenth of a second. It never waits for the runner: what the runner does not take
+//! The supervisor listens on a socket beside its event log. The bench sends a line of
+//! JSON for each tenth of a second. It never waits for the supervisor: what the supervisor does not take
 //! becomes part of the next line.
 
 use std::convert::Infallible;
@@ -23,34 +23,34 @@ use raft_console::numbers::micros;
 /// Interval between two lines.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Interval between two searches for a runner.
+/// Interval between two searches for a supervisor.
 const SEARCH: Duration = Duration::from_secs(1);
 
-/// Reports the load for as long as this future is polled, whenever a runner listens.
+/// Reports the load for as long as this future is polled, whenever a supervisor listens.
 pub(crate) async fn send(run: &RunState) -> Infallible {
     let Some(home) = run.plan.events.as_deref().and_then(Path::parent) else {
         return std::future::pending().await;
     };
     loop {
-        if let Ok(runner) = connect(home).await {
+        if let Ok(supervisor) = connect(home).await {
             run.recorder().recent = Some(RecentLoad::new(Instant::now()));
-            let error = report(run, &runner).await;
+            let error = report(run, &supervisor).await;
             run.recorder().recent = None;
-            tracing::debug!(%error, "the runner does not take the progress any more");
+            tracing::debug!(%error, "the supervisor does not take the progress any more");
         }
         sleep(SEARCH).await;
     }
 }
 
-/// Connects to the runner without waiting for it. The path through the open directory is short: the
+/// Connects to the supervisor without waiting for it. The path through the open directory is short: the
 /// kernel accepts no path that is longer than about 100 bytes.
 async fn connect(home: &Path) -> io::Result<UnixStream> {
     let home = File::open(home)?;
     UnixStream::connect(format!("/proc/self/fd/{}/{SOCKET}", home.as_raw_fd())).await
 }
 
-/// Sends a line for each interval. Returns the reason why the runner takes no more lines.
-async fn report(run: &RunState, runner: &UnixStream) -> io::Error {
+/// Sends a line for each interval. Returns the reason why the supervisor takes no more lines.
+async fn report(run: &RunState, supervisor: &UnixStream) -> io::Error {
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     ticks.tick().await;
@@ -66,7 +66,7 @@ async fn report(run: &RunState, runner: &UnixStream) -> io::Error {
         };
         let mut line = serde_json::to_vec(&line).expect("plain data becomes JSON");
         line.push(b'\n');
-        match runner.try_write(&line) {
+        match supervisor.try_write(&line) {
             Ok(sent) if sent == line.len() => {
                 run.recorder().recent = Some(RecentLoad::new(now));
             }

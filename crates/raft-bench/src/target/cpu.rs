@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn this_process_has_a_line_of_its_own() {
+    fn processor_time_of_this_process_is_read() {
         let me = Process::of(u64::from(std::process::id())).expect("it runs");
         assert!(me.born > 0);
         let again = Process::of(me.pid).expect("it still runs");
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_of_this_machine_is_known_by_its_looks() {
+    fn local_addresses_are_recognised() {
         let here = ["127.0.0.1:1", "[::1]:1", "localhost:1", "127.9.0.1:80"];
         assert!(here.iter().all(|addr| is_here(addr)));
         assert!(!["10.0.0.1:1", "example.org:1", ""].iter().any(|addr| is_here(addr)));

@@ -76,7 +76,7 @@ impl BenchArguments {
         let leader_poller = LeaderPoller::new(bench.client().cloned());
         let gaps = bench.watch_gaps();
         let (running, region) = (bench.run(), live::Region::default());
-        let told = (!self.tui()).then_some(format);
+        let notice_format = (!self.tui()).then_some(format);
         let progress = async {
             match screen {
                 Some(screen) => screen.show(watch, goal, leader_poller).await,
@@ -86,8 +86,8 @@ impl BenchArguments {
         let mut summary = tokio::select! {
             summary = running => summary,
             never = progress => match never {},
-            never = live::tell_gaps(gaps) => match never {},
-            never = obey(&mut signals, &stop_handle, &region, told) => match never {},
+            never = live::report_gaps(gaps) => match never {},
+            never = handle_signals(&mut signals, &stop_handle, &region, notice_format) => match never {},
         };
         drop(region); // The report takes the place of the progress.
         signals.keys = None; // The shell needs the terminal again.
@@ -175,7 +175,7 @@ fn failure(verdict: Verdict, summary: &Summary, after: &Afterwards) -> Value {
         "kind": kind,
         "message": message,
         "hint": if after.saved { Value::Null } else { "not all files were written".into() },
-        "may_be_done": 0 < summary.unknown,
+        "may_be_done": summary.unknown > 0,
         "nodes": [],
     })
 }
@@ -275,11 +275,11 @@ impl Signals {
 /// Obeys signals. The first signal stops the load. The second signal, or the end of a time limit,
 /// gives up the operations that are still under way. Later signals end the verification. If only
 /// the verification is left, the first signal ends it.
-async fn obey(
+async fn handle_signals(
     signals: &mut Signals,
     stop_handle: &StopHandle,
     region: &live::Region,
-    told: Option<Format>,
+    notice_format: Option<Format>,
 ) -> Infallible {
     signals.next().await;
     if stop_handle.is_reading_back() {
@@ -287,7 +287,7 @@ async fn obey(
         return std::future::pending().await;
     }
     let words = "interrupted: waiting for open operations. Interrupt again to give them up";
-    match told {
+    match notice_format {
         Some(Format::Json) => say(Format::Json, "note", words),
         Some(_) => complain(&region.replace_with(words)),
         None => (), // The screen shows it.

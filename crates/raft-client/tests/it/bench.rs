@@ -18,8 +18,8 @@ use crate::schema;
 fn bench(real: &Real, arguments: &[&str]) -> Value {
     let all = [&["bench", "--wait", "1m", "-o", "json"][..], arguments].concat();
     let output = real.run(&all);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{:?}: {said}", output.status);
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{:?}: {printed}", output.status);
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
@@ -27,8 +27,8 @@ fn bench(real: &Real, arguments: &[&str]) -> Value {
 #[tokio::main(flavor = "current_thread")]
 async fn leader(real: &Real) -> pb::StatusResponse {
     let status = real.run(&["get-leader"]);
-    let said = String::from_utf8(status.stdout).unwrap();
-    let addr = said.split_whitespace().find(|word| word.contains(':')).unwrap();
+    let printed = String::from_utf8(status.stdout).unwrap();
+    let addr = printed.split_whitespace().find(|word| word.contains(':')).unwrap();
     let mut api = ManagementRpcClient::connect(format!("http://{addr}")).await.unwrap();
     loop {
         let status = api.status(pb::StatusRequest::default()).await.unwrap().into_inner();
@@ -193,9 +193,9 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--no-files"];
     let output = real.client(&load).stderr(writer).output().unwrap();
-    let said = String::from_utf8(output.stdout).unwrap();
-    assert_eq!(output.status.code(), Some(0), "{said}");
-    assert!(said.contains("ok 50 "), "{said}");
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(0), "{printed}");
+    assert!(printed.contains("ok 50 "), "{printed}");
 
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
@@ -219,12 +219,13 @@ fn the_file_is_as_its_schema_says() {
     let wrong = |json: &Value| schema::faults(&schema, json);
     let loads: [&[&str]; 3] = [
         &["--mix", "put=3,get=1,cas=1", "--verify", "--calibrate", "20ms"],
-        &["--mix", "append", "-r", "2000", "--arrivals", "poisson"],
+        &["--mix", "append", "-r", "2000", "--arrivals", "poisson", "--interval", "10ms"],
         &["--propose", "--pipeline", "5"],
     ];
     for load in loads {
         let printed = bench(&real, &[&["-c", "3", "-n", "300", "--out", "run"], load].concat());
         assert_eq!(wrong(&printed), [""; 0]);
+        assert!(!load.contains(&"--interval") || printed["variation"]["op/s"].is_array());
         let file = std::fs::read_to_string(real.dir.path().join("run/bench.json")).unwrap();
         assert_eq!(serde_json::from_str::<Value>(&file).unwrap(), printed);
     }
@@ -251,8 +252,8 @@ fn a_screen_needs_a_terminal() {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     let output = client.args(["--endpoints", "127.0.0.1:1", "bench", "--tui"]).output().unwrap();
     assert_eq!(output.status.code(), Some(2));
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.starts_with("error: --tui needs a terminal on standard error"), "{said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(printed.starts_with("error: --tui needs a terminal on standard error"), "{printed}");
 }
 
 /// Runs a benchmark, and returns its exit code, its report and its standard error.
@@ -263,7 +264,7 @@ fn report(real: &Real, arguments: &[&str]) -> (Option<i32>, String, String) {
 }
 
 #[test]
-fn what_can_be_neither_kept_nor_compared_is_not_begun() {
+fn run_that_cannot_be_saved_or_compared_is_refused() {
     let real = Real::start();
     let dir = tempfile::tempdir().unwrap();
     let out = |name: &str| dir.path().join(name).display().to_string();
@@ -276,32 +277,32 @@ fn what_can_be_neither_kept_nor_compared_is_not_begun() {
         ["--save", &"x".repeat(300)],
     ] {
         std::fs::write(dir.path().join("taken"), "a thesis").unwrap();
-        let (code, told, said) = report(&real, &[&["-n", "50"], &arguments[..]].concat());
-        assert_eq!((code, &*told), (Some(2), ""), "{arguments:?}: {said}");
+        let (code, stdout_text, printed) = report(&real, &[&["-n", "50"], &arguments[..]].concat());
+        assert_eq!((code, &*stdout_text), (Some(2), ""), "{arguments:?}: {printed}");
     }
 
-    let (code, _, said) = report(&real, &["-n", "50", "--out", &out("first")]);
-    assert_eq!(code, Some(0), "{said}");
+    let (code, _, printed) = report(&real, &["-n", "50", "--out", &out("first")]);
+    assert_eq!(code, Some(0), "{printed}");
     let against = ["-n", "50", "-c", "3", "--verify", "--no-files", "--against", &out("first")];
-    let (code, told, said) = report(&real, &against);
-    assert_eq!(code, Some(2), "{said}");
+    let (code, stdout_text, printed) = report(&real, &against);
+    assert_eq!(code, Some(2), "{printed}");
     assert!(
-        said.contains(
+        printed.contains(
             "the runs cannot be compared, because these values differ: concurrency 10 and 3"
         ),
-        "{said}"
+        "{printed}"
     );
-    assert_eq!(told, "", "nothing was sent");
+    assert_eq!(stdout_text, "", "nothing was sent");
 }
 
 #[test]
-fn what_was_due_and_never_sent_is_not_all_well() {
+fn dropped_operations_fail_the_run() {
     let real = Real::start();
     let load = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
     let expecting = [&load[..], &["--expect", "errors<0.1%"]].concat();
-    let (code, told, said) = report(&real, &expecting);
-    assert!(told.contains(" dropped: "), "{told}{said}");
-    assert_eq!(code, Some(6), "{told}{said}");
+    let (code, stdout_text, printed) = report(&real, &expecting);
+    assert!(stdout_text.contains(" dropped: "), "{stdout_text}{printed}");
+    assert_eq!(code, Some(6), "{stdout_text}{printed}");
     assert_eq!(report(&real, &load).0, Some(4));
 }
 
@@ -350,14 +351,14 @@ fn every_run_is_kept_or_not_begun() {
 
     std::fs::remove_dir_all(&runs).unwrap();
     std::fs::write(&runs, "").unwrap();
-    let (code, told, said) = report(&real, &["-n", "20"]);
-    assert_eq!((code, &*told), (Some(2), ""), "{said}");
-    assert!(said.starts_with("error: could not write files in "), "{said}");
+    let (code, stdout_text, printed) = report(&real, &["-n", "20"]);
+    assert_eq!((code, &*stdout_text), (Some(2), ""), "{printed}");
+    assert!(printed.starts_with("error: could not write files in "), "{printed}");
     assert!(
-        said.contains(
+        printed.contains(
             "\nhint: choose another directory with --out, or turn the files off with --no-files"
         ),
-        "{said}"
+        "{printed}"
     );
     assert_eq!(report(&real, &["-n", "20", "--no-files"]).0, Some(0));
 }
@@ -379,17 +380,17 @@ fn a_history_is_of_every_operation() {
     let path = dir.path().join("ops.jsonl");
     let file = path.display().to_string();
     let load = ["-c", "4", "-z", "1s", "--mix", "put=1,get=1,cas=1", "--keys", "20", "--no-files"];
-    let (code, _, said) = report(&real, &[&load[..], &["--history", &file]].concat());
-    assert_eq!(code, Some(0), "{said}");
+    let (code, _, printed) = report(&real, &[&load[..], &["--history", &file]].concat());
+    assert_eq!(code, Some(0), "{printed}");
     let lines = BufReader::new(File::open(path).unwrap());
     let history = lin_check::History::read(lines).unwrap();
     let judgement = lin_check::judge(&history, lin_check::Budget::default());
     assert_eq!(judgement.verdict, lin_check::Verdict::Linearizable);
     assert_eq!(judgement.refusal, None);
     let warmed = [&load[..], &["--history", &file, "--warmup", "200ms"]].concat();
-    let (code, _, said) = report(&real, &warmed);
+    let (code, _, printed) = report(&real, &warmed);
     assert_eq!(code, Some(2));
-    assert!(said.contains("--history needs a run without --warmup"), "{said}");
+    assert!(printed.contains("--history needs a run without --warmup"), "{printed}");
 }
 
 /// The report accepts all ways to choose the output format, like the other commands.
@@ -423,9 +424,9 @@ fn a_run_is_verified_and_written_down() {
         let judgement = lin_check::judge(&history, lin_check::Budget::default());
         assert_eq!(judgement.refusal, None);
     }
-    let (code, _, said) = report(&real, &[&both[..], &["--append"]].concat());
-    assert_eq!(code, Some(2), "{said}");
-    assert!(said.contains("--history supports only put, get and cas"), "{said}");
+    let (code, _, printed) = report(&real, &[&both[..], &["--append"]].concat());
+    assert_eq!(code, Some(2), "{printed}");
+    assert!(printed.contains("--history supports only put, get and cas"), "{printed}");
 }
 
 /// A run replaces the files of an older run in the same directory, and keeps all other files.
@@ -444,12 +445,12 @@ fn a_directory_holds_one_run() {
         ["append.hgrm", "append.hlog", "bench.json", "events.jsonl", "intervals.csv", "notes"];
     assert_eq!(names, expected);
     std::fs::remove_file(out.join("bench.json")).unwrap();
-    let (code, told, said) = report(&real, &load);
-    assert_eq!((code, &*told), (Some(2), ""), "{said}");
-    assert!(said.starts_with("error: --out out: it contains `"), "{said}");
-    let (code, _, said) = report(&real, &["-n", "20", "--out", "cluster.yaml"]);
+    let (code, stdout_text, printed) = report(&real, &load);
+    assert_eq!((code, &*stdout_text), (Some(2), ""), "{printed}");
+    assert!(printed.starts_with("error: --out out: it contains `"), "{printed}");
+    let (code, _, printed) = report(&real, &["-n", "20", "--out", "cluster.yaml"]);
     assert_eq!(code, Some(2));
-    assert!(said.starts_with("error: --out cluster.yaml: it is not a directory"), "{said}");
+    assert!(printed.starts_with("error: --out cluster.yaml: it is not a directory"), "{printed}");
 }
 
 /// Runs are found by their directory or by their saved name. The error for an unknown name lists
@@ -457,28 +458,29 @@ fn a_directory_holds_one_run() {
 #[test]
 fn runs_are_found_by_their_names() {
     let real = Real::start();
-    let (code, _, said) = report(&real, &["-n", "5", "--against", "nothere"]);
+    let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     let nothing =
         "error: there is no run `nothere`\nhint: there are no saved runs yet: --save NAME";
-    assert!(said.starts_with(nothing), "{said}");
+    assert!(printed.starts_with(nothing), "{printed}");
     for name in ["new", "old"] {
-        let (code, _, said) = report(&real, &["-n", "50", "--save", name, "--out", name]);
-        assert_eq!(code, Some(0), "{said}");
+        let (code, _, printed) = report(&real, &["-n", "50", "--save", name, "--out", name]);
+        assert_eq!(code, Some(0), "{printed}");
     }
     std::fs::rename(real.dir.path().join("old"), real.dir.path().join("moved")).unwrap();
-    let (code, _, said) = report(&real, &["-n", "5", "--against", "nothere"]);
+    let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
-    assert!(said.ends_with("hint: the saved runs are: new, old\n"), "{said}");
+    assert!(printed.ends_with("hint: the saved runs are: new, old\n"), "{printed}");
     // Each pair is the same run, so the speed of the machine does not decide the exit code.
     for runs in [["new", "new"], ["moved", "old"]] {
         let compared = real.run(&[&["bench", "compare", "--noise", "900%"], &runs[..]].concat());
         assert_eq!(compared.status.code(), Some(0));
         assert!(compared.stdout.starts_with(b"  "), "a table");
-        let compared = [&["-o", "json", "bench", "compare", "--noise", "900%"], &runs[..]].concat();
+        let compared = [&["-o", "json", "bench", "compare"], &runs[..]].concat();
         let found: Value = serde_json::from_slice(&real.run(&compared).stdout).unwrap();
         assert_eq!(found["schema"], "raft-bench-compare/1");
         assert_eq!(found["rows"][0]["name"], "op/s");
+        assert_eq!(found["noise"], chaos_run::statistics::NOISE);
     }
 }
 
@@ -495,10 +497,10 @@ fn an_interrupted_run_is_not_saved() {
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(130));
-    let told = String::from_utf8(output.stdout).unwrap();
-    assert!(told.contains("\nNOT SAVED as half: the run ended early"), "{told}");
-    let (_, _, said) = report(&real, &["-n", "5", "--against", "half"]);
-    assert!(said.starts_with("error: there is no run `half`"), "{said}");
+    let stdout_text = String::from_utf8(output.stdout).unwrap();
+    assert!(stdout_text.contains("\nNOT SAVED as half: the run ended early"), "{stdout_text}");
+    let (_, _, printed) = report(&real, &["-n", "5", "--against", "half"]);
+    assert!(printed.starts_with("error: there is no run `half`"), "{printed}");
 }
 
 /// A limit on the size of files stands for a full disk.
@@ -511,9 +513,9 @@ fn a_full_disk_is_found_before_the_run() {
     // No node has this address.
     command.args(["--endpoints", "127.0.0.1:1", "bench", "-n", "5", "--out", "run"]);
     let output = command.output().unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.starts_with("error: --out run: in .: File too large"), "{said}");
+    let printed = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2), "{printed}");
+    assert!(printed.starts_with("error: --out run: in .: File too large"), "{printed}");
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "nothing is left behind");
 }
 
@@ -529,9 +531,9 @@ fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
     std::fs::write(real.dir.path().join("run"), "a file is in the way").unwrap();
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
-    let told = String::from_utf8(output.stdout).unwrap();
-    assert!(told.contains("\nNOT SAVED: could not write run: "), "{told}");
-    assert_eq!(output.status.code(), Some(1), "{told}");
+    let stdout_text = String::from_utf8(output.stdout).unwrap();
+    assert!(stdout_text.contains("\nNOT SAVED: could not write run: "), "{stdout_text}");
+    assert_eq!(output.status.code(), Some(1), "{stdout_text}");
 }
 
 #[test]
@@ -560,8 +562,8 @@ fn an_expectation_that_is_not_kept_is_an_object() {
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let kept: Vec<_> = [0, 1].map(|it| report["expectations"][it]["kept"].clone()).into();
     assert_eq!(kept, [json!(false), json!(true)], "{report}");
-    let said = String::from_utf8(output.stderr).unwrap();
-    let objects: Vec<Value> = said.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+    let printed = String::from_utf8(output.stderr).unwrap();
+    let objects: Vec<Value> = printed.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
     let error = objects.iter().find(|it| it["level"] == "error").unwrap();
     assert_eq!((&error["exit"], &error["kind"]), (&json!(6), &json!("not_kept")), "{error}");
 }

@@ -103,12 +103,12 @@ mod tests {
     fn an_outage_names_only_a_leader_that_answers() {
         let silence = Duration::from_millis(3_140);
         let now = Progress { leader: Some((2, 7)), silence, ..Progress::default() };
-        let said = |answer: Option<Leadership>| Headline::of(&now, answer.as_ref());
-        assert_eq!(said(None).text, "nothing acknowledged for 3.1 s");
-        let nobody = said(Some(Leadership::Nobody(VoterCount { up: 1, all: 3 })));
+        let headline = |answer: Option<Leadership>| Headline::of(&now, answer.as_ref());
+        assert_eq!(headline(None).text, "nothing acknowledged for 3.1 s");
+        let nobody = headline(Some(Leadership::Nobody(VoterCount { up: 1, all: 3 })));
         assert_eq!(nobody.text, "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
         assert_eq!((nobody.is_alarm, nobody.leader), (true, None));
-        let next = said(Some(Leadership::Leader { node: 3, term: 8, is_known_to_all: true }));
+        let next = headline(Some(Leadership::Leader { node: 3, term: 8, is_known_to_all: true }));
         assert_eq!(next.text, "leader n3 term 8, nothing acknowledged for 3.1 s");
         let healthy = Headline::of(&Progress { silence: Duration::ZERO, ..now }, None);
         assert_eq!((&*healthy.text, healthy.is_alarm), ("leader n2 term 7", false));

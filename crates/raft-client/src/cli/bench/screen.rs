@@ -375,7 +375,7 @@ mod tests {
 
     /// The view fits into a window of any size, even if there is no data.
     #[test]
-    fn any_window_will_do() {
+    fn screen_fits_any_window() {
         let (now, seconds) = two_kills();
         for width in [1, 9, 12, 20, 80, 300] {
             for height in 1..30 {
