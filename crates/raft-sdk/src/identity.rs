@@ -162,7 +162,7 @@ pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
 #[derive(Debug)]
 pub(crate) struct Responders {
     /// The addresses that the client knows. Their nodes should all belong to the client's cluster.
-    told: Vec<String>,
+    addrs: Vec<String>,
     nodes: Vec<(Arc<str>, Arc<NodeIdentity>)>,
 }
 
@@ -178,8 +178,8 @@ pub(crate) enum ClusterChoice {
 }
 
 impl Responders {
-    pub(crate) fn new(told: Vec<String>) -> Self {
-        Self { told, nodes: Vec::new() }
+    pub(crate) fn new(addrs: Vec<String>) -> Self {
+        Self { addrs, nodes: Vec::new() }
     }
 
     pub(crate) fn add(&mut self, addr: &Arc<str>, node: &Arc<NodeIdentity>) {
@@ -232,7 +232,7 @@ impl Responders {
                 lists(addr)
             }
         };
-        self.told.len() < 2 * self.told.iter().filter(belongs).count()
+        self.addrs.len() < 2 * self.addrs.iter().filter(belongs).count()
     }
 
     fn clusters(&self) -> Vec<Vec<usize>> {

@@ -100,7 +100,8 @@ impl Directory {
             first_answer.get_or_insert_with(Instant::now);
         }
         // A search that the operation's deadline cuts short does not show that the other nodes are gone.
-        if !asked.is_empty() && within < self.options.attempt_timeout && self.binding.is_chosen() {
+        let has_silent = !asked.is_empty() || search.reasons.have(FaultKind::TimedOut);
+        if has_silent && within < self.options.attempt_timeout && self.binding.is_chosen() {
             let mut candidates = std::mem::take(&mut search.candidates);
             candidates.retain(|(_, identity)| search.is_ours(identity));
             search.candidates = candidates;
@@ -140,7 +141,10 @@ impl Directory {
                 asked.push(self.ask_members(link, within));
             }
             let Ok(Some((link, answer))) = timeout_at(until, asked.next()).await else { break };
-            silent.remove(link.addr());
+            // The time limit of the request may pass before that of this loop.
+            if !answer.as_ref().is_err_and(|fault| fault.kind == FaultKind::TimedOut) {
+                silent.remove(link.addr());
+            }
             let (answer, identity) = match answer {
                 Ok(answer) => answer,
                 Err(fault) => {
@@ -234,8 +238,8 @@ impl Directory {
 
     /// The name of the client's cluster: from the options, or that of the first leader found.
     fn meant(&self) -> Option<String> {
-        let reported = self.options.cluster.clone();
-        reported.or_else(|| self.known.borrow().cluster.clone())
+        let named = self.options.cluster.clone();
+        named.or_else(|| self.known.borrow().cluster.clone())
     }
 
     /// Selects this node's cluster, because its leader was found.
