@@ -27,7 +27,7 @@
         let is_put = matches!(&content, Content::Command { command, .. } if command.first() == Some(&1));
         let mut token = token;
         if is_put && self.is_leader() {
-            let id = LogId::new(self.node.term(), self.node.last().index.next());
+            let id = raft_core::LogId::new(self.node.term(), self.node.last().index.next());
             let result = Bytes::from_static(&[1, 0]);
             self.answer(token, Outcome::Applied { id, result, duplicate: false });
             token = OWN_TOKEN; // The client already has its answer.
