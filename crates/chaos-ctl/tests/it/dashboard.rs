@@ -243,7 +243,17 @@ fn page_listens_only_on_loopback() {
 fn scenario(stage: &Stage, args: &[&str]) -> (Child, Page) {
     built("raft-client");
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.arg("run").args(args).args(["--dashboard", "--rounds", "1", "--seed", "7", "-c", "4"]);
+    // etcd may need longer for a failover than the load lasts after the last fault.
+    let rounds = if args.contains(&"etcd") { "2" } else { "1" };
+    command.arg("run").args(args).args([
+        "--dashboard",
+        "--rounds",
+        rounds,
+        "--seed",
+        "7",
+        "-c",
+        "4",
+    ]);
     command.arg("--dir").arg(stage.path("run"));
     if !args.contains(&"etcd") {
         command.arg("--bin").arg(built("raft-server"));
