@@ -193,7 +193,7 @@ fn a_load_is_carried_out_as_it_is_reported() {
 /// The client repeats a write that etcd refused before it processed it. If etcd refuses the write
 /// itself, the write has failed. If etcd does not tell the result, the outcome is unknown.
 #[test]
-fn what_etcd_says_is_understood() {
+fn etcd_answers_are_understood() {
     let short = ["-c", "2", "-n", "4", "--op-deadline", "200ms"];
     for (code, words, outcome, attempts) in [
         (Code::Unavailable, "etcdserver: no leader", "failed", "overloaded"),
@@ -397,7 +397,7 @@ fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
 /// The client refuses at once what etcd does not support. If no server answers, the error names the
 /// address.
 #[test]
-fn what_etcd_cannot_do_is_said() {
+fn etcd_unsupported_options_are_refused() {
     let (_held, addr) = crate::fake::nobody();
     for (arguments, expected) in [
         (&["--verify", "--put"][..], "error: --verify does not support etcd"),
