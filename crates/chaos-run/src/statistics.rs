@@ -85,7 +85,7 @@ impl Estimate {
     /// A latency of so many operations. The fraction `above` of them took longer.
     pub fn latency(us: u64, operations: u64, above: f64, variation: Option<&[f64; 2]>) -> Self {
         let estimate = if as_float(operations) * above < TAIL_MIN {
-            Self::single(as_float(us))
+            Self { value: as_float(us), range: Some([0.0, f64::INFINITY]) }
         } else {
             Self::varying(as_float(us), variation, LATENCY_FACTOR)
         };
@@ -225,7 +225,9 @@ mod tests {
         let table = [(999, Trend::TooFew), (18_000, Trend::TooFew), (100_000, Trend::Worse)];
         for (operations, expected) in table {
             let estimate = |us| Estimate::latency(us, operations, 0.001, Some(&[0.8, 1.2]));
-            assert_eq!(trend([21_381, 143_523].map(estimate), Prefer::Lower, NOISE), expected);
+            for after in [143_523, 2_000_000] {
+                assert_eq!(trend([21_381, after].map(estimate), Prefer::Lower, NOISE), expected);
+            }
         }
     }
 

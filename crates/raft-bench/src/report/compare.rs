@@ -403,7 +403,7 @@ mod tests {
             "lost or wrong                      0           0     +0.0%",
             "put p50                      8.47 ms     9.00 ms     +6.3%  WORSE",
             "put p90                      15.7 ms     20.0 ms    +27.4%  cannot tell",
-            "put p99                      34.4 ms     3.00 ms    -91.3%  better",
+            "put p99                      34.4 ms     3.00 ms    -91.3%  cannot tell",
         ];
         assert_eq!(rows[..13], expected);
         assert!(!text.contains("get p99.9"), "2000 values carry none: {text}");
