@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_report::{CALM_DIR, found, in_short};
 use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::results::{self, Results, SystemKind};
+use chaos_run::results::{self, Results, SCHEMA, SystemKind};
 use clap::Args;
 
 use super::report::refuse_bench;
@@ -140,9 +140,15 @@ fn read(run: &Path) -> Result<Results, Failure> {
     })?;
     let parsed = Results::parse(&text)
         .inspect_err(|error| tracing::debug!(%error, "could not parse the results"));
-    // Results without checks must not pass.
+    // Results without checks must not pass, nor may results whose fields can have other meanings.
+    let damaged = |what: &str| Failure::new(Verdict::Damaged, format!("{} {what}", path.display()));
     let results = parsed.ok().filter(|results| !results.checks.is_empty());
-    results.ok_or_else(|| Failure::new(Verdict::Damaged, format!("{} is damaged", path.display())))
+    let results = results.ok_or_else(|| damaged("is damaged"))?;
+    if results.schema != SCHEMA {
+        let found = &results.schema;
+        return Err(damaged(&format!("has schema {found:?}, but this program reads {SCHEMA:?}")));
+    }
+    Ok(results)
 }
 
 /// Repeats the checks of the run in this directory.

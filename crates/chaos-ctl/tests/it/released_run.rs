@@ -55,6 +55,18 @@ fn released_run_opens_in_verify_report_and_compare() {
     assert_eq!(comparison["figures"][1]["before"], results.faults[0].gap_us.unwrap());
 }
 
+#[test]
+fn verify_refuses_an_unknown_schema() {
+    let dir = tempfile::tempdir().unwrap();
+    let results = fs::read_to_string(released().join("results.json")).unwrap();
+    fs::write(dir.path().join("results.json"), results.replace("raft-chaos/1", "raft-chaos/9"))
+        .unwrap();
+    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    let output = command.arg("verify").arg(dir.path()).output().unwrap();
+    assert_eq!(output.status.code(), Some(10));
+    assert!(text(&output.stderr).contains("raft-chaos/9"), "{output:?}");
+}
+
 /// Asserts that `new` has all fields of `old`, with the same values.
 fn assert_extends(old: &Value, new: &Value, path: &str) {
     match (old, new) {
