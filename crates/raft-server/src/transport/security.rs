@@ -316,6 +316,10 @@ impl NodeTls {
     /// Uses the rights in the cluster file if they are new and valid.
     fn reread_rights(&self) -> Result<bool, String> {
         let Some(cluster_file) = &self.rights_file else { return Ok(false) };
+        // Reading a pipe would wait for ever, and so end all later reloads.
+        if cluster_file.metadata().is_ok_and(|it| !it.is_file()) {
+            return Err(format!("{} is no longer a regular file", cluster_file.display()));
+        }
         let read = ClusterSpec::load(cluster_file).map_err(|error| error.to_string())?;
         let mut known = self.rules.write().unwrap_or_else(PoisonError::into_inner);
         if *known == read.access {
