@@ -148,7 +148,8 @@ pub(super) fn sources(dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(dir).expect("a directory") {
         let path = entry.expect("an entry").path();
-        if path.is_dir() && !path.ends_with("target") && !path.ends_with("generated") {
+        let is_build = path.ends_with("target") && !path.ends_with("src/target");
+        if path.is_dir() && !is_build && !path.ends_with("generated") {
             found.extend(sources(&path));
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             found.push(path);

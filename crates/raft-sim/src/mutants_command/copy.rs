@@ -161,7 +161,9 @@ fn collect(root: &Path, dir: &Path, names: &mut BTreeSet<PathBuf>) -> io::Result
     for entry in fs::read_dir(root.join(dir))? {
         let entry = entry?;
         let name = entry.file_name();
-        if name.as_encoded_bytes().starts_with(b".") || name == OsStr::new("target") {
+        // A module may also be called `target`.
+        let is_build = name == OsStr::new("target") && !dir.ends_with("src");
+        if name.as_encoded_bytes().starts_with(b".") || is_build {
             continue;
         }
         let path = dir.join(&name);
