@@ -13,6 +13,8 @@ pub mod convert;
 #[doc(hidden)]
 pub mod discovery;
 #[doc(hidden)]
+pub mod etcd;
+#[doc(hidden)]
 pub mod leaderless;
 pub mod pb;
 #[doc(hidden)]

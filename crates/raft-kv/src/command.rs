@@ -122,7 +122,7 @@ const PUT: u8 = 1;
 const DELETE: u8 = 2;
 const CAS: u8 = 3;
 const PROPOSE: u8 = 4;
-const INVALID: u8 = 5;
+pub(crate) const INVALID: u8 = 5;
 const APPEND: u8 = 6;
 
 /// A command that borrows its parts. So the store can check and apply a command without copying

@@ -5,6 +5,9 @@
 //! has exactly one encoding. The decoders accept untrusted bytes: they return a value or a
 //! [`DecodeError`], never panic, and never allocate more memory than the length of the input.
 //!
+//! Revisions, transactions, watches and leases are in hidden modules, which are internal to the project.
+//! Applications use them through `raft-sdk` or etcd's API.
+//!
 //! The store is deterministic: the same commands in the same order give the same replies and the
 //! same snapshot, byte for byte.
 
@@ -12,13 +15,23 @@ mod codec;
 mod command;
 #[cfg(feature = "store")]
 mod key;
+mod key_range;
+#[doc(hidden)]
+pub mod messages;
 mod query;
+#[doc(hidden)]
+pub mod request;
 #[cfg(feature = "store")]
 mod store;
 
 pub use codec::DecodeError;
 pub use command::{Command, InvalidCommand, Reply, validate};
+#[doc(hidden)]
+pub use key_range::{KeyRange, prefix_end};
 pub use query::{Answer, Query};
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub use store::{Change, KeyInfo, Lease, RULES_MAX, ReadBudget, Version, WINDOW_BYTES};
 #[cfg(feature = "store")]
 pub use store::{Store, StoreImage};
 

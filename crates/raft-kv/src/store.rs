@@ -7,46 +7,97 @@
 //! store copies keys and values out of the command, because a small value would otherwise keep the
 //! whole message in memory. Only [`Store::apply_and_keep`] keeps a large value where it is.
 //!
-//! ```text
-//! image  "raftkv1\n" · proposals u64 · their hash u64 · pairs u64 · (key bytes · value bytes)…
-//! ```
-//!
-//! The keys are in strictly ascending order, so every state has exactly one image. The image
-//! contains its own length, and other data may follow it. It has no checksum, because the snapshot
-//! file has its own.
+//! A new store follows version 1 of the rules, and has only keys and values. Version 2 adds revisions,
+//! history, leases and the commands of [`crate::request`].
 
-use std::io::{self, Read, Write};
-use std::ops::Bound;
+mod history;
+mod image;
+mod leases;
+mod range;
+mod revisions;
+mod txn;
+mod version;
 
 use bytes::Bytes;
 use imbl::OrdMap;
 
+use self::history::History;
+pub use self::history::WINDOW_BYTES;
+pub use self::image::StoreImage;
+pub use self::leases::Lease;
+use self::leases::Leases;
+pub use self::range::ReadBudget;
+pub use self::version::{Change, KeyInfo, Version};
+use self::version::{Entry, Value};
 use crate::command::{Command, CommandRef, InvalidCommand, Reply};
 use crate::key::Key;
 use crate::query::{Answer, Query};
-use crate::{KEY_BYTES_MAX, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
+use crate::request::{Request, Response};
+use crate::{KeyRange, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
 
 /// An ordered map of keys to values. Cloning takes constant time.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Store {
-    pairs: OrdMap<Key, Bytes>,
+    pairs: OrdMap<Key, Entry>,
     /// Total length of all keys and values.
     bytes: u64,
     /// Number of proposals applied so far.
     proposals: u64,
     /// A running hash over the data and the order of all proposals.
     proposals_hash: u64,
+    /// The version of the rules.
+    rules: u32,
+    /// Rises by one with each command that changes a key.
+    revision: i64,
+    /// The revision before the running command.
+    base_revision: i64,
+    /// The revision of the last compaction, or -1.
+    compacted: i64,
+    history: History,
+    leases: Leases,
 }
 
-/// The state of the store at a certain moment, for a snapshot.
-#[derive(Clone, Debug)]
-pub struct StoreImage(Store);
+/// The newest version of the rules.
+pub const RULES_MAX: u32 = 2;
 
-/// The first bytes of every image. The digit is the version of the format.
-const MAGIC: &[u8; 8] = b"raftkv1\n";
+impl Default for Store {
+    fn default() -> Self {
+        Self {
+            pairs: OrdMap::new(),
+            bytes: 0,
+            proposals: 0,
+            proposals_hash: 0,
+            rules: 1,
+            revision: 1,
+            base_revision: 1,
+            compacted: -1,
+            history: History::default(),
+            leases: Leases::default(),
+        }
+    }
+}
 
-/// Size of the write buffer for the snapshot file.
-const WRITE_BYTES: usize = 64 << 10;
+/// Two stores are equal if all commands have the same effect on them. Their older history may differ.
+impl PartialEq for Store {
+    fn eq(&self, other: &Self) -> bool {
+        let numbers = |it: &Self| {
+            (
+                it.proposals,
+                it.proposals_hash,
+                it.rules,
+                it.revision,
+                it.compacted,
+                it.window_start(),
+            )
+        };
+        let first = self.window_start();
+        numbers(self) == numbers(other)
+            && (&self.pairs, &self.leases) == (&other.pairs, &other.leases)
+            && self.history.changes(first).eq(other.history.changes(first))
+    }
+}
+
+impl Eq for Store {}
 
 impl Store {
     /// Creates an empty store.
@@ -58,7 +109,7 @@ impl Store {
     pub fn apply(&mut self, command: &Command) -> Reply {
         let command = command.view();
         match command.check() {
-            Ok(()) => self.apply_valid(command, None),
+            Ok(()) => self.run(|store| store.apply_valid(command, None)),
             Err(error) => Reply::Invalid(error.to_string()),
         }
     }
@@ -77,8 +128,11 @@ impl Store {
     }
 
     fn apply_encoded(&mut self, command: &Bytes, memory: Option<&Bytes>) -> Bytes {
+        if self.is_request(command) {
+            return Response::encode(&self.run(|store| store.apply_request(command, memory)));
+        }
         match CommandRef::parse_valid(command) {
-            Ok(command) => self.apply_valid(command, memory),
+            Ok(command) => self.run(|store| store.apply_valid(command, memory)),
             Err(error) => Reply::Invalid(error.to_string()),
         }
         .encode()
@@ -91,22 +145,27 @@ impl Store {
         self.growth_with(command, 0)
     }
 
-    /// Like [`Store::growth`], if a new key needs `overhead` more bytes. Internal.
+    /// Like [`Store::growth`], if each new item (see [`Store::items`]) needs `overhead` more bytes.
+    /// Internal.
     #[doc(hidden)]
     pub fn growth_with(&self, command: &[u8], overhead: u64) -> u64 {
+        if self.is_request(command) {
+            let request = Request::decode(&Bytes::copy_from_slice(command));
+            return request.map_or(0, |request| self.growth_of_request(&request, overhead));
+        }
         let Ok(command) = CommandRef::parse_valid(command) else { return 0 };
         let (key, len) = match command {
             CommandRef::Put { key, value } | CommandRef::Cas { key, value: Some(value), .. } => {
                 (key, value.len())
             }
             CommandRef::Append { key, data } => {
-                (key, self.pairs.get(key).map_or(0, Bytes::len) + data.len())
+                (key, self.get(key).map_or(0, Bytes::len) + data.len())
             }
             CommandRef::Cas { .. } | CommandRef::Delete { .. } | CommandRef::Propose { .. } => {
                 return 0;
             }
         };
-        match self.pairs.get(key) {
+        match self.get(key) {
             Some(value) => len.saturating_sub(value.len()) as u64,
             None => (key.len() + len) as u64 + overhead,
         }
@@ -116,7 +175,7 @@ impl Store {
     pub fn query(&self, query: &Query) -> Answer {
         match query {
             Query::Get { key } => Answer::Value(self.get(key).cloned()),
-            Query::Range { start, end, limit } => self.range(start, end, *limit),
+            Query::Range { start, end, limit } => self.pairs_between(start, end, *limit),
         }
     }
 
@@ -129,7 +188,7 @@ impl Store {
 
     /// The value of a key, if it is set.
     pub fn get(&self, key: &[u8]) -> Option<&Bytes> {
-        self.pairs.get(key)
+        self.pairs.get(key).map(|entry| &entry.value)
     }
 
     /// Number of keys that are set.
@@ -154,58 +213,23 @@ impl Store {
 
     /// All keys with their values, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], &Bytes)> {
-        self.pairs.iter().map(|(key, value)| (key.as_slice(), value))
-    }
-
-    /// Takes an image of the current state. The caller can write it while the store applies further
-    /// commands.
-    pub fn image(&self) -> StoreImage {
-        StoreImage(self.clone())
-    }
-
-    /// Reads an image. Reads exactly the bytes of the image in small pieces, so the caller should
-    /// buffer the input.
-    pub fn restore(input: &mut dyn Read) -> io::Result<Self> {
-        let magic = read_array::<8>(input)?;
-        if magic != *MAGIC {
-            return Err(match magic {
-                [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => of_version(version),
-                _ => damaged("does not begin like one"),
-            });
-        }
-        let mut store = Self {
-            pairs: OrdMap::new(),
-            bytes: 0,
-            proposals: read_u64(input)?,
-            proposals_hash: read_u64(input)?,
-        };
-        let count = read_u64(input)?;
-        let mut previous = Bytes::new(); // The empty key sorts before every other key.
-        for _ in 0..count {
-            let key = read_bytes(input, KEY_BYTES_MAX)?;
-            if key <= previous {
-                return Err(damaged("keys out of order"));
-            }
-            let value = read_bytes(input, VALUE_BYTES_MAX)?;
-            previous.clone_from(&key);
-            store.bytes += (key.len() + value.len()) as u64;
-            store.pairs.insert(Key::from_slice(&key), value);
-        }
-        Ok(store)
+        self.pairs.iter().map(|(key, entry)| (key.as_slice(), &entry.value))
     }
 
     /// Applies a valid command. If `memory` contains the command, a large value can keep it.
     fn apply_valid(&mut self, command: CommandRef<'_>, memory: Option<&Bytes>) -> Reply {
         match command {
-            CommandRef::Put { key, value } => Reply::Put { replaced: self.set(key, value, memory) },
+            CommandRef::Put { key, value } => {
+                Reply::Put { replaced: self.set(key, value, 0, memory) }
+            }
             CommandRef::Delete { key } => Reply::Deleted { existed: self.remove(key) },
             CommandRef::Cas { key, expected, value } => {
-                let actual = self.pairs.get(key);
+                let actual = self.get(key);
                 if actual.map(|actual| &**actual) != expected {
                     return Reply::Cas { swapped: false, actual: actual.cloned() };
                 }
                 match value {
-                    Some(value) => self.set(key, value, memory),
+                    Some(value) => self.set(key, value, 0, memory),
                     None => self.remove(key),
                 };
                 Reply::Cas { swapped: true, actual: None }
@@ -219,60 +243,73 @@ impl Store {
         }
     }
 
-    /// Sets a key. Returns whether it had a value before. If `memory` contains the value, the store
-    /// can keep it there.
-    fn set(&mut self, key: &[u8], value: &[u8], memory: Option<&Bytes>) -> bool {
+    /// Sets a key, and gives it this lease or none. Returns whether it had a value before. If `memory`
+    /// contains the value, the store can keep it there.
+    fn set(&mut self, key: &[u8], value: &[u8], lease: i64, memory: Option<&Bytes>) -> bool {
+        let kept = memory.and_then(|memory| shared(value, memory));
+        // The map and the history share a long value.
+        let kept = kept.or_else(|| History::shares(value).then(|| Bytes::copy_from_slice(value)));
+        let place = self.pairs.get_mut(key);
+        let mut info = KeyInfo::FIRST;
+        if self.rules > 1 {
+            let (revision, old) = (self.base_revision + 1, place.as_deref().map(Entry::version));
+            info = KeyInfo::after_put(old.map(|old| old.info), revision, lease);
+            let value = kept.as_ref().map_or(Value::Copied(value), Value::Shared);
+            self.history.push(&Change { revision, key, old, new: Some(Version { info, value }) });
+            self.leases.reattach(key, old.map_or(0, |old| old.info.lease), lease);
+            self.revision = revision;
+        }
         self.bytes += (key.len() + value.len()) as u64;
-        let shared = memory.and_then(|memory| shared(value, memory));
-        let Some(place) = self.pairs.get_mut(key) else {
-            let value = shared.unwrap_or_else(|| Bytes::copy_from_slice(value));
-            self.pairs.insert(Key::from_slice(key), value);
+        let Some(place) = place else {
+            let value = kept.unwrap_or_else(|| Bytes::copy_from_slice(value));
+            self.pairs.insert(Key::from_slice(key), Entry { value, info });
             return false;
         };
-        self.bytes -= (key.len() + place.len()) as u64;
-        *place = shared.unwrap_or_else(|| copied_over(std::mem::take(place), value));
+        self.bytes -= (key.len() + place.value.len()) as u64;
+        let value = kept.unwrap_or_else(|| copied_over(std::mem::take(&mut place.value), value));
+        *place = Entry { value, info };
         true
     }
 
     /// Removes a key. Returns whether it had a value.
     fn remove(&mut self, key: &[u8]) -> bool {
-        let old = self.pairs.remove(key);
-        self.forget(key, old.as_ref())
-    }
-
-    /// Subtracts a key and its old value from the size of the store. Returns whether there was one.
-    fn forget(&mut self, key: &[u8], old: Option<&Bytes>) -> bool {
-        self.bytes -= old.map_or(0, |old| (key.len() + old.len()) as u64);
-        old.is_some()
+        let Some(old) = self.pairs.remove(key) else { return false };
+        self.bytes -= (key.len() + old.value.len()) as u64;
+        if self.rules > 1 {
+            self.revision = self.base_revision + 1;
+            let change =
+                Change { revision: self.revision, key, old: Some(old.version()), new: None };
+            self.history.push(&change);
+            self.leases.reattach(key, old.info.lease, 0);
+        }
+        true
     }
 
     fn append(&mut self, key: &[u8], data: &[u8]) -> Reply {
-        let old = self.pairs.get(key).map_or(&[][..], |value| value);
+        let old = self.get(key).map_or(&[][..], |value| value);
         let len = old.len() + data.len();
         if len > VALUE_BYTES_MAX {
             return Reply::Invalid(InvalidCommand::ValueTooLong(len).to_string());
         }
         let value = Bytes::from([old, data].concat());
-        self.set(key, &value, Some(&value));
+        self.set(key, &value, 0, Some(&value));
         Reply::Appended { len: len as u64 }
     }
 
-    fn range(&self, start: &[u8], end: &[u8], limit: u32) -> Answer {
+    fn pairs_between(&self, start: &[u8], end: &[u8], limit: u32) -> Answer {
         let limit = match usize::try_from(limit) {
             Ok(0) | Err(_) => RANGE_PAIRS_MAX,
             Ok(limit) => limit.min(RANGE_PAIRS_MAX),
         };
         let mut pairs = Vec::new();
         let mut size = 0;
-        if !end.is_empty() && end <= start {
-            return Answer::Pairs { pairs, more: false }; // `OrdMap::range` panics if the start lies after the end.
-        }
-        let start = Bound::Included(Key::from_slice(start));
-        let end = match end {
-            [] => Bound::Unbounded,
-            end => Bound::Excluded(Key::from_slice(end)),
+        let range = match end {
+            [] => KeyRange::new(start, KeyRange::ALL.range_end),
+            // No key lies before this end, which would mean the opposite in a `KeyRange`.
+            [0] => return Answer::Pairs { pairs, more: false },
+            end => KeyRange::new(start, end),
         };
-        for (key, value) in self.pairs.range::<_, Key>((start, end)) {
+        for (key, Entry { value, .. }) in self.entries(range) {
             let key = key.as_slice();
             size += key.len() + value.len();
             if limit <= pairs.len() || (size > RANGE_BYTES_MAX && !pairs.is_empty()) {
@@ -284,36 +321,10 @@ impl Store {
     }
 }
 
-impl StoreImage {
-    /// Writes the image. The same state always gives the same bytes.
-    pub fn write_to(&self, out: &mut dyn Write) -> io::Result<()> {
-        let Self(store) = self;
-        let mut out = io::BufWriter::with_capacity(WRITE_BYTES, out);
-        out.write_all(MAGIC)?;
-        for number in [store.proposals, store.proposals_hash, store.pairs.len() as u64] {
-            out.write_all(&number.to_le_bytes())?;
-        }
-        for (key, value) in &store.pairs {
-            write_bytes(&mut out, key.as_slice())?;
-            write_bytes(&mut out, value)?;
-        }
-        out.flush()
-    }
-
-    /// Number of keys in the image.
-    pub fn len(&self) -> usize {
-        self.0.len()
-    }
-
-    /// Whether the image has no keys.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-}
-
 /// Returns a value that shares the memory of its command, if it is most of the command.
 fn shared(value: &[u8], memory: &Bytes) -> Option<Bytes> {
-    (memory.len() < value.len() + value.len() / 4).then(|| memory.slice_ref(value))
+    let is_most = memory.len() < value.len() + value.len() / 4;
+    (is_most && memory.as_ptr_range().contains(&value.as_ptr())).then(|| memory.slice_ref(value))
 }
 
 /// Copies a value. If no image and no answer shares the old value, the copy takes over its memory.
@@ -341,59 +352,6 @@ fn mix(hash: u64, data: &[u8]) -> u64 {
     let hash = words.iter().fold(hash, |hash, word| step(hash, u64::from_le_bytes(*word)));
     let hash = step(step(hash, u64::from_le_bytes(tail)), data.len() as u64);
     hash ^ hash >> 32
-}
-
-fn write_bytes(out: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
-    let len = u32::try_from(bytes.len()).expect("keys and values were checked before they came in");
-    out.write_all(&len.to_le_bytes())?;
-    out.write_all(bytes)
-}
-
-fn read_bytes(input: &mut dyn Read, len_max: usize) -> io::Result<Bytes> {
-    let len = u32::from_le_bytes(read_array(input)?);
-    if usize::try_from(len).map_or(true, |len| len_max < len) {
-        return Err(damaged("a key or value longer than any can be"));
-    }
-    // The buffer grows with the actual data, so a wrong length wastes no memory.
-    let mut bytes = Vec::with_capacity(usize::try_from(len).unwrap_or(0).min(WRITE_BYTES));
-    input.take(u64::from(len)).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 != u64::from(len) {
-        return Err(cut_short());
-    }
-    // Drops the unused capacity, because the store may have a million values.
-    Ok(bytes.into_boxed_slice().into())
-}
-
-fn read_u64(input: &mut dyn Read) -> io::Result<u64> {
-    read_array(input).map(u64::from_le_bytes)
-}
-
-fn read_array<const LEN: usize>(input: &mut dyn Read) -> io::Result<[u8; LEN]> {
-    let mut array = [0; LEN];
-    match input.read_exact(&mut array) {
-        Ok(()) => Ok(array),
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(cut_short()),
-        Err(error) => Err(error),
-    }
-}
-
-fn cut_short() -> io::Error {
-    let message = "the image of the store is cut short";
-    io::Error::new(io::ErrorKind::UnexpectedEof, message)
-}
-
-/// The image may be intact, but it has an unknown format version.
-fn of_version(version: u8) -> io::Error {
-    let text = format!(
-        "the image of the store is in format version {}, and this program reads {}",
-        version.escape_ascii(),
-        MAGIC[6].escape_ascii()
-    );
-    io::Error::new(io::ErrorKind::Unsupported, text)
-}
-
-fn damaged(how: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("not an image of the store: {how}"))
 }
 
 #[cfg(test)]

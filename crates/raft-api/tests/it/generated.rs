@@ -48,22 +48,52 @@ fn generate(proto: &Path, out: &Path) {
     tonic_prost_build::configure().out_dir(out).bytes(".").compile_fds(descriptors).unwrap();
 }
 
-#[test]
-fn the_generated_code_is_current() {
-    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let fresh = tempfile::tempdir().unwrap();
-    generate(&package.join("../../proto"), fresh.path());
-    for name in ["raft.v1.rs", "etcdserverpb.rs", "raft_descriptor.bin"] {
-        let wanted = fs::read(fresh.path().join(name)).unwrap();
-        let path = package.join("generated").join(name);
+/// Compiles the messages of the store into `store`, and etcd's services, which use them, into `api`.
+fn generate_etcd(proto: &Path, store: &Path, api: &Path) {
+    const MESSAGES: &str = "::raft_kv::messages";
+    let descriptors = protox::compile(["etcd/store.proto"], [proto]).unwrap();
+    let mut services = tonic_prost_build::configure().out_dir(api).bytes(".");
+    for file in &descriptors.file {
+        for message in &file.message_type {
+            let name = message.name();
+            let path = format!(".{}.{name}", file.package());
+            services = services.extern_path(path, format!("{MESSAGES}::{name}"));
+        }
+    }
+    Config::new().out_dir(store).bytes(["."]).compile_fds(descriptors).unwrap();
+
+    let files = ["rpc", "lock", "election"].map(|name| format!("etcd/{name}.proto"));
+    let descriptors = protox::compile(files, [proto]).unwrap();
+    fs::write(api.join("descriptor.bin"), descriptors.encode_to_vec()).unwrap();
+    services.compile_fds(descriptors).unwrap();
+}
+
+/// Compares the files in the directory `fresh` with those in `checked_in`.
+fn compare(fresh: &Path, checked_in: &Path) {
+    for entry in fs::read_dir(fresh).unwrap().map(Result::unwrap) {
+        let wanted = fs::read(entry.path()).unwrap();
+        let path = checked_in.join(entry.file_name());
         if fs::read(&path).is_ok_and(|found| found == wanted) {
             continue;
         }
         assert!(
             std::env::var_os("UPDATE_GOLDENFILES").is_some_and(|value| value == "1"),
-            "generated/{name} does not match proto/; \
-             `UPDATE_GOLDENFILES=1 cargo test --workspace generated` writes it again"
+            "{} does not match proto/; \
+             `UPDATE_GOLDENFILES=1 cargo test --workspace generated` writes it again",
+            path.display()
         );
         fs::write(path, wanted).unwrap();
     }
+}
+
+#[test]
+fn the_generated_code_is_current() {
+    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let proto = package.join("../../proto");
+    let [own, store, etcd] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    generate(&proto, own.path());
+    generate_etcd(&proto, store.path(), etcd.path());
+    compare(own.path(), &package.join("generated"));
+    compare(store.path(), &package.join("../raft-kv/generated"));
+    compare(etcd.path(), &package.join("generated/etcd"));
 }

@@ -17,7 +17,7 @@ const IMPORTS: [(&str, &[&str]); 17] = [
     ("chaos-run", &["raft-console"]),
     ("chaos-report", &["chaos-run", "raft-console"]),
     ("raft-replica", &["raft-core", "raft-kv"]),
-    ("raft-api", &["raft-console", "raft-core"]),
+    ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
     ("raft-features", &["raft-api", "raft-console", "raft-kv"]),
     ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc"]),
     ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-features", "raft-kv", "raft-replica", "raft-rpc"]),
@@ -30,7 +30,7 @@ const IMPORTS: [(&str, &[&str]); 17] = [
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.
 const NEVER: [(&str, &[&str]); 4] = [
     ("raft-core", &["tokio", "tonic", "prost", "rand", "serde", "tracing", "thiserror"]),
-    ("raft-kv", &["tokio", "tonic", "prost", "rand", "tracing"]),
+    ("raft-kv", &["tokio", "tonic", "rand", "tracing"]),
     ("raft-replica", &["tokio", "tonic", "prost", "rand", "tracing"]),
     ("raft-sim", &["tokio", "tonic", "rand"]),
 ];

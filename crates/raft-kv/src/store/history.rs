@@ -1,0 +1,231 @@
+//! The recent changes, for watches and for reads at old revisions.
+//!
+//! Only the newest [`WINDOW_BYTES`] are replicated state: every node has them, so a command may depend
+//! on them. Older changes are a cache, which each node limits by itself.
+//!
+//! The changes are copied into blocks of bytes. This uses memory in order, and lets a put overwrite the
+//! old value in place. A block refers to large values instead of copying them.
+//!
+//! ```text
+//! change   revision i64 · key length u32 · key · old version · new version
+//! version  `ABSENT`, or length u32 · create revision, mod revision, version, lease i64 · small value
+//! ```
+
+use std::cmp::Ordering::{Greater, Less};
+use std::sync::Arc;
+
+use bytes::{Buf as _, Bytes};
+use imbl::Vector;
+
+use super::version::{Change, KeyInfo, Value, Version};
+
+/// The size of the history that every node keeps. The rules depend on this number.
+pub const WINDOW_BYTES: u64 = 1 << 20;
+
+/// The default limit of the history in memory.
+const LIMIT_DEFAULT: u64 = 64 << 20;
+
+/// A block is closed when its changes have this size.
+const BLOCK_BYTES: u64 = 32 << 10;
+
+/// The longest value that a block contains directly.
+const COPIED_MAX: usize = 2 << 10;
+
+/// The length of a version that does not exist.
+const ABSENT: u32 = u32::MAX;
+
+/// Changes in the order of their revisions. A clone copies only the open block.
+#[derive(Clone, Debug)]
+pub(super) struct History {
+    closed: Vector<Arc<Block>>,
+    open: Block,
+    /// The position of the first change that is still there.
+    start: u64,
+    /// All changes from this revision on are there.
+    complete_from: i64,
+    /// The size above which the oldest blocks are dropped.
+    pub(super) limit: u64,
+}
+
+/// Consecutive changes. The position of a change is the size of all changes before it.
+#[derive(Clone, Debug, Default)]
+struct Block {
+    start: u64,
+    end: u64,
+    last_revision: i64,
+    data: Vec<u8>,
+    large_values: Vec<Bytes>,
+}
+
+impl Default for History {
+    fn default() -> Self {
+        Self::from_revision(0)
+    }
+}
+
+impl History {
+    /// An empty history, which will get all changes from this revision on.
+    pub(super) fn from_revision(complete_from: i64) -> Self {
+        let (closed, open) = (Vector::new(), Block::default());
+        Self { closed, open, start: 0, complete_from, limit: LIMIT_DEFAULT }
+    }
+
+    /// Whether the history refers to this value instead of copying it.
+    pub(super) fn shares(value: &[u8]) -> bool {
+        value.len() > COPIED_MAX
+    }
+
+    pub(super) fn complete_from(&self) -> i64 {
+        self.complete_from
+    }
+
+    /// The size of all changes.
+    pub(super) fn bytes(&self) -> u64 {
+        self.open.end - self.start
+    }
+
+    pub(super) fn push(&mut self, change: &Change<'_>) {
+        let open = &mut self.open;
+        open.data.extend_from_slice(&change.revision.to_le_bytes());
+        open.put_len(change.key);
+        open.data.extend_from_slice(change.key);
+        open.put_version(change.old);
+        open.put_version(change.new);
+        open.last_revision = change.revision;
+        open.end += change.size();
+        if open.end - open.start >= BLOCK_BYTES {
+            // The copy has the exact size, and the open block stays in the processor's cache.
+            let (data, large_values) = (open.data.clone(), open.large_values.drain(..).collect());
+            self.closed.push_back(Arc::new(Block { data, large_values, ..*open }));
+            open.data.clear();
+            open.start = open.end;
+        }
+    }
+
+    /// Drops the blocks that are compacted or above the limit, but little more than `bytes`, so that
+    /// no call causes a pause. The changes of the revision `newest` stay.
+    pub(super) fn trim(&mut self, compacted: i64, newest: i64, bytes: u64) {
+        let stop = self.start + bytes + 2 * BLOCK_BYTES;
+        while (self.limit < self.bytes() || self.complete_from < compacted) && self.start < stop {
+            let Some(first) = self.closed.front() else { return };
+            let is_surplus = self.limit < self.bytes()
+                && WINDOW_BYTES <= self.open.end - first.end
+                && first.last_revision < newest;
+            if !is_surplus && compacted <= first.last_revision {
+                return;
+            }
+            (self.start, self.complete_from) = (first.end, first.last_revision + 1);
+            self.closed.pop_front();
+        }
+    }
+
+    /// The changes from this revision on, as far as they are there.
+    pub(super) fn changes(&self, from: i64) -> impl Iterator<Item = Change<'_>> {
+        let changes = self.blocks(move |block| block.last_revision < from).flat_map(Block::changes);
+        changes.skip_while(move |change| change.revision < from)
+    }
+
+    /// The oldest revision from which on all changes are there and have at most this size. The result
+    /// does not depend on the boundaries of the blocks.
+    pub(super) fn start_of_newest(&self, bytes: u64) -> i64 {
+        let first = self.open.end.saturating_sub(bytes);
+        if first <= self.start {
+            return self.complete_from;
+        }
+        let block = self.blocks(|block| block.end < first).next().unwrap_or(&self.open);
+        let mut end = block.start;
+        let cut = block.changes().find(|change| {
+            end += change.size();
+            first <= end
+        });
+        cut.expect("the block contains the position").revision + 1
+    }
+
+    /// A copy without the blocks before this revision.
+    pub(super) fn since(&self, revision: i64) -> Self {
+        let first = self.partition_point(|block| block.last_revision < revision);
+        let closed = (first..self.closed.len()).map(|at| Arc::clone(&self.closed[at])).collect();
+        let start = self.closed.get(first).map_or(self.open.start, |block| block.start);
+        Self { closed, open: self.open.clone(), start, complete_from: revision, limit: self.limit }
+    }
+
+    /// The blocks after those that are too old. The last is always the open block.
+    fn blocks(&self, is_too_old: impl Fn(&Block) -> bool) -> impl Iterator<Item = &Block> {
+        let closed = self.partition_point(is_too_old)..self.closed.len();
+        closed.map(|at| &*self.closed[at]).chain([&self.open])
+    }
+
+    fn partition_point(&self, is_too_old: impl Fn(&Block) -> bool) -> usize {
+        // Most readers want only the newest changes.
+        if self.closed.back().is_none_or(|block| is_too_old(block)) {
+            return self.closed.len();
+        }
+        let order = |block: &Block| if is_too_old(block) { Less } else { Greater };
+        let found = self.closed.binary_search_by(|block| order(block));
+        found.unwrap_or_else(|at| at)
+    }
+}
+
+impl Block {
+    fn put_len(&mut self, bytes: &[u8]) {
+        let len = u32::try_from(bytes.len()).expect("keys and values are far below 4 GiB");
+        self.data.extend_from_slice(&len.to_le_bytes());
+    }
+
+    fn put_version(&mut self, version: Option<Version<'_>>) {
+        let Some(version) = version else {
+            return self.data.extend_from_slice(&ABSENT.to_le_bytes());
+        };
+        let (value, info) = (version.value(), version.info);
+        self.put_len(value);
+        let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
+        self.data.extend_from_slice(numbers.map(i64::to_le_bytes).as_flattened());
+        if History::shares(value) {
+            self.large_values.push(version.to_bytes());
+        } else {
+            self.data.extend_from_slice(value);
+        }
+    }
+
+    fn changes(&self) -> BlockReader<'_> {
+        BlockReader { data: &self.data, large_values: self.large_values.iter() }
+    }
+}
+
+/// Reads the changes of a block.
+struct BlockReader<'a> {
+    data: &'a [u8],
+    large_values: std::slice::Iter<'a, Bytes>,
+}
+
+impl<'a> BlockReader<'a> {
+    fn bytes(&mut self, len: u32) -> &'a [u8] {
+        self.data.split_off(..len as usize).expect("a block contains whole changes")
+    }
+
+    fn version(&mut self) -> Option<Version<'a>> {
+        let len = Some(self.data.get_u32_le()).filter(|&len| len != ABSENT)?;
+        let info = KeyInfo {
+            create_revision: self.data.get_i64_le(),
+            mod_revision: self.data.get_i64_le(),
+            version: self.data.get_i64_le(),
+            lease: self.data.get_i64_le(),
+        };
+        let value = if len as usize <= COPIED_MAX {
+            Value::Copied(self.bytes(len))
+        } else {
+            Value::Shared(self.large_values.next().expect("a block has all its large values"))
+        };
+        Some(Version { info, value })
+    }
+}
+
+impl<'a> Iterator for BlockReader<'a> {
+    type Item = Change<'a>;
+
+    fn next(&mut self) -> Option<Change<'a>> {
+        let revision = self.data.try_get_i64_le().ok()?;
+        let len = self.data.get_u32_le();
+        Some(Change { revision, key: self.bytes(len), old: self.version(), new: self.version() })
+    }
+}

@@ -1,0 +1,283 @@
+//! The image of the store in snapshots. Its version is that of the rules.
+//!
+//! ```text
+//! version 1  "raftkv1\n" · proposals u64 · their hash u64 · pairs u64 · (key bytes · value bytes)…
+//! version 2  "raftkv2\n" · proposals u64 · their hash u64 · pairs u64 ·
+//!            revision · compacted revision · last serial number · leases · (id · ttl · serial number)… ·
+//!            (key bytes · version)… ·
+//!            first revision of the history · changes · (revision · key bytes · version option × 2)…
+//! version    value bytes · create revision · mod revision · version · lease
+//! ```
+//!
+//! Numbers without a type are varints as in Protobuf. Keys and serial numbers are in strictly ascending
+//! order, so every state has exactly one image, apart from the length of its history. The image contains
+//! its own length, and other data may follow it. It has no checksum, because the snapshot file has its
+//! own.
+
+use std::io::{self, Read, Write};
+
+use bytes::Bytes;
+
+use super::history::{History, WINDOW_BYTES};
+use super::leases::Lease;
+use super::version::{Change, Entry, KeyInfo, Version};
+use super::{RULES_MAX, Store};
+use crate::key::Key;
+use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
+
+/// The state of the store at a certain moment, for a snapshot.
+#[derive(Clone, Debug)]
+pub struct StoreImage(pub(super) Store);
+
+/// Size of the write buffer for the snapshot file.
+const WRITE_BYTES: usize = 64 << 10;
+
+impl Store {
+    /// Takes an image of the current state. The caller can write it while the store applies further
+    /// commands.
+    pub fn image(&self) -> StoreImage {
+        self.image_with_history(WINDOW_BYTES)
+    }
+
+    /// Like [`Store::image`], with up to this many bytes of history, but at least the window that all
+    /// nodes share. Internal.
+    #[doc(hidden)]
+    pub fn image_with_history(&self, bytes: u64) -> StoreImage {
+        let first = self.history.start_of_newest(bytes.max(WINDOW_BYTES)).max(self.compacted);
+        StoreImage(Self { history: self.history.since(first), ..self.clone() })
+    }
+
+    /// Reads an image. Reads exactly the bytes of the image in small pieces, so the caller should
+    /// buffer the input.
+    pub fn restore(input: &mut dyn Read) -> io::Result<Self> {
+        let rules = match &read_array::<8>(input)? {
+            b"raftkv1\n" => 1,
+            b"raftkv2\n" => 2,
+            [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
+                return Err(of_version(*version));
+            }
+            _ => return Err(damaged("does not begin like one")),
+        };
+        let (proposals, proposals_hash) = (read_u64(input)?, read_u64(input)?);
+        let mut store = Self { proposals, proposals_hash, rules, ..Self::new() };
+        let count = read_u64(input)?;
+        if rules > 1 {
+            (store.revision, store.compacted) = (read_number(input)?, read_number(input)?);
+            store.base_revision = store.revision;
+            store.read_leases(input)?;
+        }
+        let mut previous = Bytes::new(); // The empty key sorts before every other key.
+        for _ in 0..count {
+            let key = read_bytes(input, KEY_BYTES_MAX)?;
+            if key <= previous {
+                return Err(damaged("keys out of order"));
+            }
+            let entry = read_entry(input, rules)?;
+            if entry.info.lease != 0 && store.lease(entry.info.lease).is_none() {
+                return Err(damaged("a key has a lease that does not exist"));
+            }
+            store.leases.reattach(&key, 0, entry.info.lease);
+            store.bytes += (key.len() + entry.value.len()) as u64;
+            store.pairs.insert(Key::from_slice(&key), entry);
+            previous = key;
+        }
+        if rules > 1 {
+            store.read_history(input)?;
+        }
+        Ok(store)
+    }
+
+    fn read_leases(&mut self, input: &mut dyn Read) -> io::Result<()> {
+        self.leases.serial = read_varint(input)?;
+        let mut previous = 0;
+        for _ in 0..read_varint(input)? {
+            let (id, ttl, serial) = (read_number(input)?, read_number(input)?, read_varint(input)?);
+            if serial <= previous || self.leases.serial < serial || self.lease(id).is_some() {
+                return Err(damaged("leases out of order"));
+            }
+            self.leases.insert(Lease { id, ttl, serial });
+            previous = serial;
+        }
+        Ok(())
+    }
+
+    fn read_history(&mut self, input: &mut dyn Read) -> io::Result<()> {
+        let mut previous = read_number(input)?;
+        self.history = History::from_revision(previous);
+        for _ in 0..read_varint(input)? {
+            let (revision, key) = (read_number(input)?, read_bytes(input, KEY_BYTES_MAX)?);
+            if !(previous..=self.revision).contains(&revision) {
+                return Err(damaged("changes out of order"));
+            }
+            let mut version = || match read_array(input)? {
+                [0] => Ok(None),
+                [1] => read_entry(input, self.rules).map(Some),
+                _ => Err(damaged("a flag is neither 0 nor 1")),
+            };
+            let (old, new) = (version()?, version()?);
+            let (old, new) = (old.as_ref().map(Entry::version), new.as_ref().map(Entry::version));
+            self.history.push(&Change { revision, key: &key, old, new });
+            previous = revision;
+        }
+        Ok(())
+    }
+}
+
+impl StoreImage {
+    /// Writes the image. The same state always gives the same bytes.
+    pub fn write_to(&self, out: &mut dyn Write) -> io::Result<()> {
+        let Self(store) = self;
+        let out = &mut io::BufWriter::with_capacity(WRITE_BYTES, out);
+        writeln!(out, "raftkv{}", store.rules)?;
+        for number in [store.proposals, store.proposals_hash, store.pairs.len() as u64] {
+            out.write_all(&number.to_le_bytes())?;
+        }
+        if store.rules == 1 {
+            for (key, value) in store.iter() {
+                write_bytes(out, key)?;
+                write_bytes(out, value)?;
+            }
+            return out.flush();
+        }
+        write_numbers(out, [store.revision, store.compacted])?;
+        write_varints(out, [store.leases.serial, store.lease_count() as u64])?;
+        for Lease { id, ttl, serial } in store.leases_after(0) {
+            write_numbers(out, [id, ttl])?;
+            write_varints(out, [serial])?;
+        }
+        for (key, entry) in &store.pairs {
+            write_bytes(out, key.as_slice())?;
+            write_version(out, entry.version())?;
+        }
+        let first = store.history.complete_from();
+        write_numbers(out, [first])?;
+        write_varints(out, [store.history.changes(first).count() as u64])?;
+        for Change { revision, key, old, new } in store.history.changes(first) {
+            write_numbers(out, [revision])?;
+            write_bytes(out, key)?;
+            for version in [old, new] {
+                out.write_all(&[u8::from(version.is_some())])?;
+                version.map_or(Ok(()), |version| write_version(out, version))?;
+            }
+        }
+        out.flush()
+    }
+
+    /// Number of keys in the image.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Whether the image has no keys.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+fn write_version(out: &mut impl Write, version: Version<'_>) -> io::Result<()> {
+    let info = version.info;
+    write_bytes(out, version.value())?;
+    write_numbers(out, [info.create_revision, info.mod_revision, info.version, info.lease])
+}
+
+fn read_entry(input: &mut dyn Read, rules: u32) -> io::Result<Entry> {
+    let value = read_bytes(input, VALUE_BYTES_MAX)?;
+    if rules == 1 {
+        return Ok(Entry { value, info: KeyInfo::FIRST });
+    }
+    let info = KeyInfo {
+        create_revision: read_number(input)?,
+        mod_revision: read_number(input)?,
+        version: read_number(input)?,
+        lease: read_number(input)?,
+    };
+    Ok(Entry { value, info })
+}
+
+fn write_numbers<const COUNT: usize>(
+    out: &mut impl Write,
+    numbers: [i64; COUNT],
+) -> io::Result<()> {
+    write_varints(out, numbers.map(i64::cast_unsigned))
+}
+
+fn write_varints<const COUNT: usize>(
+    out: &mut impl Write,
+    numbers: [u64; COUNT],
+) -> io::Result<()> {
+    let mut buffer = [[0; 10]; COUNT];
+    let mut rest = buffer.as_flattened_mut();
+    for number in numbers {
+        prost::encoding::encode_varint(number, &mut rest);
+    }
+    let len = 10 * COUNT - rest.len();
+    out.write_all(&buffer.as_flattened()[..len])
+}
+
+fn read_number(input: &mut dyn Read) -> io::Result<i64> {
+    read_varint(input).map(u64::cast_signed)
+}
+
+fn read_varint(input: &mut dyn Read) -> io::Result<u64> {
+    let mut number = 0;
+    for shift in (0..64).step_by(7) {
+        let [byte] = read_array(input)?;
+        number |= u64::from(byte & 0x7f) << shift;
+        if byte < 0x80 {
+            return Ok(number);
+        }
+    }
+    Err(damaged("a number longer than any can be"))
+}
+
+fn write_bytes(out: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
+    let len = u32::try_from(bytes.len()).expect("keys and values were checked before they came in");
+    out.write_all(&len.to_le_bytes())?;
+    out.write_all(bytes)
+}
+
+fn read_bytes(input: &mut dyn Read, len_max: usize) -> io::Result<Bytes> {
+    let len = u32::from_le_bytes(read_array(input)?);
+    if usize::try_from(len).map_or(true, |len| len_max < len) {
+        return Err(damaged("a key or value longer than any can be"));
+    }
+    // The buffer grows with the actual data, so a wrong length wastes no memory.
+    let mut bytes = Vec::with_capacity(usize::try_from(len).unwrap_or(0).min(WRITE_BYTES));
+    input.take(u64::from(len)).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 != u64::from(len) {
+        return Err(cut_short());
+    }
+    // Drops the unused capacity, because the store may have a million values.
+    Ok(bytes.into_boxed_slice().into())
+}
+
+fn read_u64(input: &mut dyn Read) -> io::Result<u64> {
+    read_array(input).map(u64::from_le_bytes)
+}
+
+fn read_array<const LEN: usize>(input: &mut dyn Read) -> io::Result<[u8; LEN]> {
+    let mut array = [0; LEN];
+    match input.read_exact(&mut array) {
+        Ok(()) => Ok(array),
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(cut_short()),
+        Err(error) => Err(error),
+    }
+}
+
+fn cut_short() -> io::Error {
+    let message = "the image of the store is cut short";
+    io::Error::new(io::ErrorKind::UnexpectedEof, message)
+}
+
+/// The image may be intact, but it has an unknown format version.
+fn of_version(version: u8) -> io::Error {
+    let text = format!(
+        "the image of the store is in format version {}, and this program reads up to {RULES_MAX}",
+        version.escape_ascii()
+    );
+    io::Error::new(io::ErrorKind::Unsupported, text)
+}
+
+fn damaged(how: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("not an image of the store: {how}"))
+}

@@ -1,0 +1,129 @@
+//! The leases and their keys. The store has no clock: a lease ends only by a command.
+
+use std::ops::Bound;
+
+use bytes::Bytes;
+use imbl::{OrdMap, OrdSet};
+
+use super::Store;
+use crate::key::Key;
+use crate::messages::{
+    LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveResponse, LeaseRevokeResponse,
+    ResponseHeader,
+};
+use crate::request::{Revoke, StoreError};
+
+/// A lease in the store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lease {
+    /// Its id, which is not 0.
+    pub id: i64,
+    /// The number of seconds that it lasts after its grant or renewal.
+    pub ttl: i64,
+    /// The number of its grant or last renewal, among those of all leases. It begins at 1.
+    pub serial: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Leases {
+    by_id: OrdMap<i64, Lease>,
+    by_serial: OrdMap<u64, Lease>,
+    /// The keys that have a lease, after the id of that lease.
+    keys: OrdSet<(i64, Key)>,
+    /// The highest serial number so far.
+    pub(super) serial: u64,
+}
+
+impl Leases {
+    /// Adds a lease, or replaces the lease with the same id.
+    pub(super) fn insert(&mut self, lease: Lease) {
+        if let Some(old) = self.by_id.insert(lease.id, lease) {
+            self.by_serial.remove(&old.serial);
+        }
+        self.by_serial.insert(lease.serial, lease);
+    }
+
+    fn renew(&mut self, id: i64, ttl: i64) {
+        self.serial += 1;
+        self.insert(Lease { id, ttl, serial: self.serial });
+    }
+
+    /// Moves a key from one lease to another. 0 stands for no lease.
+    #[inline]
+    pub(super) fn reattach(&mut self, key: &[u8], from: i64, to: i64) {
+        if from != to && from != 0 {
+            self.keys.remove(&(from, Key::from_slice(key)));
+        }
+        if from != to && to != 0 {
+            self.keys.insert((to, Key::from_slice(key)));
+        }
+    }
+
+    /// The number of leases and of their keys.
+    pub(super) fn items(&self) -> usize {
+        self.by_id.len() + self.keys.len()
+    }
+}
+
+#[doc(hidden)]
+impl Store {
+    /// The lease with this id.
+    pub fn lease(&self, id: i64) -> Option<Lease> {
+        self.leases.by_id.get(&id).copied()
+    }
+
+    /// The number of leases.
+    pub fn lease_count(&self) -> usize {
+        self.leases.by_id.len()
+    }
+
+    /// The leases that were granted or renewed after this serial number, in that order. 0 gives all.
+    pub fn leases_after(&self, serial: u64) -> impl Iterator<Item = Lease> {
+        let newer = self.leases.by_serial.range((Bound::Excluded(serial), Bound::Unbounded));
+        newer.map(|(_, lease)| *lease)
+    }
+
+    /// The keys of a lease, in ascending order.
+    pub fn lease_keys(&self, id: i64) -> impl Iterator<Item = &[u8]> {
+        let keys = self.leases.keys.range((id, Key::from_slice(&[]))..);
+        keys.take_while(move |(lease, _)| *lease == id).map(|(_, key)| key.as_slice())
+    }
+}
+
+impl Store {
+    pub(super) fn grant(
+        &mut self,
+        LeaseGrantRequest { ttl, id }: LeaseGrantRequest,
+    ) -> Result<LeaseGrantResponse, StoreError> {
+        if self.lease(id).is_some() {
+            return Err(StoreError::LeaseExists);
+        }
+        self.leases.renew(id, ttl);
+        let header = ResponseHeader::at(self.revision);
+        Ok(LeaseGrantResponse { header, id, ttl, error: String::new() })
+    }
+
+    pub(super) fn renew(&mut self, id: i64) -> Result<LeaseKeepAliveResponse, StoreError> {
+        let Lease { ttl, .. } = self.lease(id).ok_or(StoreError::LeaseNotFound)?;
+        self.leases.renew(id, ttl);
+        Ok(LeaseKeepAliveResponse { header: ResponseHeader::at(self.revision), id, ttl })
+    }
+
+    pub(super) fn revoke(&mut self, revoke: &Revoke) -> Result<LeaseRevokeResponse, StoreError> {
+        let lease = self.lease(revoke.id).ok_or(StoreError::LeaseNotFound)?;
+        if revoke.serial.is_some_and(|serial| serial != lease.serial) {
+            return Err(StoreError::LeaseRenewed);
+        }
+        let is_allowed = |key: &[u8]| revoke.prefixes.iter().any(|it: &Bytes| key.starts_with(it));
+        if !self.lease_keys(lease.id).all(is_allowed) {
+            return Err(StoreError::PermissionDenied);
+        }
+        let keys: Vec<Key> = self.lease_keys(lease.id).map(Key::from_slice).collect();
+        for key in keys {
+            self.remove(key.as_slice());
+        }
+        self.leases.by_id.remove(&lease.id);
+        self.leases.by_serial.remove(&lease.serial);
+        Ok(LeaseRevokeResponse { header: ResponseHeader::at(self.revision) })
+    }
+}

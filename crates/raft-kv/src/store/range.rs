@@ -1,0 +1,265 @@
+//! Reads of ranges, at the current revision or at an older one.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use super::version::{Entry, Version};
+use super::{Store, mix};
+use crate::KeyRange;
+use crate::key::Key;
+use crate::messages::range_request::{SortOrder, SortTarget};
+use crate::messages::{RangeRequest, RangeResponse, ResponseHeader};
+use crate::request::StoreError;
+
+/// The work and the memory that a read may need. Beyond them, it fails with
+/// [`StoreError::ReadsTooMuch`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReadBudget {
+    /// The number of keys and changes that the read may visit.
+    pub steps: u64,
+    /// The size of the response, with an overhead for each key.
+    pub bytes: u64,
+}
+
+/// More than the numbers of a key need in an encoded response.
+const KEY_VALUE_OVERHEAD: usize = 64;
+
+/// The search for a revision in the history takes about as long as this many steps.
+const SEARCH_STEPS: u64 = 256;
+
+type Found<'a> = (&'a [u8], Version<'a>);
+
+impl ReadBudget {
+    /// No limit.
+    pub const UNLIMITED: Self = Self { steps: u64::MAX, bytes: u64::MAX };
+
+    /// For a read on the thread that also sends heartbeats.
+    pub const SHORT: Self = Self { steps: 1000, bytes: 256 << 10 };
+
+    /// For the reads and the response of a command. The rules depend on these numbers.
+    pub(super) const COMMAND: Self = Self { steps: 250_000, bytes: 15 << 20 };
+
+    pub(super) fn take_steps(&mut self, steps: u64) -> Result<(), StoreError> {
+        self.steps = self.steps.checked_sub(steps).ok_or(StoreError::ReadsTooMuch)?;
+        Ok(())
+    }
+
+    /// Takes the memory for a key and its value in the response.
+    pub(super) fn take_bytes(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
+        let bytes = (KEY_VALUE_OVERHEAD + key.len() + value.len()) as u64;
+        self.bytes = self.bytes.checked_sub(bytes).ok_or(StoreError::ReadsTooMuch)?;
+        Ok(())
+    }
+}
+
+#[doc(hidden)]
+impl Store {
+    /// Reads a range. The request must have passed [`crate::request::check_range`].
+    pub fn range(
+        &self,
+        request: &RangeRequest,
+        mut budget: ReadBudget,
+    ) -> Result<RangeResponse, StoreError> {
+        self.check_readable(request.revision)?;
+        self.read_range(request, &mut budget)
+    }
+
+    /// A hash of all keys with their values, revisions and leases. A revision of 0 is the current one.
+    pub fn hash(&self, revision: i64, mut budget: ReadBudget) -> Result<u32, StoreError> {
+        self.check_readable(revision)?;
+        let mut hash = 0;
+        self.visit(KeyRange::ALL, revision, &mut budget, |(key, found), budget| {
+            let info = found.info;
+            let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
+            let numbers = numbers.map(i64::to_le_bytes);
+            hash = [key, found.value(), numbers.as_flattened()].into_iter().fold(hash, mix);
+            budget.take_bytes(key, found.value())
+        })?;
+        Ok(u32::try_from(hash >> 32).expect("half of the bits are left"))
+    }
+}
+
+impl Store {
+    fn check_readable(&self, revision: i64) -> Result<(), StoreError> {
+        self.check_upgraded()?;
+        self.check_revision(revision.max(0), || self.oldest_revision())
+    }
+
+    /// Checks the revision of a read, if the store has the history from `oldest` on.
+    pub(super) fn check_revision(
+        &self,
+        revision: i64,
+        oldest: impl FnOnce() -> i64,
+    ) -> Result<(), StoreError> {
+        if revision == 0 || revision == self.revision {
+            Ok(())
+        } else if revision > self.revision {
+            Err(StoreError::FutureRevision)
+        } else if revision < self.compacted || (revision > 0 && revision < oldest()) {
+            Err(StoreError::Compacted)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Reads a range whose revision has been checked.
+    pub(super) fn read_range(
+        &self,
+        request: &RangeRequest,
+        budget: &mut ReadBudget,
+    ) -> Result<RangeResponse, StoreError> {
+        let mut selection = Selection::new(request);
+        let range = KeyRange::new(&request.key, &request.range_end);
+        let (mut count, mut planned) = (0, *budget);
+        self.visit(range, request.revision, budget, |found, _| {
+            count += 1;
+            if selection.offer(found) && request.limit <= 0 {
+                // A response that will be too large fails before its keys are collected.
+                planned.take_bytes(found.0, &[])?;
+            }
+            Ok(())
+        })?;
+        let (found, more) = selection.finish();
+        for (key, version) in &found {
+            budget.take_bytes(key, if request.keys_only { &[] } else { version.value() })?;
+        }
+        let kvs = found.into_iter().map(|(key, version)| {
+            if request.keys_only { version.without_value(key) } else { version.to_message(key) }
+        });
+        let header = ResponseHeader::at(self.revision);
+        Ok(RangeResponse { header, kvs: kvs.collect(), more, count })
+    }
+
+    /// The current keys of a range, in ascending order.
+    pub(super) fn entries(&self, range: KeyRange<'_>) -> impl Iterator<Item = (&Key, &Entry)> {
+        let single = range.is_single().then(|| self.pairs.get_key_value(range.key)).flatten();
+        // `OrdMap::range` panics if the start lies after the end.
+        let many = (!range.is_single() && !range.is_empty()).then(|| {
+            let start = Bound::Included(Key::from_slice(range.key));
+            self.pairs.range::<_, Key>((start, range.end().map(Key::from_slice)))
+        });
+        single.into_iter().chain(many.into_iter().flatten())
+    }
+
+    /// Visits the keys of a range in ascending order. For an old revision, the old versions of all later
+    /// changes take the place of the current keys.
+    pub(super) fn visit<'a>(
+        &'a self,
+        range: KeyRange<'_>,
+        revision: i64,
+        budget: &mut ReadBudget,
+        mut visit: impl FnMut(Found<'a>, &mut ReadBudget) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let mut former = BTreeMap::new();
+        if 0 < revision && revision < self.revision {
+            budget.take_steps(SEARCH_STEPS)?;
+            for change in self.history.changes(revision + 1) {
+                budget.take_steps(1)?;
+                if range.contains(change.key) {
+                    former.entry(change.key).or_insert(change.old);
+                }
+            }
+        }
+        let mut former = former.into_iter().peekable();
+        let current = self.entries(range).map(|(key, it)| (key.as_slice(), Some(it.version())));
+        let mut current = current.peekable();
+        loop {
+            let is_former_next =
+                |(key, _): &(&[u8], _)| current.peek().is_none_or(|it| *key <= it.0);
+            let next = match former.next_if(is_former_next) {
+                Some(old) => {
+                    current.next_if(|(key, _)| *key == old.0);
+                    Some(old)
+                }
+                None => current.next(),
+            };
+            let Some((key, version)) = next else { return Ok(()) };
+            budget.take_steps(1)?;
+            if let Some(version) = version {
+                visit((key, version), budget)?;
+            }
+        }
+    }
+}
+
+/// Filters, sorts and limits the keys of a range.
+struct Selection<'a, 'r> {
+    request: &'r RangeRequest,
+    found: Vec<Found<'a>>,
+    /// One more than the limit, to see whether there are more keys.
+    wanted: usize,
+    /// Whether only the first keys can be in the result. Like etcd, the store sorts only these keys if
+    /// the request has a sort target, but neither an order nor a filter.
+    takes_first: bool,
+}
+
+impl<'a, 'r> Selection<'a, 'r> {
+    fn new(request: &'r RangeRequest) -> Self {
+        let limit = usize::try_from(request.limit).ok().filter(|&limit| limit > 0);
+        let filters = [
+            request.min_mod_revision,
+            request.max_mod_revision,
+            request.min_create_revision,
+            request.max_create_revision,
+        ];
+        let takes_first = match request.sort_order() {
+            SortOrder::None => request.sort_target() == SortTarget::Key || filters == [0; 4],
+            SortOrder::Ascend => request.sort_target() == SortTarget::Key,
+            SortOrder::Descend => false,
+        };
+        let wanted = limit.map_or(usize::MAX, |limit| limit.saturating_add(1));
+        Self { request, found: Vec::new(), wanted, takes_first }
+    }
+
+    /// Returns whether the key may be in the result.
+    fn offer(&mut self, found: Found<'a>) -> bool {
+        let (request, info) = (self.request, found.1.info);
+        let within = |revision: i64, min: i64, max: i64| {
+            (min == 0 || min <= revision) && (max == 0 || revision <= max)
+        };
+        let is_taken = !(request.count_only || self.takes_first && self.found.len() == self.wanted)
+            && within(info.mod_revision, request.min_mod_revision, request.max_mod_revision)
+            && within(
+                info.create_revision,
+                request.min_create_revision,
+                request.max_create_revision,
+            );
+        if is_taken {
+            self.found.push(found);
+            if self.found.len() / 2 > self.wanted.max(64) {
+                self.sort();
+            }
+        }
+        is_taken
+    }
+
+    /// Sorts the keys, and keeps the wanted ones. Keys that compare as equal stay in ascending order.
+    fn sort(&mut self) {
+        let (order, target) = (self.request.sort_order(), self.request.sort_target());
+        let compare = |one: &Found<'_>, other: &Found<'_>| -> Ordering {
+            let (one_info, other_info) = (one.1.info, other.1.info);
+            match target {
+                SortTarget::Key => one.0.cmp(other.0),
+                SortTarget::Version => one_info.version.cmp(&other_info.version),
+                SortTarget::Create => one_info.create_revision.cmp(&other_info.create_revision),
+                SortTarget::Mod => one_info.mod_revision.cmp(&other_info.mod_revision),
+                SortTarget::Value => one.1.value().cmp(other.1.value()),
+            }
+        };
+        if order == SortOrder::Descend {
+            self.found.sort_by(|one, other| compare(other, one));
+        } else if target != SortTarget::Key {
+            self.found.sort_by(compare);
+        }
+        self.found.truncate(self.wanted);
+    }
+
+    /// The result, and whether the limit has shortened it.
+    fn finish(mut self) -> (Vec<Found<'a>>, bool) {
+        self.sort();
+        let more = self.found.len() == self.wanted;
+        self.found.truncate(self.wanted - 1);
+        (self.found, more)
+    }
+}

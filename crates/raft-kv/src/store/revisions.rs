@@ -1,0 +1,202 @@
+//! What version 2 of the rules adds to the store as a whole: the upgrade, the revisions, and the
+//! application of requests.
+
+use bytes::Bytes;
+
+use super::history::{History, WINDOW_BYTES};
+use super::range::ReadBudget;
+use super::version::{Change, KeyInfo};
+use super::{RULES_MAX, Store, mix};
+use crate::messages::request_op::Request as Op;
+use crate::messages::{CompactionResponse, PutRequest, ResponseHeader, TxnRequest};
+use crate::request::{OPERATIONS_MAX, Request, Response, StoreError};
+
+/// A call of [`Store::limit_history`] drops about this much at most.
+const TRIMMED_BYTES_MAX: u64 = 4 << 20;
+
+#[doc(hidden)]
+impl Store {
+    /// The version of the rules.
+    pub fn rules(&self) -> u32 {
+        self.rules
+    }
+
+    /// Raises the version of the rules, and changes no key. An empty store stays at revision 1. Any other
+    /// store is compacted at revision 2, so that no watcher expects events for its old keys.
+    pub fn use_rules(&mut self, rules: u32) {
+        if self.rules == 1 && rules > 1 {
+            self.rules = RULES_MAX;
+            self.skip_revisions(i64::from(!self.is_empty()));
+        }
+    }
+
+    /// Raises the revision, and compacts the store there. The keys keep their revisions. Does nothing
+    /// under version 1 of the rules.
+    pub fn skip_revisions(&mut self, count: i64) {
+        if self.rules > 1 && count > 0 {
+            self.revision += count;
+            (self.base_revision, self.compacted) = (self.revision, self.revision);
+            let limit = self.history.limit;
+            self.history = History::from_revision(self.revision);
+            self.history.limit = limit;
+        }
+    }
+
+    /// The revision of the last change.
+    pub fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    /// The revision of the last compaction, or -1. It is the same on all nodes.
+    pub fn compacted(&self) -> i64 {
+        self.compacted
+    }
+
+    /// The first revision from which on this node has all changes. It can be one above
+    /// [`Store::revision`], if the last revision was too large for the node's snapshot.
+    pub fn oldest_revision(&self) -> i64 {
+        self.history.complete_from().max(self.compacted)
+    }
+
+    /// The changes from this revision on, in order. Fails before [`Store::oldest_revision`].
+    pub fn changes(&self, from: i64) -> Result<impl Iterator<Item = Change<'_>>, StoreError> {
+        self.check_upgraded()?;
+        if from < self.oldest_revision() {
+            return Err(StoreError::Compacted);
+        }
+        Ok(self.history.changes(from))
+    }
+
+    /// The revisions and the lease of a key, if it is set.
+    pub fn key_info(&self, key: &[u8]) -> Option<KeyInfo> {
+        self.pairs.get(key).map(|entry| entry.info)
+    }
+
+    /// The memory of the history, which [`Store::bytes`] does not count.
+    pub fn history_bytes(&self) -> u64 {
+        self.history.bytes()
+    }
+
+    /// Limits the history of this node. The shared window and the last revision stay in any case. The
+    /// store drops a large surplus in steps, during further commands and calls of this method.
+    pub fn limit_history(&mut self, bytes: u64) {
+        self.history.limit = bytes;
+        self.history.trim(self.compacted, self.revision, TRIMMED_BYTES_MAX);
+    }
+
+    /// The number of things that need memory besides their data: keys, leases, and the links from leases
+    /// to their keys.
+    pub fn items(&self) -> usize {
+        self.pairs.len() + self.leases.items()
+    }
+
+    /// A hash of the numbers that describe the state. Version 1 of the rules has none.
+    pub fn digest(&self) -> Option<u64> {
+        let revisions = [self.revision, self.compacted].map(i64::to_le_bytes);
+        let counts = [self.bytes, self.items() as u64, self.leases.serial].map(u64::to_le_bytes);
+        (self.rules > 1).then(|| mix(mix(0, revisions.as_flattened()), counts.as_flattened()))
+    }
+
+    /// Like [`crate::validate`], by the rules that the store follows now.
+    pub fn validate(&self, command: &[u8]) -> Result<(), String> {
+        if !Request::has_tag(command) {
+            return crate::validate(command);
+        }
+        let checked = self.check_upgraded().and_then(|()| {
+            Request::decode(&Bytes::copy_from_slice(command))?.check(OPERATIONS_MAX)
+        });
+        checked.map_err(|error| error.to_string())
+    }
+
+    /// Fails under version 1 of the rules.
+    pub fn check_upgraded(&self) -> Result<(), StoreError> {
+        if self.rules > 1 { Ok(()) } else { Err(StoreError::NotUpgraded) }
+    }
+}
+
+impl Store {
+    /// The first revision that a command may read. It is the same on all nodes.
+    pub(super) fn window_start(&self) -> i64 {
+        self.history.start_of_newest(WINDOW_BYTES).max(self.compacted)
+    }
+
+    /// Whether the command is a request. Version 1 of the rules must answer as if it knew none.
+    pub(super) fn is_request(&self, command: &[u8]) -> bool {
+        self.rules > 1 && Request::has_tag(command)
+    }
+
+    /// Runs a command. All its changes get the same revision.
+    #[inline]
+    pub(super) fn run<R>(&mut self, command: impl FnOnce(&mut Self) -> R) -> R {
+        let before = self.history.bytes();
+        let result = command(self);
+        self.base_revision = self.revision;
+        self.history.trim(self.compacted, self.revision, self.history.bytes() - before);
+        result
+    }
+
+    pub(super) fn apply_request(
+        &mut self,
+        command: &Bytes,
+        memory: Option<&Bytes>,
+    ) -> Result<Response, StoreError> {
+        let request = Request::decode(command)?;
+        request.check(OPERATIONS_MAX)?;
+        let budget = &mut { ReadBudget::COMMAND };
+        match request {
+            Request::Put(put) => self.put(&put, memory, budget).map(Response::Put),
+            Request::DeleteRange(it) => self.delete_range(&it, budget).map(Response::DeleteRange),
+            Request::Txn(txn) => self.txn(&txn, memory).map(Response::Txn),
+            Request::Compact(compact) => self.compact(compact.revision).map(Response::Compact),
+            Request::Grant(grant) => self.grant(grant).map(Response::Grant),
+            Request::Renew(renew) => self.renew(renew.id).map(Response::Renew),
+            Request::Revoke(revoke) => self.revoke(&revoke).map(Response::Revoke),
+        }
+    }
+
+    fn compact(&mut self, revision: i64) -> Result<CompactionResponse, StoreError> {
+        if revision <= self.compacted {
+            return Err(StoreError::Compacted);
+        }
+        if revision > self.revision {
+            return Err(StoreError::FutureRevision);
+        }
+        self.compacted = revision;
+        Ok(CompactionResponse { header: ResponseHeader::at(self.revision) })
+    }
+
+    /// The most bytes by which a request can enlarge the store. Deletions in it do not count.
+    pub(super) fn growth_of_request(&self, request: &Request, overhead: u64) -> u64 {
+        match request {
+            Request::Put(put) => self.growth_of_put(put, overhead),
+            Request::Txn(txn) => self.growth_of_txn(txn, overhead),
+            Request::Grant(_) => overhead,
+            Request::DeleteRange(_)
+            | Request::Compact(_)
+            | Request::Renew(_)
+            | Request::Revoke(_) => 0,
+        }
+    }
+
+    fn growth_of_txn(&self, txn: &TxnRequest, overhead: u64) -> u64 {
+        let growth = [&txn.success, &txn.failure].map(|branch| {
+            let growth = branch.iter().map(|op| match &op.request {
+                Some(Op::RequestPut(put)) => self.growth_of_put(put, overhead),
+                Some(Op::RequestTxn(nested)) => self.growth_of_txn(nested, overhead),
+                Some(Op::RequestRange(_) | Op::RequestDeleteRange(_)) | None => 0,
+            });
+            growth.sum::<u64>()
+        });
+        growth[0].max(growth[1])
+    }
+
+    fn growth_of_put(&self, put: &PutRequest, overhead: u64) -> u64 {
+        let old = self.pairs.get(&*put.key);
+        let is_attached = put.lease != 0 && old.is_none_or(|old| old.info.lease == 0);
+        let data = match old {
+            Some(old) => put.value.len().saturating_sub(old.value.len()) as u64,
+            None => (put.key.len() + put.value.len()) as u64 + overhead,
+        };
+        data + u64::from(is_attached) * overhead
+    }
+}

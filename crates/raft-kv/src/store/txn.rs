@@ -1,0 +1,267 @@
+//! Puts, deletions of ranges and transactions.
+
+use std::cell::LazyCell;
+use std::cmp::Ordering;
+
+use bytes::Bytes;
+
+use super::Store;
+use super::range::ReadBudget;
+use super::version::KeyInfo;
+use crate::KeyRange;
+use crate::key::Key;
+use crate::messages::compare::{CompareResult, CompareTarget, TargetUnion};
+use crate::messages::request_op::Request as Op;
+use crate::messages::response_op::Response as OpResult;
+use crate::messages::{
+    Compare, DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, ResponseHeader,
+    ResponseOp, TxnRequest, TxnResponse,
+};
+use crate::request::StoreError;
+
+/// What a transaction will do. All comparisons see the state before the transaction.
+#[derive(Default)]
+struct Plan<'t> {
+    /// Whether the comparisons hold, for the transaction and each nested one that runs.
+    outcomes: Vec<bool>,
+    /// The operations that run, except for the nested transactions themselves.
+    ops: Vec<&'t Op>,
+}
+
+#[doc(hidden)]
+impl Store {
+    /// Runs a transaction that has passed [`crate::request::check_txn`] and
+    /// [`crate::request::is_read_only`].
+    pub fn read_txn(
+        &self,
+        txn: &TxnRequest,
+        mut budget: ReadBudget,
+    ) -> Result<TxnResponse, StoreError> {
+        self.check_upgraded()?;
+        let plan = self.plan(txn, || self.oldest_revision(), &mut budget)?;
+        let results = plan.ops.iter().map(|op| match op {
+            Op::RequestRange(range) => {
+                self.read_range(range, &mut budget).map(OpResult::ResponseRange)
+            }
+            _ => Err(StoreError::Malformed),
+        });
+        let results = results.collect::<Result<_, _>>()?;
+        Ok(self.txn_response(txn, plan, results))
+    }
+}
+
+impl Store {
+    pub(super) fn txn(
+        &mut self,
+        txn: &TxnRequest,
+        memory: Option<&Bytes>,
+    ) -> Result<TxnResponse, StoreError> {
+        let budget = &mut { ReadBudget::COMMAND };
+        let plan = self.plan(txn, || self.window_start(), budget)?;
+        // An operation fails before it changes anything, but earlier operations must be undone.
+        let before = plan.ops.iter().skip(1).any(|op| can_fail(op)).then(|| self.clone());
+        let results = plan.ops.iter().map(|op| match op {
+            Op::RequestRange(range) => self.read_range(range, budget).map(OpResult::ResponseRange),
+            Op::RequestPut(put) => self.put(put, memory, budget).map(OpResult::ResponsePut),
+            Op::RequestDeleteRange(delete) => {
+                self.delete_range(delete, budget).map(OpResult::ResponseDeleteRange)
+            }
+            Op::RequestTxn(_) => Err(StoreError::Malformed),
+        });
+        match results.collect() {
+            Ok(results) => Ok(self.txn_response(txn, plan, results)),
+            Err(error) => {
+                if let Some(before) = before {
+                    *self = before;
+                }
+                Err(error)
+            }
+        }
+    }
+
+    pub(super) fn put(
+        &mut self,
+        put: &PutRequest,
+        memory: Option<&Bytes>,
+        budget: &mut ReadBudget,
+    ) -> Result<PutResponse, StoreError> {
+        self.check_lease(put)?;
+        let (mut value, mut lease, mut prev_kv) = (None, put.lease, None);
+        if put.prev_kv || put.ignore_value || put.ignore_lease {
+            self.check_key_exists(put)?;
+            if let Some(old) = self.pairs.get(&*put.key) {
+                if put.prev_kv {
+                    budget.take_bytes(&put.key, &old.value)?;
+                    prev_kv = Some(old.version().to_message(&put.key));
+                }
+                value = put.ignore_value.then(|| old.value.clone());
+                lease = if put.ignore_lease { old.info.lease } else { lease };
+            }
+        }
+        self.set(&put.key, value.as_ref().unwrap_or(&put.value), lease, value.as_ref().or(memory));
+        Ok(PutResponse { header: ResponseHeader::at(self.revision), prev_kv })
+    }
+
+    pub(super) fn delete_range(
+        &mut self,
+        delete: &DeleteRangeRequest,
+        budget: &mut ReadBudget,
+    ) -> Result<DeleteRangeResponse, StoreError> {
+        let range = KeyRange::new(&delete.key, &delete.range_end);
+        let mut prev_kvs = Vec::new();
+        if delete.prev_kv {
+            for (key, entry) in self.entries(range) {
+                budget.take_bytes(key.as_slice(), &entry.value)?;
+                prev_kvs.push(entry.version().to_message(key.as_slice()));
+            }
+        }
+        let keys: Vec<Key> = self.entries(range).map(|(key, _)| key.clone()).collect();
+        let deleted = keys.iter().map(|key| i64::from(self.remove(key.as_slice()))).sum();
+        Ok(DeleteRangeResponse { header: ResponseHeader::at(self.revision), deleted, prev_kvs })
+    }
+
+    fn check_lease(&self, put: &PutRequest) -> Result<(), StoreError> {
+        let exists = put.lease == 0 || self.lease(put.lease).is_some();
+        if exists { Ok(()) } else { Err(StoreError::LeaseNotFound) }
+    }
+
+    fn check_key_exists(&self, put: &PutRequest) -> Result<(), StoreError> {
+        let is_missing = (put.ignore_value || put.ignore_lease) && self.get(&put.key).is_none();
+        if is_missing { Err(StoreError::KeyNotFound) } else { Ok(()) }
+    }
+
+    /// Chooses the operations, and checks them against the state before the transaction: first the
+    /// puts and then the reads, as etcd does. The reads may use the history from `oldest` on.
+    fn plan<'t>(
+        &self,
+        txn: &'t TxnRequest,
+        oldest: impl FnOnce() -> i64,
+        budget: &mut ReadBudget,
+    ) -> Result<Plan<'t>, StoreError> {
+        let (mut plan, oldest) = (Plan::default(), LazyCell::new(oldest));
+        self.choose(txn, &mut plan, budget)?;
+        for op in &plan.ops {
+            if let Op::RequestPut(put) = op {
+                self.check_key_exists(put)?;
+                self.check_lease(put)?;
+            }
+        }
+        for op in &plan.ops {
+            if let Op::RequestRange(range) = op {
+                self.check_revision(range.revision, || *oldest)?;
+            }
+        }
+        Ok(plan)
+    }
+
+    fn choose<'t>(
+        &self,
+        txn: &'t TxnRequest,
+        plan: &mut Plan<'t>,
+        budget: &mut ReadBudget,
+    ) -> Result<(), StoreError> {
+        let mut succeeded = true;
+        for compare in &txn.compare {
+            succeeded = succeeded && self.holds(compare, budget)?;
+        }
+        plan.outcomes.push(succeeded);
+        for op in branch(txn, succeeded) {
+            match op {
+                Op::RequestTxn(nested) => self.choose(nested, plan, budget)?,
+                op => plan.ops.push(op),
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a comparison holds for each key of its range. A range without keys compares like a key
+    /// whose numbers are 0, except that no comparison of its value holds.
+    fn holds(&self, compare: &Compare, budget: &mut ReadBudget) -> Result<bool, StoreError> {
+        let mut is_empty = true;
+        for (_, entry) in self.entries(KeyRange::new(&compare.key, &compare.range_end)) {
+            is_empty = false;
+            // Comparing long values takes longer than finding a key.
+            let compared = expected_value(compare).len().min(entry.value.len());
+            budget.take_steps(1 + compared as u64 / 1024)?;
+            if !holds_for(compare, entry.info, &entry.value) {
+                return Ok(false);
+            }
+        }
+        let is_of_value = compare.target == i32::from(CompareTarget::Value);
+        Ok(!is_empty || (!is_of_value && holds_for(compare, KeyInfo::default(), &[])))
+    }
+
+    fn txn_response(
+        &self,
+        txn: &TxnRequest,
+        plan: Plan<'_>,
+        results: Vec<OpResult>,
+    ) -> TxnResponse {
+        let response = nest(txn, &mut plan.outcomes.into_iter(), &mut results.into_iter());
+        TxnResponse { header: ResponseHeader::at(self.revision), ..response }
+    }
+}
+
+fn branch(txn: &TxnRequest, succeeded: bool) -> impl Iterator<Item = &Op> {
+    let ops = if succeeded { &txn.success } else { &txn.failure };
+    ops.iter().filter_map(|op| op.request.as_ref())
+}
+
+/// Whether an operation can fail although [`Store::plan`] has accepted it.
+fn can_fail(op: &Op) -> bool {
+    match op {
+        Op::RequestPut(put) => put.prev_kv || put.ignore_value || put.ignore_lease,
+        Op::RequestDeleteRange(delete) => delete.prev_kv,
+        Op::RequestRange(_) | Op::RequestTxn(_) => true,
+    }
+}
+
+/// Gives the results of the operations the structure of their transaction.
+fn nest(
+    txn: &TxnRequest,
+    outcomes: &mut std::vec::IntoIter<bool>,
+    results: &mut std::vec::IntoIter<OpResult>,
+) -> TxnResponse {
+    let succeeded = outcomes.next().expect("the plan has an outcome for each transaction");
+    let responses = branch(txn, succeeded).map(|op| ResponseOp {
+        response: match op {
+            Op::RequestTxn(nested) => Some(OpResult::ResponseTxn(nest(nested, outcomes, results))),
+            _ => results.next(),
+        },
+    });
+    TxnResponse { header: ResponseHeader::at(0), succeeded, responses: responses.collect() }
+}
+
+fn expected_value(compare: &Compare) -> &[u8] {
+    match &compare.target_union {
+        Some(TargetUnion::Value(value)) => value,
+        _ => &[],
+    }
+}
+
+/// As in etcd, an operand of the wrong kind is 0, an unknown target is equal, and an unknown operator
+/// holds.
+fn holds_for(compare: &Compare, info: KeyInfo, value: &[u8]) -> bool {
+    let operand = match (CompareTarget::try_from(compare.target), &compare.target_union) {
+        (Ok(CompareTarget::Version), Some(TargetUnion::Version(number)))
+        | (Ok(CompareTarget::Create), Some(TargetUnion::CreateRevision(number)))
+        | (Ok(CompareTarget::Mod), Some(TargetUnion::ModRevision(number)))
+        | (Ok(CompareTarget::Lease), Some(TargetUnion::Lease(number))) => *number,
+        _ => 0,
+    };
+    let order = match CompareTarget::try_from(compare.target) {
+        Ok(CompareTarget::Version) => info.version.cmp(&operand),
+        Ok(CompareTarget::Create) => info.create_revision.cmp(&operand),
+        Ok(CompareTarget::Mod) => info.mod_revision.cmp(&operand),
+        Ok(CompareTarget::Lease) => info.lease.cmp(&operand),
+        Ok(CompareTarget::Value) => value.cmp(expected_value(compare)),
+        Err(_) => Ordering::Equal,
+    };
+    match CompareResult::try_from(compare.result) {
+        Ok(CompareResult::Equal) => order.is_eq(),
+        Ok(CompareResult::NotEqual) => order.is_ne(),
+        Ok(CompareResult::Greater) => order.is_gt(),
+        Ok(CompareResult::Less) => order.is_lt(),
+        Err(_) => true,
+    }
+}

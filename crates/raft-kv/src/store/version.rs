@@ -1,0 +1,131 @@
+//! A key at one revision, and a change of a key.
+
+use bytes::Bytes;
+
+use crate::messages::event::EventType;
+use crate::messages::{Event, KeyValue};
+
+/// What the store knows of a key besides its value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct KeyInfo {
+    /// The revision at which the key was last created.
+    pub create_revision: i64,
+    /// The revision of the last put.
+    pub mod_revision: i64,
+    /// The number of puts since the key was created.
+    pub version: i64,
+    /// The lease of the key, or 0.
+    pub lease: i64,
+}
+
+/// The value of a key in the map.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Entry {
+    pub(super) value: Bytes,
+    pub(super) info: KeyInfo,
+}
+
+/// The value of a key at some revision, borrowed from the map or the history.
+#[derive(Clone, Copy, Debug)]
+pub struct Version<'a> {
+    /// The revisions and the lease.
+    pub info: KeyInfo,
+    pub(super) value: Value<'a>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Value<'a> {
+    /// A part of a block of the history.
+    Copied(&'a [u8]),
+    Shared(&'a Bytes),
+}
+
+/// A put or a deletion of a key. A revision can have several changes, even of the same key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Change<'a> {
+    /// The revision of the command.
+    pub revision: i64,
+    /// The key.
+    pub key: &'a [u8],
+    /// `None` if the key is new.
+    pub old: Option<Version<'a>>,
+    /// `None` for a deletion.
+    pub new: Option<Version<'a>>,
+}
+
+impl KeyInfo {
+    /// Under version 1 of the rules, every key has these revisions.
+    pub(super) const FIRST: Self =
+        Self { create_revision: 1, mod_revision: 1, version: 1, lease: 0 };
+
+    /// The numbers of a key after a put at this revision.
+    pub(super) fn after_put(old: Option<Self>, revision: i64, lease: i64) -> Self {
+        let (create_revision, version) =
+            old.map_or((revision, 1), |old| (old.create_revision, old.version + 1));
+        Self { create_revision, mod_revision: revision, version, lease }
+    }
+}
+
+impl Entry {
+    pub(super) fn version(&self) -> Version<'_> {
+        Version { info: self.info, value: Value::Shared(&self.value) }
+    }
+}
+
+impl<'a> Version<'a> {
+    /// The value.
+    pub fn value(&self) -> &'a [u8] {
+        match self.value {
+            Value::Copied(value) => value,
+            Value::Shared(value) => value,
+        }
+    }
+
+    pub(super) fn to_bytes(self) -> Bytes {
+        match self.value {
+            Value::Copied(value) => Bytes::copy_from_slice(value),
+            Value::Shared(value) => value.clone(),
+        }
+    }
+
+    pub(super) fn to_message(self, key: &[u8]) -> KeyValue {
+        KeyValue { value: self.to_bytes(), ..self.without_value(key) }
+    }
+
+    pub(super) fn without_value(self, key: &[u8]) -> KeyValue {
+        let KeyInfo { create_revision, mod_revision, version, lease } = self.info;
+        let (key, value) = (Bytes::copy_from_slice(key), Bytes::new());
+        KeyValue { key, create_revision, mod_revision, version, value, lease }
+    }
+}
+
+impl PartialEq for Version<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.info == other.info && self.value() == other.value()
+    }
+}
+
+impl Eq for Version<'_> {}
+
+impl Change<'_> {
+    /// The event for a watcher, with the old version if `prev_kv` asks for it.
+    pub fn event(&self, prev_kv: bool) -> Event {
+        let (kind, kv) = match self.new {
+            Some(new) => (EventType::Put, new.to_message(self.key)),
+            None => {
+                let (key, mod_revision) = (Bytes::copy_from_slice(self.key), self.revision);
+                (EventType::Delete, KeyValue { key, mod_revision, ..KeyValue::default() })
+            }
+        };
+        let prev_kv = self.old.filter(|_| prev_kv).map(|old| old.to_message(self.key));
+        Event { r#type: kind.into(), kv: Some(kv), prev_kv }
+    }
+
+    /// The memory that the change counts for. The rules depend on this number.
+    pub fn size(&self) -> u64 {
+        /// More than the numbers of a change need in a block.
+        const OVERHEAD: usize = 96;
+        let len = |version: Option<Version<'_>>| version.map_or(0, |it| it.value().len());
+        (OVERHEAD + self.key.len() + len(self.old) + len(self.new)) as u64
+    }
+}
