@@ -16,6 +16,11 @@ mod command;
 #[cfg(feature = "store")]
 mod key;
 mod key_range;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod lease_clock;
+#[doc(hidden)]
+pub mod locks;
 #[doc(hidden)]
 pub mod messages;
 mod query;

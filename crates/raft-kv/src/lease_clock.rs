@@ -1,0 +1,182 @@
+//! Decides when leases end. The time is a parameter, so the simulator runs this code. Internal.
+//!
+//! Every node has a clock, and starts a timer when it sees a new serial number of a lease. The client
+//! has sent its grant or renewal before that moment, so no timer ends too early. The leader proposes
+//! to revoke an overdue lease if it still has the same serial number. This condition makes an expiry
+//! harmless that is late, is repeated, or comes from a node that has not applied all entries.
+//!
+//! A client cannot renew its lease while there is no leader. So a node that sees a new leader extends
+//! its timers, but each timer only once: otherwise frequent elections could keep a lease for ever.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::request::Revoke;
+use crate::{Lease, Store};
+
+/// The time between two calls of [`LeaseClock::tick`].
+pub const TICK: Duration = Duration::from_millis(100);
+
+/// The leader repeats an expiry after this time, if the lease still exists.
+pub const RETRY: Duration = Duration::from_secs(1);
+
+/// After an election, a client has this time or its TTL for a renewal, whichever is shorter.
+pub const GRACE_MAX: Duration = Duration::from_secs(10);
+
+/// A tick returns at most this many expiries.
+pub const EXPIRIES_MAX: usize = 1000;
+
+/// A tick starts at most this many timers.
+const STARTS_MAX: usize = 1000;
+
+/// A tick checks at most this many timers for revoked leases. It checks more timers than it starts,
+/// so the timers of revoked leases cannot pile up.
+const SWEEPS_MAX: usize = 2 * STARTS_MAX;
+
+/// The timers of all leases on one node. A restarted node needs a new clock, which gives each lease
+/// its full TTL. A received snapshot needs none, because serial numbers are the same on all nodes.
+#[derive(Clone, Debug, Default)]
+pub struct LeaseClock {
+    timers: BTreeMap<i64, Timer>,
+    /// The ids of all timers, after their [`Timer::due`].
+    queue: BTreeSet<(Duration, i64)>,
+    /// The highest serial number that has got a timer.
+    serial: u64,
+    /// The id at which the search for revoked leases continues.
+    swept: i64,
+    /// The term of the latest leader, and the time at which this node learned of that leader.
+    election: Option<(u64, Duration)>,
+    is_behind: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Timer {
+    serial: u64,
+    deadline: Duration,
+    /// When the clock looks at the timer again: at the deadline, and repeatedly after it.
+    due: Duration,
+    is_extended: bool,
+}
+
+impl LeaseClock {
+    /// Follows the store, and returns the expiries to propose. Their outcome does not matter.
+    ///
+    /// The caller reads the monotonic time `now` after the last change of the store. `leader_term` is
+    /// the current term if the node knows a leader. `room` is the number of expiries that the node can
+    /// propose: 0 unless it leads.
+    pub fn tick(
+        &mut self,
+        now: Duration,
+        store: &Store,
+        leader_term: Option<u64>,
+        room: usize,
+    ) -> Vec<Revoke> {
+        if let Some(term) = leader_term
+            && self.election.is_none_or(|(known, _)| known < term)
+        {
+            self.election = Some((term, now));
+        }
+        self.start_timers(now, store);
+        self.sweep(store);
+        self.expire(now, store, room)
+    }
+
+    /// Whether the last tick has left new serial numbers unread, so that the next one should not wait.
+    pub fn is_behind(&self) -> bool {
+        self.is_behind
+    }
+
+    /// Whether the clock has no timer.
+    pub fn is_empty(&self) -> bool {
+        self.timers.is_empty()
+    }
+
+    /// The time that a lease has left on this node.
+    pub fn remaining(&self, now: Duration, lease: Lease) -> Duration {
+        match self.timers.get(&lease.id).filter(|timer| timer.serial == lease.serial) {
+            Some(timer) => self.extended_deadline(timer, lease).saturating_sub(now),
+            None => ttl(lease),
+        }
+    }
+
+    fn start_timers(&mut self, now: Duration, store: &Store) {
+        let mut leases = store.leases_after(self.serial);
+        for lease in leases.by_ref().take(STARTS_MAX) {
+            let (serial, deadline) = (lease.serial, now + ttl(lease));
+            self.set(lease.id, Timer { serial, deadline, due: deadline, is_extended: false });
+            self.serial = serial;
+        }
+        self.is_behind = leases.next().is_some();
+    }
+
+    /// Removes timers of revoked leases, whose deadlines may be years away.
+    fn sweep(&mut self, store: &Store) {
+        for _ in 0..SWEEPS_MAX.min(self.timers.len()) {
+            // Unless the clock is behind, each lease has a timer.
+            if !self.is_behind && self.timers.len() == store.lease_count() {
+                return;
+            }
+            let next = self.timers.range(self.swept..).next();
+            let Some((&id, _)) = next.or_else(|| self.timers.first_key_value()) else { return };
+            self.swept = id.wrapping_add(1);
+            if store.lease(id).is_none() {
+                self.remove(id);
+            }
+        }
+    }
+
+    fn expire(&mut self, now: Duration, store: &Store, room: usize) -> Vec<Revoke> {
+        let mut expiries = Vec::new();
+        for _ in 0..EXPIRIES_MAX {
+            let Some(&(_, id)) = self.queue.first().filter(|(due, _)| *due <= now) else { break };
+            let mut timer = self.timers[&id];
+            // If the lease has a newer serial number, `start_timers` has yet to reach it.
+            let Some(lease) = store.lease(id).filter(|lease| lease.serial == timer.serial) else {
+                self.remove(id);
+                continue;
+            };
+            let deadline = self.extended_deadline(&timer, lease);
+            if now < deadline {
+                timer = Timer { deadline, due: deadline, is_extended: true, ..timer };
+            } else if room == 0 {
+                // The node may lead at the next tick, and perhaps only briefly.
+                timer.due = now + Duration::from_nanos(1);
+            } else if expiries.len() < room {
+                expiries.push(Revoke::expiry(id, timer.serial));
+                timer.due = now + RETRY;
+            } else {
+                break;
+            }
+            self.set(id, timer);
+        }
+        expiries
+    }
+
+    /// An election changes no timer, because there may be millions. It counts when a timer is due.
+    fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Duration {
+        match self.election.filter(|_| !timer.is_extended) {
+            Some((_, elected)) => timer.deadline.max(elected + ttl(lease).min(GRACE_MAX)),
+            None => timer.deadline,
+        }
+    }
+
+    fn set(&mut self, id: i64, timer: Timer) {
+        if let Some(old) = self.timers.insert(id, timer) {
+            self.queue.remove(&(old.due, id));
+        }
+        self.queue.insert((timer.due, id));
+    }
+
+    fn remove(&mut self, id: i64) {
+        if let Some(old) = self.timers.remove(&id) {
+            self.queue.remove(&(old.due, id));
+        }
+    }
+}
+
+fn ttl(lease: Lease) -> Duration {
+    Duration::from_secs(lease.ttl.try_into().unwrap_or(0))
+}
+
+#[cfg(test)]
+mod tests;
