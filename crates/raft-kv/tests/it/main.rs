@@ -9,6 +9,10 @@ mod model;
 #[cfg(test)]
 #[path = "generated/released.rs"]
 mod released;
+#[cfg(test)]
+mod requests;
+#[cfg(test)]
+mod revisions;
 
 use bytes::Bytes;
 use proptest::prelude::*;

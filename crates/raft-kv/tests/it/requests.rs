@@ -1,0 +1,255 @@
+//! Single requests of version 2 of the rules: their encoding, their checks and their limits.
+
+use bytes::Bytes;
+use proptest::prelude::*;
+use raft_kv::messages::compare::{CompareTarget, TargetUnion};
+use raft_kv::messages::request_op::Request as Op;
+use raft_kv::messages::{
+    CompactionRequest, Compare, DeleteRangeRequest, LeaseGrantRequest, LeaseKeepAliveRequest,
+    PutRequest, RangeRequest, RequestOp, TxnRequest,
+};
+use raft_kv::request::{KeyUse, OPERATIONS_MAX, Request, Response, Revoke, StoreError};
+use raft_kv::{Command, KeyRange, ReadBudget, Reply, Store};
+
+pub(crate) fn upgraded() -> Store {
+    let mut store = Store::new();
+    store.use_rules(2);
+    store
+}
+
+pub(crate) fn run(store: &mut Store, request: &Request) -> Result<Response, StoreError> {
+    Response::decode(&store.apply_bytes(&request.encode())).unwrap()
+}
+
+pub(crate) fn put(key: &str, value: impl Into<Bytes>) -> PutRequest {
+    PutRequest { key: key.to_owned().into(), value: value.into(), ..PutRequest::default() }
+}
+
+pub(crate) fn range(key: &str, range_end: &str) -> RangeRequest {
+    let (key, range_end) = (key.to_owned().into(), range_end.to_owned().into());
+    RangeRequest { key, range_end, ..RangeRequest::default() }
+}
+
+fn delete(key: &str, range_end: &str) -> Op {
+    let RangeRequest { key, range_end, .. } = range(key, range_end);
+    Op::RequestDeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false })
+}
+
+pub(crate) fn txn(ops: impl IntoIterator<Item = Op>) -> TxnRequest {
+    let success = ops.into_iter().map(|op| RequestOp { request: Some(op) }).collect();
+    TxnRequest { success, ..TxnRequest::default() }
+}
+
+fn grant(id: i64) -> Request {
+    Request::Grant(LeaseGrantRequest { id, ttl: 10 })
+}
+
+fn image_of(store: &Store) -> Vec<u8> {
+    let mut out = Vec::new();
+    store.image().write_to(&mut out).unwrap();
+    out
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+}
+
+/// Logs contain the requests, the divergence check hashes the responses and the digest, and snapshots
+/// contain the image. So none of these bytes may ever change.
+#[test]
+fn requests_responses_and_image_have_fixed_bytes() {
+    let compare = Compare {
+        target: CompareTarget::Mod.into(),
+        key: "a".into(),
+        target_union: Some(TargetUnion::ModRevision(2)),
+        ..Compare::default()
+    };
+    let ops = [Op::RequestPut(put("b", "2")), Op::RequestRange(range("a", "b"))];
+    let deletion = DeleteRangeRequest { key: "b".into(), prev_kv: true, ..Default::default() };
+    let requests = [
+        grant(7),
+        Request::Put(PutRequest { lease: 7, ..put("a", "1") }),
+        Request::Txn(TxnRequest { compare: vec![compare], ..txn(ops) }),
+        Request::DeleteRange(deletion),
+        Request::Renew(LeaseKeepAliveRequest { id: 7 }),
+        Request::Revoke(Revoke::expiry(7, 1)),
+        Request::Compact(CompactionRequest { revision: 4, physical: false }),
+    ];
+    let mut store = upgraded();
+    let mut lines = Vec::new();
+    for command in requests.iter().map(Request::encode) {
+        lines.push(format!("{} {}", hex(&command), hex(&store.apply_bytes(&command))));
+    }
+    lines.extend([hex(&image_of(&store)), format!("{:x}", store.digest().unwrap())]);
+    let expected = [
+        "14080a1007 140a0218011007180a",
+        "100a01611201311807 100a021802",
+        "120a0710021a01613002120812060a016212013212080a060a0161120162 120a02180310011a0612040a0\
+         218031a180a160a021803120e0a01611002180220012a013130072001",
+        "110a01621801 110a02180410011a0c0a01621003180320012a0132",
+        "150807 150a0218041007180a",
+        "16080710011a00 1f11",
+        "130804 130a021804",
+        "726166746b76320a00000000000000000000000000000000010000000000000004040201070a0201000000\
+         6101000000310202010704010401000000620101000000320303010000",
+        "9b1a06c93377c9e1",
+    ];
+    assert_eq!(lines, expected);
+}
+
+/// An older program must be able to apply the same log and to read the same snapshot.
+#[test]
+fn rules_1_know_no_requests() {
+    let mut store = Store::new();
+    store.apply(&Command::Put { key: "a".into(), value: "1".into() });
+    let command = Request::Put(put("b", "2")).encode();
+    let reply = Reply::decode(&store.apply_bytes(&command));
+    assert_eq!(reply, Ok(Reply::Invalid("not a command: unknown kind 16".into())));
+    assert!(store.validate(&command).unwrap_err().contains("raft-client upgrade"));
+    assert_eq!(store.range(&range("a", ""), ReadBudget::SHORT), Err(StoreError::NotUpgraded));
+    assert_eq!((store.digest(), store.history_bytes(), store.len()), (None, 0, 1));
+    assert!(image_of(&store).starts_with(b"raftkv1\n"));
+}
+
+#[test]
+fn upgrade_keeps_the_keys_and_promises_no_events_for_them() {
+    assert_eq!((upgraded().revision(), upgraded().compacted()), (1, -1));
+    let mut store = Store::new();
+    store.apply(&Command::Put { key: "a".into(), value: "1".into() });
+    for _ in 0..2 {
+        store.use_rules(2);
+        assert_eq!((store.revision(), store.compacted()), (2, 2));
+    }
+    assert_eq!(store.changes(1).err(), Some(StoreError::Compacted));
+    store.apply(&Command::Append { key: "a".into(), data: "2".into() });
+    let found = store.range(&range("a", ""), ReadBudget::SHORT).unwrap().kvs.remove(0);
+    let numbers = (found.create_revision, found.mod_revision, found.version);
+    assert_eq!((numbers, &*found.value), ((1, 3, 2), &b"12"[..]));
+}
+
+#[test]
+fn expiry_does_not_end_a_renewed_or_newer_lease() {
+    let mut store = upgraded();
+    run(&mut store, &grant(7)).unwrap();
+    let first = Request::Revoke(Revoke::expiry(7, store.lease(7).unwrap().serial));
+    run(&mut store, &Request::Renew(LeaseKeepAliveRequest { id: 7 })).unwrap();
+    assert_eq!(run(&mut store, &first), Err(StoreError::LeaseRenewed));
+    let second = Request::Revoke(Revoke::expiry(7, store.lease(7).unwrap().serial));
+    run(&mut store, &second).unwrap();
+    run(&mut store, &grant(7)).unwrap();
+    for late in [first, second] {
+        assert_eq!(run(&mut store, &late), Err(StoreError::LeaseRenewed));
+    }
+}
+
+#[test]
+fn revoke_deletes_only_keys_that_still_have_the_lease_and_are_allowed() {
+    let mut store = upgraded();
+    run(&mut store, &grant(-7)).unwrap();
+    for key in ["web/b", "db/a", "web/a", "detached"] {
+        run(&mut store, &Request::Put(PutRequest { lease: -7, ..put(key, "") })).unwrap();
+    }
+    store.apply(&Command::Put { key: "detached".into(), value: "".into() });
+    let revoke = |prefixes: &[&'static str]| {
+        let prefixes = prefixes.iter().map(|&prefix| prefix.into()).collect();
+        Request::Revoke(Revoke { prefixes, ..Revoke::new(-7) })
+    };
+    for refused in [revoke(&[]), revoke(&["web/"])] {
+        assert_eq!(run(&mut store, &refused), Err(StoreError::PermissionDenied));
+    }
+    run(&mut store, &revoke(&["web/", "db/"])).unwrap();
+    let deleted: Vec<_> = store.changes(store.revision()).unwrap().map(|it| it.key).collect();
+    assert_eq!(deleted, [&b"db/a"[..], b"web/a", b"web/b"]);
+    assert_eq!((store.len(), store.items()), (1, 1));
+}
+
+#[test]
+fn transaction_with_too_large_a_response_changes_nothing() {
+    let mut store = upgraded();
+    run(&mut store, &Request::Put(put("large", vec![0; 8 << 20]))).unwrap();
+    let (before, read) = (store.clone(), Op::RequestRange(range("large", "")));
+    let ops = [Op::RequestPut(put("a", "1")), read.clone(), read, delete("large", "")];
+    assert_eq!(run(&mut store, &Request::Txn(txn(ops))), Err(StoreError::ReadsTooMuch));
+    assert_eq!((&store, store.bytes()), (&before, before.bytes()));
+}
+
+#[test]
+fn transaction_may_change_a_key_only_once() {
+    let put = |key| Op::RequestPut(put(key, ""));
+    let nested = |ops: Vec<Op>| Op::RequestTxn(txn(ops));
+    let either = TxnRequest { failure: txn([put("a")]).success, ..txn([put("a")]) };
+    let cases = [
+        (vec![put("a"), put("a")], false),
+        (vec![put("a"), delete("a", "")], false),
+        (vec![delete("a", ""), delete("a", ""), put("b")], true),
+        (vec![delete("b", "d"), delete("a", "c"), delete("b", ""), put("c")], false),
+        (vec![delete("a", "z"), delete("b", "c"), put("x")], false),
+        (vec![delete("b", "c"), delete("a", "z"), put("z")], true),
+        (vec![delete("c", "a"), put("b")], true),
+        (vec![nested(vec![put("a")]), put("a")], false),
+        (vec![nested(vec![delete("a", "")]), nested(vec![put("a")])], false),
+        (vec![Op::RequestTxn(either)], true),
+    ];
+    for (ops, is_allowed) in cases {
+        let request = Request::Txn(txn(ops));
+        let expected = if is_allowed { Ok(()) } else { Err(StoreError::DuplicateKey) };
+        assert_eq!(request.check(128), expected, "{request:?}");
+    }
+}
+
+#[test]
+fn decoder_refuses_too_many_or_too_deep_operations() {
+    let decoded = |txn| Request::decode(&Request::Txn(txn).encode()).map(drop);
+    let empty = |count| TxnRequest { success: vec![RequestOp::default(); count], ..txn([]) };
+    assert_eq!(decoded(empty(OPERATIONS_MAX)), Ok(()));
+    let halves = [(); 2].map(|()| Op::RequestTxn(empty(OPERATIONS_MAX / 2)));
+    assert_eq!(decoded(txn(halves)), Err(StoreError::TooManyOperations));
+    let deep = (0..40).fold(txn([]), |inner, _| txn([Op::RequestTxn(inner)]));
+    assert_eq!(decoded(deep), Err(StoreError::TooManyOperations));
+}
+
+#[test]
+fn request_names_the_keys_of_both_branches() {
+    let compare = vec![Compare { key: "c".into(), ..Compare::default() }];
+    let nested = txn([Op::RequestPut(PutRequest { prev_kv: true, ..put("p", "") })]);
+    let failure = txn([Op::RequestTxn(nested), Op::RequestRange(range("r", "s"))]).success;
+    let request = Request::Txn(TxnRequest { compare, failure, ..txn([delete("d", "e")]) });
+    let keys = |key: &'static str, end: &'static str| KeyRange::new(key.as_bytes(), end.as_bytes());
+    let expected = [
+        (keys("c", ""), KeyUse::Read),
+        (keys("d", "e"), KeyUse::Write),
+        (keys("p", ""), KeyUse::Write),
+        (keys("p", ""), KeyUse::Read),
+        (keys("r", "s"), KeyUse::Read),
+    ];
+    assert_eq!(request.keys(), expected);
+}
+
+#[test]
+fn short_read_gives_up_at_its_budget() {
+    let mut store = upgraded();
+    for number in 0..2000 {
+        run(&mut store, &Request::Put(put(&format!("{number:04}"), vec![0; 1000]))).unwrap();
+    }
+    let is_short = |request: RangeRequest| store.range(&request, ReadBudget::SHORT).is_ok();
+    assert!(is_short(range("0000", "0100")));
+    assert!(!is_short(range("0000", "0500")));
+    assert!(is_short(RangeRequest { keys_only: true, ..range("0000", "0500") }));
+    assert!(!is_short(RangeRequest { count_only: true, ..range("0", "\0") }));
+    assert!(is_short(RangeRequest { revision: 1900, ..range("0000", "") }));
+    assert!(!is_short(RangeRequest { revision: 2, ..range("0000", "") }));
+}
+
+proptest! {
+    #![proptest_config(crate::revisions::seeded(2000))]
+
+    /// A panic would stop every node, again after each restart.
+    #[test]
+    fn garbage_is_answered(tag in 16..=22_u8, body in prop::collection::vec(0..36_u8, 0..24)) {
+        let mut store = upgraded();
+        let command = Bytes::from([&[tag], &body[..]].concat());
+        let is_valid = store.validate(&command).is_ok();
+        let result = Response::decode(&store.apply_bytes(&command)).unwrap();
+        prop_assert!(is_valid || (result.is_err() && store == upgraded()));
+    }
+}
