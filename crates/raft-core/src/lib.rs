@@ -93,6 +93,7 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+mod announce;
 mod change;
 pub mod codec;
 mod config;
@@ -124,6 +125,8 @@ mod snapshot;
 mod transfer;
 mod types;
 
+#[doc(hidden)]
+pub use announce::CommitAnnouncer;
 pub use config::{Config, Restored};
 pub use effects::{
     Apply, Committed, Compact, DropReason, Effects, ElectionCause, Event, MembershipRefusal,

@@ -541,7 +541,7 @@ impl Node {
         }
     }
 
-    fn message(&self, to: NodeId, term: Term, body: Body) -> Message {
+    pub(crate) fn message(&self, to: NodeId, term: Term, body: Body) -> Message {
         let Config { cluster, id: from, incarnation, .. } = self.config;
         Message { cluster, from, incarnation, to, term, body }
     }

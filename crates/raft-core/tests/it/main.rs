@@ -4,6 +4,8 @@
 //! every line.
 
 #[cfg(test)]
+mod announce;
+#[cfg(test)]
 mod cluster;
 #[cfg(test)]
 mod every_step;

@@ -1,0 +1,68 @@
+//! Tells followers of a commit before the next append or heartbeat would.
+//!
+//! An announcement is a heartbeat of the current round. It leaves later than the first heartbeat of
+//! this round, so its answer confirms no read too early. It changes no state of the protocol, and the
+//! driver decides when it is worth a message.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+
+use crate::message::{Body, Heartbeat, Message};
+use crate::node::Node;
+use crate::role::Role;
+use crate::types::{Index, NodeId};
+
+/// Remembers the commit index that a node has sent to each peer. Internal.
+#[derive(Clone, Debug, Default)]
+pub struct CommitAnnouncer {
+    sent: BTreeMap<NodeId, Index>,
+}
+
+impl CommitAnnouncer {
+    /// Notes the commit indexes in the messages of a turn.
+    pub fn note_sent(&mut self, messages: &[Message]) {
+        for message in messages {
+            let commit = if let Body::Append(append) = &message.body {
+                append.commit.min(append.entries.last().map_or(append.prev, |it| it.id).index)
+            } else if let Body::Heartbeat(heartbeat) = &message.body {
+                heartbeat.commit
+            } else {
+                continue;
+            };
+            let sent = self.sent.entry(message.to).or_default();
+            *sent = commit.max(*sent);
+        }
+    }
+
+    /// Whether the node leads, and a peer has entries of whose commit it has not heard.
+    pub fn is_due(&self, node: &Node) -> bool {
+        self.unannounced(node).next().is_some()
+    }
+
+    /// Returns the announcements for those of these peers that are `wanted`.
+    pub fn announce(&mut self, node: &Node, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
+        let due = self.unannounced(node).filter(|&(to, ..)| wanted(to));
+        let messages: Vec<Message> = due
+            .map(|(to, round, commit)| {
+                let heartbeat = Heartbeat { round, commit, met: node.known_incarnations() };
+                node.message(to, node.hard_state.term, Body::Heartbeat(heartbeat))
+            })
+            .collect();
+        self.note_sent(&messages);
+        messages
+    }
+
+    /// The peers that lack the commit index, with the round and the commit index of their heartbeats.
+    fn unannounced(&self, node: &Node) -> impl Iterator<Item = (NodeId, u64, Index)> {
+        let leader = match &node.role {
+            Role::Leader(leader) if !node.failed => Some(leader),
+            Role::Leader(_) | Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
+                None
+            }
+        };
+        let all = leader.into_iter().flat_map(|leader| {
+            leader.peers.iter().map(|(id, peer)| (id, leader.round, peer.matched.min(node.commit)))
+        });
+        all.filter(|(id, _, commit)| self.sent.get(id).copied().unwrap_or_default() < *commit)
+    }
+}

@@ -1,0 +1,71 @@
+//! A leader can announce a commit between its heartbeats.
+
+use raft_core::{CommitAnnouncer, Input, NodeId, Proposal, Token};
+
+use crate::cluster::Cluster;
+
+const N1: NodeId = NodeId(1);
+const N2: NodeId = NodeId(2);
+const N3: NodeId = NodeId(3);
+
+/// Delivers all messages without letting time pass. The announcer sees those of the leader.
+fn deliver_all(cluster: &mut Cluster, announcer: &mut CommitAnnouncer) {
+    while let Some(message) = cluster.wires.front() {
+        if message.from == N1 {
+            announcer.note_sent(std::slice::from_ref(message));
+        }
+        cluster.deliver_first();
+    }
+}
+
+/// A cluster whose leader n1 has just committed a write that `n3` has not received.
+fn after_a_commit() -> (Cluster, CommitAnnouncer) {
+    let (mut cluster, mut announcer) = (Cluster::default(), CommitAnnouncer::default());
+    for id in [N1, N2, N3] {
+        cluster.start(id);
+    }
+    // The election, and the first round of heartbeats.
+    for _ in 0..2 {
+        cluster.advance_to_deadline(N1);
+        cluster.step(N1, Input::Tick);
+        deliver_all(&mut cluster, &mut announcer);
+    }
+    assert!(!announcer.is_due(&cluster.nodes[&N1]));
+    cluster.cuts.insert((N1, N3));
+    cluster.ask(Token(1));
+    cluster.step(N1, Input::Propose(vec![Proposal { token: Token(1), data: "x".into() }]));
+    deliver_all(&mut cluster, &mut announcer);
+    cluster.cuts.clear();
+    (cluster, announcer)
+}
+
+#[test]
+fn commit_is_announced_once_to_peers_that_have_the_entry() {
+    let (mut cluster, mut announcer) = after_a_commit();
+    let commit = cluster.nodes[&N1].commit_index();
+    assert!(cluster.nodes[&N2].commit_index() < commit);
+    assert!(announcer.announce(&cluster.nodes[&N1], |peer| peer == N3).is_empty());
+    assert!(!announcer.is_due(&cluster.nodes[&N2]), "a follower announces nothing");
+    cluster.wires.extend(announcer.announce(&cluster.nodes[&N1], |_| true));
+    assert_eq!(cluster.wires.len(), 1);
+    deliver_all(&mut cluster, &mut announcer);
+    assert_eq!(cluster.nodes[&N2].commit_index(), commit);
+    assert!(!announcer.is_due(&cluster.nodes[&N1]));
+}
+
+/// The answer may be older than the read, so it must not confirm the leadership for this read.
+#[test]
+fn answer_to_an_announcement_confirms_no_later_read() {
+    let (mut cluster, mut announcer) = after_a_commit();
+    cluster.wires.extend(announcer.announce(&cluster.nodes[&N1], |_| true));
+    cluster.deliver_first();
+    cluster.cuts.extend([(N1, N2), (N1, N3)]);
+    cluster.ask(Token(2));
+    cluster.step(N1, Input::Read(Token(2)));
+    cluster.take_output();
+    deliver_all(&mut cluster, &mut announcer);
+    assert!(!cluster.take_output().contains("read #2"));
+    cluster.cuts.clear();
+    cluster.live(100_000);
+    assert!(cluster.take_output().contains("read #2"));
+}
