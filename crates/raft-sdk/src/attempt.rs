@@ -21,6 +21,7 @@ use crate::identity::NodeIdentity;
 use crate::link::{Connection, Link};
 use crate::propose_stream::Loss;
 use crate::session::Ticket;
+use crate::store::etcd::{EtcdReply, EtcdRequest};
 use crate::trace::TracedAnswer;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
 
@@ -40,6 +41,7 @@ pub(crate) enum LeaderRequest<'a> {
     /// The node that should lead. 0 means that the leader selects a node.
     TransferLeadership(u64),
     Upgrade,
+    Etcd(&'a EtcdRequest),
 }
 
 /// The answer to an [`LeaderRequest`].
@@ -50,12 +52,33 @@ pub(crate) struct Reply {
     pub(crate) session: u64,
     /// The result of an upgrade. All zeros for other requests.
     pub(crate) upgraded: Upgraded,
+    /// The answer of an etcd service, whose receipt is empty.
+    pub(crate) etcd: Option<Box<EtcdReply>>,
     pub(crate) receipt: Receipt,
 }
 
 impl Reply {
     fn bare(receipt: Receipt) -> Self {
-        Self { result: Bytes::new(), session: 0, upgraded: Upgraded::default(), receipt }
+        Self {
+            result: Bytes::new(),
+            session: 0,
+            upgraded: Upgraded::default(),
+            etcd: None,
+            receipt,
+        }
+    }
+
+    fn of_etcd(reply: EtcdReply) -> Self {
+        let receipt = Receipt {
+            term: 0,
+            index: 0,
+            node: 0,
+            leader: 0,
+            duplicate: false,
+            attempts: 1,
+            members_as_of: 0,
+        };
+        Self { etcd: Some(Box::new(reply)), ..Self::bare(receipt) }
     }
 }
 
@@ -84,12 +107,18 @@ impl LeaderRequest<'_> {
     /// Whether the request changes the replicated state, so that an attempt without an answer has
     /// an unknown outcome.
     pub(crate) fn is_write(&self) -> bool {
-        matches!(self, Self::Propose { .. } | Self::Upgrade)
+        match self {
+            Self::Etcd(request) => request.is_write(),
+            _ => matches!(self, Self::Propose { .. } | Self::Upgrade),
+        }
     }
 
     /// Whether no other node than the leader serves or forwards the request.
     pub(crate) fn needs_leader_itself(&self) -> bool {
-        !matches!(self, Self::OpenSession | Self::Propose { .. } | Self::Query { .. })
+        !matches!(
+            self,
+            Self::OpenSession | Self::Propose { .. } | Self::Query { .. } | Self::Etcd(_)
+        )
     }
 
     /// Sends the request to a node and waits for the answer. The caller limits the wait. `meant` is the
@@ -104,7 +133,10 @@ impl LeaderRequest<'_> {
         let fault = answer.as_ref().map_err(|error| &error.fault);
         span.end(fault, |reply| {
             let Receipt { index, term, node, .. } = reply.receipt;
-            format!("n{node} at index {index}, term {term}")
+            match reply.etcd {
+                Some(_) => "answered".to_owned(),
+                None => format!("n{node} at index {index}, term {term}"),
+            }
         });
         answer
     }
@@ -117,6 +149,7 @@ impl LeaderRequest<'_> {
             Self::SetConfiguration(_) => "change members",
             Self::TransferLeadership(_) => "transfer leadership",
             Self::Upgrade => "upgrade",
+            Self::Etcd(request) => request.name(),
         }
     }
 
@@ -164,6 +197,10 @@ impl LeaderRequest<'_> {
             }
             Self::TransferLeadership(to) => Box::pin(transfer(connection.api(), to)).await,
             Self::Upgrade => Box::pin(upgrade(&connection.channel)).await,
+            Self::Etcd(request) => {
+                let answer = Box::pin(request.send(link, &connection.channel)).await;
+                answer.map(|answer| answer.map(Reply::of_etcd))
+            }
         };
         let mut answer = answer.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may

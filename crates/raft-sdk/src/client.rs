@@ -14,6 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use tokio::task::JoinSet;
 use tokio::time::timeout_at;
 
 pub use self::backup::BackupStream;
@@ -91,6 +92,8 @@ struct Shared {
     /// Held by the task that opens a session.
     opening: tokio::sync::Mutex<()>,
     probe: Mutex<LeaderProbe>,
+    /// The tasks that release dropped locks.
+    releases: Mutex<JoinSet<()>>,
     tally: Tally,
 }
 
@@ -113,6 +116,7 @@ impl Client {
             session: Mutex::new(None),
             opening: tokio::sync::Mutex::new(()),
             probe: Mutex::default(),
+            releases: Mutex::default(),
             tally: Tally::default(),
             options,
         }))
@@ -285,6 +289,23 @@ impl Client {
             ..self.0.options.clone()
         };
         Self::with(self.0.directory.sibling(options.clone()), options)
+    }
+
+    /// Releases a dropped lock in the background. Without a runtime, its lease must expire.
+    pub(crate) fn release_later(&self, release: impl Future<Output = ()> + Send + 'static) {
+        let mut releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);
+        while releases.try_join_next().is_some() {}
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            releases.spawn_on(release, &runtime);
+        }
+    }
+
+    /// Waits until the client has tried to release all dropped locks. Internal.
+    #[doc(hidden)]
+    pub async fn finish_releases(&self) {
+        let mut releases =
+            std::mem::take(&mut *self.0.releases.lock().unwrap_or_else(PoisonError::into_inner));
+        while releases.join_next().await.is_some() {}
     }
 
     pub(crate) fn directory(&self) -> &Directory {

@@ -10,8 +10,12 @@
 //!   writes have this outcome.
 //!
 //! The client repeats a write only within a replicated session. By the session, the cluster
-//! recognises a repeated write and applies it only once (Raft dissertation §6.3). Every wait has a
+//! recognises a repeated write and applies it only once (Raft dissertation §6.3). Every request has a
 //! time limit.
+//!
+//! Besides single keys, the store has transactions ([`Client::txn`]), reads at a revision
+//! ([`Client::read`]), watches ([`Client::watch`]), leases ([`Client::grant_lease`]), locks
+//! ([`Client::lock`]) and elections ([`Client::campaign`]). Their error is a [`StoreError`].
 
 mod attempt;
 mod backoff;
@@ -56,7 +60,10 @@ pub use membership::{
 pub use observer::{Attempt, Observer};
 pub use options::Options;
 pub use session::SessionState;
-pub use store::{CasOutcome, Page};
+pub use store::{
+    CasOutcome, Condition, Event, KeepAlive, KeyValue, Keys, Lease, LeaseId, LeaseStatus, Listing,
+    Lock, Op, OpResult, Page, Pages, Read, Relation, StoreError, Txn, TxnResult, Watch,
+};
 pub use trace::{Outcome, Step, Tracer};
 pub use transfer::{TransferError, Transferred};
 

@@ -128,6 +128,13 @@ impl Link {
         }
     }
 
+    /// A link to the same node with a connection of its own.
+    pub(crate) fn apart(&self) -> Self {
+        let (connect_timeout, tracer) = (self.connect_timeout, self.tracer.clone());
+        let options = Options { connect_timeout, tracer, ..Options::new([&*self.addr]) };
+        Self::new(&self.addr, &options, &self.binding)
+    }
+
     pub(crate) fn addr(&self) -> &Arc<str> {
         &self.addr
     }

@@ -37,7 +37,7 @@ impl Client {
     }
 
     /// Asks the leader. If the leader does not answer for a while, asks the other members too.
-    pub(super) async fn read_from_leader(
+    pub(crate) async fn read_from_leader(
         &self,
         ask: LeaderRequest<'_>,
         tries: &mut RetryState,
@@ -59,7 +59,7 @@ impl Client {
     }
 
     /// Asks one member after the other, beginning at a random member.
-    pub(super) async fn ask_any_member(
+    pub(crate) async fn ask_any_member(
         &self,
         ask: LeaderRequest<'_>,
         from: ReadFrom,

@@ -80,7 +80,7 @@ impl Client {
     }
 
     /// Asks the leader until it answers or the time limit has passed.
-    pub(super) async fn ask_leader(
+    pub(crate) async fn ask_leader(
         &self,
         ask: LeaderRequest<'_>,
         tries: &mut RetryState,
@@ -211,7 +211,9 @@ impl Client {
         if reply.receipt.duplicate {
             self.0.tally.duplicate();
         }
-        self.0.directory.note_members_as_of(reply.receipt.members_as_of);
+        if reply.etcd.is_none() {
+            self.0.directory.note_members_as_of(reply.receipt.members_as_of);
+        }
         // If the leader itself answered, the term in its answer is certain.
         if leader.term < reply.receipt.term && reply.receipt.node == reply.receipt.leader {
             let link = Arc::clone(&leader.link);

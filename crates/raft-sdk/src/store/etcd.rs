@@ -1,0 +1,194 @@
+//! Calls of a node's etcd services. They are attempts like those of other requests, so they share the
+//! search for the leader, the check of the cluster's identity and the time limits.
+
+use std::error::Error as _;
+
+use raft_api::etcd::{
+    LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
+    LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse,
+    LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest, RangeResponse, TxnRequest,
+    TxnResponse, WatchCreateRequest,
+};
+use raft_api::reason::Reason;
+use raft_kv::request::StoreError as Refusal;
+use raft_rpc::client::Channel;
+use tokio::time::Instant;
+use tonic::codegen::http::uri::PathAndQuery;
+use tonic::{Code, Status};
+
+use super::watch::WatchStream;
+use super::{StoreError, undecodable_answer};
+use crate::attempt::{AttemptError, LeaderRequest};
+use crate::cause::NodeFault;
+use crate::connect::MESSAGE_BYTES_MAX;
+use crate::link::Link;
+use crate::retry::{RequestError, RetryState};
+use crate::{Client, FailedKind, Fault, FaultKind, ReadFrom};
+
+/// A call of an etcd service.
+pub(crate) enum EtcdRequest {
+    Range(RangeRequest),
+    /// A transaction that only reads.
+    Txn(TxnRequest),
+    Watch(WatchCreateRequest),
+    Grant(LeaseGrantRequest),
+    Renew(i64),
+    Revoke(i64),
+    TimeToLive(i64),
+    Leases,
+}
+
+/// The answer to an [`EtcdRequest`].
+pub(crate) enum EtcdReply {
+    Range(RangeResponse),
+    Txn(TxnResponse),
+    Watch(Box<WatchStream>),
+    /// The lease lasts at least `ttl` seconds from the time at which this attempt was `sent`.
+    Lease {
+        ttl: i64,
+        sent: Instant,
+    },
+    Revoked,
+    TimeToLive(LeaseTimeToLiveResponse),
+    Leases(LeaseLeasesResponse),
+    /// The store has refused the request, so another attempt would not help.
+    Refused(Refusal),
+}
+
+impl EtcdRequest {
+    pub(crate) fn is_write(&self) -> bool {
+        matches!(self, Self::Grant(_) | Self::Renew(_) | Self::Revoke(_))
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::Range(_) | Self::Txn(_) => "read",
+            Self::Watch(_) => "watch",
+            Self::Grant(_) => "grant lease",
+            Self::Renew(_) => "renew lease",
+            Self::Revoke(_) => "revoke lease",
+            Self::TimeToLive(_) | Self::Leases => "read leases",
+        }
+    }
+
+    /// Makes one attempt. The outer error is a status that has the same meaning in all services.
+    pub(crate) async fn send(
+        &self,
+        link: &Link,
+        channel: &Channel,
+    ) -> Result<Result<EtcdReply, AttemptError>, Status> {
+        let sent = Instant::now();
+        let answer = match self {
+            Self::Range(range) => {
+                unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
+            }
+            Self::Txn(txn) => unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn),
+            Self::Watch(create) => match link.apart().connection(0).await {
+                Ok(own) => WatchStream::open(&own.channel, create.clone())
+                    .await
+                    .map(|stream| EtcdReply::Watch(Box::new(stream))),
+                Err(fault) => return Ok(Err(fault.into())),
+            },
+            Self::Grant(grant) => unary(channel, "/etcdserverpb.Lease/LeaseGrant", grant)
+                .await
+                .map(|LeaseGrantResponse { ttl, .. }| EtcdReply::Lease { ttl, sent }),
+            // A stream with a single request is the same as a unary call.
+            &Self::Renew(id) => {
+                unary(channel, "/etcdserverpb.Lease/LeaseKeepAlive", &LeaseKeepAliveRequest { id })
+                    .await
+                    .map(|LeaseKeepAliveResponse { ttl, .. }| EtcdReply::Lease { ttl, sent })
+            }
+            &Self::Revoke(id) => {
+                unary(channel, "/etcdserverpb.Lease/LeaseRevoke", &LeaseRevokeRequest { id })
+                    .await
+                    .map(|LeaseRevokeResponse { .. }| EtcdReply::Revoked)
+            }
+            &Self::TimeToLive(id) => {
+                let request = LeaseTimeToLiveRequest { id, keys: true };
+                unary(channel, "/etcdserverpb.Lease/LeaseTimeToLive", &request)
+                    .await
+                    .map(EtcdReply::TimeToLive)
+            }
+            Self::Leases => {
+                unary(channel, "/etcdserverpb.Lease/LeaseLeases", &LeaseLeasesRequest {})
+                    .await
+                    .map(EtcdReply::Leases)
+            }
+        };
+        answer.map(Ok).or_else(judge)
+    }
+}
+
+async fn unary<A: prost::Message + Default>(
+    channel: &Channel,
+    path: &'static str,
+    request: &impl prost::Message,
+) -> Result<A, Status> {
+    channel.unary(PathAndQuery::from_static(path), request, MESSAGE_BYTES_MAX).await
+}
+
+/// Interprets a status. The texts are part of etcd's protocol.
+fn judge(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
+    let refused = |refusal| Ok(Ok(EtcdReply::Refused(refusal)));
+    let failed = |kind, reason| {
+        Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
+    };
+    match (status.code(), status.message().strip_prefix("etcdserver: ").unwrap_or_default()) {
+        _ if status.source().is_some() => Err(status),
+        (_, "mvcc: required revision has been compacted") => refused(Refusal::Compacted),
+        (_, "mvcc: required revision is a future revision") => refused(Refusal::FutureRevision),
+        (_, "requested lease not found") => refused(Refusal::LeaseNotFound),
+        (_, "lease already exists") => refused(Refusal::LeaseExists),
+        (_, "no leader") => failed(FaultKind::NotLeader, Reason::Other),
+        (_, "too many requests") => failed(FaultKind::Overloaded, Reason::Other),
+        (_, "mvcc: database space exceeded") => failed(FaultKind::Rejected, Reason::OverQuota),
+        (_, "permission denied") => failed(FaultKind::Rejected, Reason::Denied),
+        (Code::Unimplemented | Code::FailedPrecondition, _) => refused(Refusal::NotUpgraded),
+        // The answer exceeds a limit of the node or of this client.
+        (Code::ResourceExhausted | Code::OutOfRange, _) => refused(Refusal::ReadsTooMuch),
+        (Code::Unavailable, _) => failed(FaultKind::OutcomeUnknown, Reason::Other),
+        _ => Err(status),
+    }
+}
+
+impl EtcdReply {
+    /// The error if the caller needs another kind of reply.
+    pub(super) fn into_error(self) -> StoreError {
+        match self {
+            Self::Refused(refusal) => StoreError::of_refusal(refusal),
+            _ => undecodable_answer(&"an answer of another kind").into(),
+        }
+    }
+}
+
+impl Client {
+    /// Sends the request within the usual time limit.
+    pub(super) async fn call(&self, request: &EtcdRequest) -> Result<EtcdReply, StoreError> {
+        self.call_with(request, &mut self.tries()).await
+    }
+
+    pub(super) fn tries(&self) -> RetryState {
+        RetryState::new(self.options(), self.options().operation_timeout)
+    }
+
+    /// Sends watches and stale reads to any member, and other requests to the leader.
+    pub(super) async fn call_with(
+        &self,
+        request: &EtcdRequest,
+        tries: &mut RetryState,
+    ) -> Result<EtcdReply, StoreError> {
+        let ask = LeaderRequest::Etcd(request);
+        let reply = match request {
+            EtcdRequest::Watch(_) | EtcdRequest::Range(RangeRequest { serializable: true, .. }) => {
+                Box::pin(self.ask_any_member(ask, ReadFrom::Any, tries)).await
+            }
+            _ if request.is_write() => Box::pin(self.ask_leader(ask, tries)).await,
+            _ => Box::pin(self.read_from_leader(ask, tries)).await,
+        };
+        match reply {
+            Ok(reply) => Ok(*reply.etcd.expect("each `EtcdRequest` gets an `EtcdReply`")),
+            Err(RequestError::Over(error)) => Err(error.into()),
+            Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),
+        }
+    }
+}

@@ -1,0 +1,243 @@
+//! Leases, and the task that keeps a lease alive.
+
+use std::fmt;
+use std::num::{NonZeroI64, ParseIntError};
+use std::str::FromStr;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_kv::messages::LeaseGrantRequest;
+use raft_kv::request::{StoreError as Refusal, TTL_MAX};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+
+use super::StoreError;
+use super::etcd::{EtcdReply, EtcdRequest};
+use crate::Client;
+
+/// The id of a lease. Its text has 16 hexadecimal digits, as in `etcdctl`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct LeaseId(pub NonZeroI64);
+
+impl LeaseId {
+    /// Converts the number in a message, where 0 means no lease.
+    pub(super) fn of(number: i64) -> Option<Self> {
+        NonZeroI64::new(number).map(Self)
+    }
+}
+
+impl fmt::Display for LeaseId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+impl FromStr for LeaseId {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, ParseIntError> {
+        // The parser of `NonZeroI64` knows only decimal numbers, and has the error for 0.
+        u64::from_str_radix(text, 16)?.cast_signed().to_string().parse().map(Self)
+    }
+}
+
+/// A lease that was just granted or renewed. When it ends, the store deletes its keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Lease {
+    /// The id.
+    pub id: LeaseId,
+    /// The time to live: how long the lease lasts after its grant and after each renewal.
+    pub ttl: Duration,
+    /// When the client sent the request that the cluster has confirmed.
+    sent: Instant,
+}
+
+/// The state of a lease.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LeaseStatus {
+    /// How long the lease lasts after each renewal.
+    pub ttl: Duration,
+    /// The time until the lease ends, in whole seconds.
+    pub remaining: Duration,
+    /// The keys that end with the lease.
+    pub keys: Vec<Bytes>,
+}
+
+fn seconds(count: i64) -> Duration {
+    Duration::from_secs(count.clamp(0, TTL_MAX).unsigned_abs())
+}
+
+impl Lease {
+    fn of(id: LeaseId, reply: EtcdReply) -> Result<Self, StoreError> {
+        match reply {
+            EtcdReply::Lease { ttl: ..=0, .. } => Err(StoreError::LeaseNotFound),
+            EtcdReply::Lease { ttl, sent } => Ok(Self { id, ttl: seconds(ttl), sent }),
+            other => Err(other.into_error()),
+        }
+    }
+
+    fn renewal_due(&self) -> Instant {
+        self.sent + self.ttl / 4
+    }
+
+    fn lost_at(&self) -> Instant {
+        self.sent + self.ttl / 5 * 4
+    }
+}
+
+impl Client {
+    /// Creates a lease. The client rounds the time to live up to whole seconds, and the cluster raises it
+    /// to at least 1.5 election timeouts.
+    pub async fn grant_lease(&self, ttl: Duration) -> Result<Lease, StoreError> {
+        let ttl = i64::try_from(ttl.as_nanos().div_ceil(1_000_000_000)).unwrap_or(i64::MAX);
+        if ttl > TTL_MAX {
+            return Err(StoreError::of_refusal(Refusal::TtlTooLong));
+        }
+        // The client chooses the id, so that a repeated request creates no second lease.
+        let id = LeaseId::of(rand::random_range(1..=i64::MAX)).expect("the number is positive");
+        match self.call(&EtcdRequest::Grant(LeaseGrantRequest { ttl, id: id.0.get() })).await? {
+            EtcdReply::Refused(Refusal::LeaseExists) => self.renew_lease(id).await,
+            reply => Lease::of(id, reply),
+        }
+    }
+
+    /// Gives a lease its full time to live again.
+    pub async fn renew_lease(&self, id: LeaseId) -> Result<Lease, StoreError> {
+        Lease::of(id, self.call(&EtcdRequest::Renew(id.0.get())).await?)
+    }
+
+    /// Ends a lease, and deletes its keys.
+    pub async fn revoke_lease(&self, id: LeaseId) -> Result<(), StoreError> {
+        let mut tries = self.tries();
+        match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut tries).await? {
+            EtcdReply::Revoked => Ok(()),
+            // An earlier attempt may have ended the lease.
+            EtcdReply::Refused(Refusal::LeaseNotFound) if tries.doubt => Ok(()),
+            other => Err(other.into_error()),
+        }
+    }
+
+    /// Reads the remaining time and the keys of a lease.
+    pub async fn lease_status(&self, id: LeaseId) -> Result<LeaseStatus, StoreError> {
+        match self.call(&EtcdRequest::TimeToLive(id.0.get())).await? {
+            EtcdReply::TimeToLive(found) if found.ttl < 0 => Err(StoreError::LeaseNotFound),
+            EtcdReply::TimeToLive(found) => {
+                let (ttl, remaining) = (seconds(found.granted_ttl), seconds(found.ttl));
+                Ok(LeaseStatus { ttl, remaining, keys: found.keys })
+            }
+            other => Err(other.into_error()),
+        }
+    }
+
+    /// Lists all leases.
+    pub async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
+        match self.call(&EtcdRequest::Leases).await? {
+            EtcdReply::Leases(found) => {
+                Ok(found.leases.iter().filter_map(|it| LeaseId::of(it.id)).collect())
+            }
+            other => Err(other.into_error()),
+        }
+    }
+
+    /// Renews a lease now, and then in the background until the result is dropped.
+    pub async fn keep_alive(&self, id: LeaseId) -> Result<KeepAlive, StoreError> {
+        let lease = watch::Sender::new(self.renew_lease(id).await?);
+        let mut tasks = JoinSet::new();
+        tasks.spawn(renew_until_lost(self.clone(), lease.clone()));
+        Ok(KeepAlive { lease, tasks })
+    }
+}
+
+/// Renews a lease four times in each time to live, and tells its holder when to stop relying on it.
+///
+/// The lease is *lost* if the cluster no longer has it, or if four fifths of the time to live have passed
+/// since the client sent the last confirmed renewal. The last fifth lets the holder stop its work before
+/// the lease can end. A lost lease stays lost.
+///
+/// Dropping this value ends the renewals. The lease then expires, unless it is revoked earlier.
+#[derive(Debug)]
+#[must_use = "dropping it ends the renewals"]
+pub struct KeepAlive {
+    /// The last confirmed renewal. Its time to live becomes zero when the lease is known to have ended.
+    lease: watch::Sender<Lease>,
+    tasks: JoinSet<()>,
+}
+
+impl KeepAlive {
+    /// The id of the lease.
+    pub fn id(&self) -> LeaseId {
+        self.lease.borrow().id
+    }
+
+    /// Whether the holder must no longer rely on the lease.
+    pub fn is_lost(&self) -> bool {
+        // The clock is read during the borrow, so that no later renewal can revive the lease.
+        let lease = self.lease.borrow();
+        lease.lost_at() <= Instant::now()
+    }
+
+    /// Completes when the lease is lost.
+    pub async fn lost(&self) {
+        let mut changes = self.lease.subscribe();
+        while !self.is_lost() {
+            let lost_at = changes.borrow_and_update().lost_at();
+            drop(timeout_at(lost_at, changes.changed()).await);
+        }
+    }
+
+    /// The earliest time at which the lease can expire, by this machine's clock.
+    pub fn expires_at(&self) -> std::time::Instant {
+        let lease = *self.lease.borrow();
+        (lease.sent + lease.ttl).into_std()
+    }
+
+    /// Also counts the lease as lost when `ended` completes.
+    pub(super) fn lose_after(&mut self, ended: impl Future<Output = ()> + Send + 'static) {
+        let lease = self.lease.clone();
+        self.tasks.spawn(async move {
+            ended.await;
+            lease.send_modify(|lease| lease.ttl = Duration::ZERO);
+        });
+    }
+}
+
+async fn renew_until_lost(client: Client, lease: watch::Sender<Lease>) {
+    loop {
+        let last = *lease.borrow();
+        sleep_until(last.renewal_due()).await;
+        if last.lost_at() <= Instant::now() {
+            return;
+        }
+        match timeout_at(last.lost_at(), client.renew_lease(last.id)).await {
+            Ok(Ok(renewed)) => lease.send_modify(|lease| {
+                if Instant::now() < lease.lost_at() {
+                    *lease = renewed;
+                }
+            }),
+            Ok(Err(StoreError::LeaseNotFound)) => {
+                lease.send_modify(|lease| lease.ttl = Duration::ZERO);
+            }
+            Ok(Err(error)) => {
+                tracing::debug!(lease = %last.id, %error, "the lease was not renewed");
+                sleep(client.options().backoff_max).await;
+            }
+            Err(_elapsed) => return,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lease_id_survives_its_text() {
+        for id in [1, -1, i64::MAX, i64::MIN].map(|id| LeaseId::of(id).unwrap()) {
+            assert_eq!(id.to_string().parse(), Ok(id));
+        }
+        assert!("0".parse::<LeaseId>().is_err());
+    }
+}

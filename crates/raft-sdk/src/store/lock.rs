@@ -1,0 +1,198 @@
+//! Locks and elections. Their keys are those of etcd's clients, so they exclude these clients too.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_kv::locks::{self, Claim, Standing};
+use tokio::time::sleep;
+
+use super::etcd::{EtcdReply, EtcdRequest};
+use super::{
+    Condition, Event, KeepAlive, KeyValue, Keys, Read, Relation, StoreError, undecodable_answer,
+    undecodable_result,
+};
+use crate::Client;
+
+/// A lock that this client holds, with its own lease.
+///
+/// No lock can stop a holder that was paused for longer than its lease. So make writes to the store
+/// depend on [`Lock::held`], and let other systems check [`Lock::token`].
+///
+/// Dropping the lock releases it in the background. If the process ends first, the lease must expire.
+///
+/// ```no_run
+/// use std::time::Duration;
+///
+/// use raft_sdk::{Client, Op, StoreError, Txn};
+///
+/// # async fn report() -> String { String::new() }
+/// # async fn example(client: &Client) -> Result<(), StoreError> {
+/// let lock = client.lock("locks/report", Duration::from_secs(10)).await?;
+/// tokio::select! {
+///     text = report() => {
+///         client.txn(Txn::new().when(lock.held()).then(Op::put("report", text))).await?;
+///     }
+///     () = lock.lost() => println!("another client may hold the lock soon"),
+/// }
+/// lock.unlock().await
+/// # }
+/// ```
+#[derive(Debug)]
+#[must_use = "dropping it releases the lock"]
+pub struct Lock {
+    claim: Claim,
+    lease: OwnedLease,
+}
+
+/// A lease that is revoked when it is dropped.
+#[derive(Debug)]
+struct OwnedLease {
+    client: Client,
+    keep_alive: KeepAlive,
+    is_revoked: bool,
+}
+
+impl Drop for OwnedLease {
+    fn drop(&mut self) {
+        if !self.is_revoked {
+            let (client, id) = (self.client.clone(), self.keep_alive.id());
+            // If the revocation fails, the lease expires.
+            self.client.release_later(async move { drop(client.revoke_lease(id).await) });
+        }
+    }
+}
+
+impl Lock {
+    /// The fencing token. Each holder of the lock has a higher token than all holders before it.
+    pub fn token(&self) -> i64 {
+        self.claim.revision
+    }
+
+    /// The key that exists as long as this client holds the lock. Its create revision is the token.
+    pub fn key(&self) -> &Bytes {
+        &self.claim.key
+    }
+
+    /// The condition that this client still holds the lock.
+    pub fn held(&self) -> Condition {
+        Condition::create_revision(self.key().clone(), Relation::Equal, self.token())
+    }
+
+    /// The lease of the lock. It also counts as lost after the deletion of the lock's key.
+    pub fn keep_alive(&self) -> &KeepAlive {
+        &self.lease.keep_alive
+    }
+
+    /// Completes when the holder must stop its work. See [`KeepAlive`].
+    pub async fn lost(&self) {
+        self.keep_alive().lost().await;
+    }
+
+    /// Releases the lock, and ends its lease.
+    pub async fn unlock(mut self) -> Result<(), StoreError> {
+        let revoked = self.lease.client.revoke_lease(self.keep_alive().id()).await;
+        self.lease.is_revoked = true;
+        match revoked {
+            Err(StoreError::LeaseNotFound) => Ok(()),
+            other => other,
+        }
+    }
+}
+
+impl Client {
+    /// Waits without a time limit until this client holds the lock. Clients get it in the order in which
+    /// they asked. If a holder dies, the lock is free after about `ttl`.
+    ///
+    /// The keys of the lock begin with `name` and a slash. No other key may begin so.
+    pub async fn lock(&self, name: impl Into<Bytes>, ttl: Duration) -> Result<Lock, StoreError> {
+        Box::pin(self.acquire(name.into(), None, ttl)).await
+    }
+
+    /// Waits until this client wins an election. An election is a [lock](Client::lock) whose holder
+    /// publishes a value, such as its address.
+    pub async fn campaign(
+        &self,
+        name: impl Into<Bytes>,
+        value: impl Into<Bytes>,
+        ttl: Duration,
+    ) -> Result<Lock, StoreError> {
+        Box::pin(self.acquire(name.into(), Some(value.into()), ttl)).await
+    }
+
+    /// The key and the value of the client that has won an election, if there is a candidate.
+    pub async fn elected(&self, name: impl Into<Bytes>) -> Result<Option<KeyValue>, StoreError> {
+        match self.call(&EtcdRequest::Range(locks::holder(&name.into()))).await? {
+            EtcdReply::Range(found) => Ok(found.kvs.into_iter().next().map(KeyValue::of)),
+            other => Err(other.into_error()),
+        }
+    }
+
+    async fn acquire(
+        &self,
+        name: Bytes,
+        value: Option<Bytes>,
+        ttl: Duration,
+    ) -> Result<Lock, StoreError> {
+        if name.is_empty() {
+            return Err(StoreError::Invalid("the name of the lock is empty".to_owned()));
+        }
+        let id = self.grant_lease(ttl).await?.id;
+        let keep_alive = self.keep_alive(id).await?;
+        let mut lease = OwnedLease { client: self.clone(), keep_alive, is_revoked: false };
+        let response = self.run_txn(locks::enqueue(&name, id.0.get(), value)).await?.value;
+        let (claim, is_first) = Claim::from_response(&name, id.0.get(), &response)
+            .ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
+        let (client, Claim { key, revision }) = (self.clone(), claim.clone());
+        // A holder that cannot observe its key must not rely on it either.
+        lease.keep_alive.lose_after(async move { drop(client.deleted(key, revision).await) });
+        if !is_first {
+            tokio::select! {
+                turn = self.wait_for_turn(&name, &claim) => turn?,
+                () = lease.keep_alive.lost() => (),
+            }
+        }
+        if lease.keep_alive.is_lost() {
+            Err(StoreError::LeaseLost)
+        } else {
+            Ok(Lock { claim, lease })
+        }
+    }
+
+    async fn wait_for_turn(&self, name: &[u8], claim: &Claim) -> Result<(), StoreError> {
+        loop {
+            let standing = match self.call(&EtcdRequest::Txn(claim.check(name))).await {
+                Ok(EtcdReply::Txn(response)) => Standing::from_response(&response),
+                Ok(other) => return Err(other.into_error()),
+                Err(error) if error.is_transient() => continue,
+                Err(error) => return Err(error),
+            };
+            match standing.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {
+                Standing::Holds => return Ok(()),
+                Standing::Behind { key, revision } => self.deleted(key, revision).await?,
+                Standing::Lost => return Err(StoreError::LeaseLost),
+            }
+        }
+    }
+
+    /// Waits for the deletion of a key that existed at this revision, also through outages.
+    async fn deleted(&self, key: Bytes, revision: i64) -> Result<(), StoreError> {
+        loop {
+            match self.watch_deletion(Keys::one(key.clone()), revision).await {
+                Err(StoreError::Compacted { .. }) => (),
+                Err(error) if error.is_transient() => (),
+                ended => return ended,
+            }
+            sleep(self.options().backoff_max).await;
+        }
+    }
+
+    async fn watch_deletion(&self, key: Keys, revision: i64) -> Result<(), StoreError> {
+        let now = self.read(Read::new(key.clone()).keys_only()).await?;
+        if now.pairs.first().is_none_or(|it| it.create_revision > revision) {
+            return Ok(());
+        }
+        let mut watch = self.watch_after(key, now.revision).await?;
+        while !watch.next().await?.iter().any(|event| matches!(event, Event::Delete { .. })) {}
+        Ok(())
+    }
+}

@@ -1,0 +1,162 @@
+//! Reads of many keys at one revision.
+
+use bytes::Bytes;
+use raft_kv::messages::{RangeRequest, RangeResponse};
+use raft_kv::request::{StoreError as Refusal, check_range};
+
+use super::etcd::{EtcdReply, EtcdRequest};
+use super::{KeyValue, Keys, StoreError, revision_of};
+use crate::Client;
+
+/// The number of keys in the first page, and at most in a later page.
+const FIRST_PAGE_KEYS: u64 = 1000;
+const PAGE_KEYS_MAX: u64 = 100_000;
+
+/// The size that later pages should have, in bytes. The node counts all remaining keys for each page, so
+/// small pages would be slow.
+const PAGE_BYTES: usize = 4 << 20;
+
+/// The bytes that a key needs in a page besides its name and value.
+const KEY_OVERHEAD: usize = 64;
+
+/// A read for [`Client::read`]. By default, it is linearizable and returns all its keys with their values.
+#[derive(Clone, Debug, PartialEq)]
+#[must_use]
+pub struct Read {
+    range: RangeRequest,
+    limit: u64,
+}
+
+impl Read {
+    /// A read of these keys.
+    pub fn new(keys: Keys) -> Self {
+        Self { range: keys.into_range(), limit: u64::MAX }
+    }
+
+    /// Reads the keys as they were at this revision. 0 is the current revision.
+    pub fn at(mut self, revision: i64) -> Self {
+        self.range.revision = revision;
+        self
+    }
+
+    /// Returns at most this many keys. With 0, the read only counts the keys.
+    pub fn limit(self, limit: u64) -> Self {
+        Self { limit, ..self }
+    }
+
+    /// Leaves the values empty.
+    pub fn keys_only(mut self) -> Self {
+        self.range.keys_only = true;
+        self
+    }
+
+    /// Reads the state of any node, which may be out of date.
+    pub fn stale(mut self) -> Self {
+        self.range.serializable = true;
+        self
+    }
+}
+
+impl From<Keys> for Read {
+    fn from(keys: Keys) -> Self {
+        Self::new(keys)
+    }
+}
+
+/// Keys at one revision.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Listing {
+    /// The revision of the keys. A watch from the next revision gets all their later changes.
+    pub revision: i64,
+    /// The keys in ascending order.
+    pub pairs: Vec<KeyValue>,
+    /// The number of all keys that the read selects, regardless of its limit and of pages.
+    pub count: u64,
+}
+
+/// The pages of a read. See [`Client::read_pages`].
+#[derive(Debug)]
+pub struct Pages {
+    client: Client,
+    /// The rest of the read. `None` after the last page.
+    rest: Option<Read>,
+    page_keys: u64,
+    /// The count of the first page.
+    count: Option<u64>,
+}
+
+impl Pages {
+    /// Reads the next page. The first page exists even without keys. Returns `None` after the last page.
+    pub async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
+        let Some(Read { range, limit }) = &mut self.rest else { return Ok(None) };
+        check_range(range).map_err(StoreError::of_refusal)?;
+        let found = loop {
+            let keys = self.page_keys.min(*limit);
+            (range.limit, range.count_only) = (keys.cast_signed(), keys == 0);
+            match self.client.call(&EtcdRequest::Range(range.clone())).await? {
+                EtcdReply::Range(found) => break found,
+                EtcdReply::Refused(Refusal::ReadsTooMuch) if keys > 1 => {
+                    self.page_keys = keys.div_ceil(16);
+                }
+                // This node is behind the node that served the first page.
+                EtcdReply::Refused(Refusal::FutureRevision) if range.serializable => {
+                    range.serializable = false;
+                }
+                other => return Err(other.into_error()),
+            }
+        };
+        let RangeResponse { header, kvs, more, count } = found;
+        if range.revision <= 0 {
+            range.revision = revision_of(header);
+        }
+        let revision = range.revision;
+        *limit = limit.saturating_sub(kvs.len() as u64);
+        match kvs.last() {
+            Some(last) if more && *limit > 0 => {
+                range.key = Bytes::from([&last.key[..], &[0]].concat());
+                let sizes = kvs.iter().map(|it| KEY_OVERHEAD + it.key.len() + it.value.len());
+                let fitting = PAGE_BYTES / (sizes.sum::<usize>() / kvs.len());
+                self.page_keys = (fitting as u64).clamp(1, PAGE_KEYS_MAX);
+            }
+            _ => self.rest = None,
+        }
+        let count = *self.count.get_or_insert(count.unsigned_abs());
+        Ok(Some(Listing { revision, pairs: kvs.into_iter().map(KeyValue::of).collect(), count }))
+    }
+}
+
+impl Client {
+    /// Reads keys with their revisions. All keys are from the same revision, however many they are.
+    ///
+    /// ```no_run
+    /// use raft_sdk::{Client, Keys, Read, StoreError};
+    ///
+    /// # async fn example(client: &Client) -> Result<(), StoreError> {
+    /// let now = client.read(Keys::prefix("config/")).await?;
+    /// let before = Read::new(Keys::prefix("config/")).at(now.revision - 1).keys_only();
+    /// println!("{} keys, {} before the last write", now.count, client.read(before).await?.count);
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn read(&self, read: impl Into<Read>) -> Result<Listing, StoreError> {
+        let mut pages = self.read_pages(read);
+        let mut all = pages.next().await?.unwrap_or_default();
+        while let Some(page) = pages.next().await? {
+            all.pairs.extend(page.pairs);
+        }
+        Ok(all)
+    }
+
+    /// Like [`Client::read`], but returns pages of a few MiB. The time limit applies to each page. If the
+    /// revision is compacted meanwhile, the next page fails.
+    pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
+        let rest = Some(read.into());
+        Pages { client: self.clone(), rest, page_keys: FIRST_PAGE_KEYS, count: None }
+    }
+
+    /// Counts keys.
+    pub async fn count(&self, keys: Keys) -> Result<u64, StoreError> {
+        Ok(self.read(Read::new(keys).limit(0)).await?.count)
+    }
+}

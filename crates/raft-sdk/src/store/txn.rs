@@ -1,0 +1,252 @@
+//! Transactions, and the writes that need revisions or leases. They are sent in the client's session.
+
+use bytes::Bytes;
+use raft_kv::messages::compare::{CompareResult, CompareTarget, TargetUnion};
+use raft_kv::messages::{
+    Compare, PutRequest, RequestOp, TxnRequest, TxnResponse, request_op, response_op,
+};
+use raft_kv::request::{OPERATIONS_MAX, Request, Response};
+
+use super::{KeyValue, Keys, LeaseId, StoreError, revision_of, undecodable_result};
+use crate::{Applied, Client, ClientError, FailedKind, Found};
+
+/// Conditions, and the operations that the store runs as one step if all of them hold, or otherwise.
+///
+/// ```no_run
+/// use raft_sdk::{Client, Condition, Keys, Op, StoreError, Txn};
+///
+/// # async fn example(client: &Client) -> Result<(), StoreError> {
+/// let txn = Txn::new()
+///     .when(Condition::missing("owner"))
+///     .then(Op::put("owner", "me"))
+///     .then(Op::delete(Keys::prefix("claims/")))
+///     .otherwise(Op::get(Keys::one("owner")));
+/// let result = client.txn(txn).await?.value;
+/// if !result.succeeded {
+///     println!("another client was first: {:?}", result.results);
+/// }
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Clone, Debug, Default, PartialEq)]
+#[must_use]
+pub struct Txn(TxnRequest);
+
+impl Txn {
+    /// A transaction without conditions and operations.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Adds a condition. All conditions see the store before the transaction.
+    pub fn when(mut self, condition: Condition) -> Self {
+        self.0.compare.push(condition.0);
+        self
+    }
+
+    /// Adds an operation that runs if all conditions hold.
+    pub fn then(mut self, op: Op) -> Self {
+        self.0.success.push(RequestOp { request: Some(op.0) });
+        self
+    }
+
+    /// Adds an operation that runs if a condition does not hold.
+    pub fn otherwise(mut self, op: Op) -> Self {
+        self.0.failure.push(RequestOp { request: Some(op.0) });
+        self
+    }
+}
+
+/// How the value or number of a key must relate to the operand of a [`Condition`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Relation {
+    /// It equals the operand.
+    Equal,
+    /// It differs from the operand.
+    NotEqual,
+    /// It is less than the operand.
+    Less,
+    /// It is greater than the operand.
+    Greater,
+}
+
+/// A condition of a [`Txn`]. The version and the revisions of a missing key are 0.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Condition(Compare);
+
+impl Condition {
+    /// The key is set.
+    pub fn exists(key: impl Into<Bytes>) -> Self {
+        Self::version(key, Relation::Greater, 0)
+    }
+
+    /// The key is not set.
+    pub fn missing(key: impl Into<Bytes>) -> Self {
+        Self::version(key, Relation::Equal, 0)
+    }
+
+    /// Compares the value, byte by byte. For a missing key, no relation holds.
+    pub fn value(key: impl Into<Bytes>, relation: Relation, value: impl Into<Bytes>) -> Self {
+        Self::new(key.into(), CompareTarget::Value, relation, TargetUnion::Value(value.into()))
+    }
+
+    /// Compares [`KeyValue::version`].
+    pub fn version(key: impl Into<Bytes>, relation: Relation, version: i64) -> Self {
+        Self::new(key.into(), CompareTarget::Version, relation, TargetUnion::Version(version))
+    }
+
+    /// Compares [`KeyValue::create_revision`].
+    pub fn create_revision(key: impl Into<Bytes>, relation: Relation, revision: i64) -> Self {
+        Self::new(
+            key.into(),
+            CompareTarget::Create,
+            relation,
+            TargetUnion::CreateRevision(revision),
+        )
+    }
+
+    /// Compares [`KeyValue::mod_revision`].
+    pub fn mod_revision(key: impl Into<Bytes>, relation: Relation, revision: i64) -> Self {
+        Self::new(key.into(), CompareTarget::Mod, relation, TargetUnion::ModRevision(revision))
+    }
+
+    fn new(key: Bytes, target: CompareTarget, relation: Relation, operand: TargetUnion) -> Self {
+        let result = match relation {
+            Relation::Equal => CompareResult::Equal,
+            Relation::NotEqual => CompareResult::NotEqual,
+            Relation::Less => CompareResult::Less,
+            Relation::Greater => CompareResult::Greater,
+        };
+        let (result, target, target_union) = (result.into(), target.into(), Some(operand));
+        Self(Compare { result, target, key, range_end: Bytes::new(), target_union })
+    }
+}
+
+/// An operation of a [`Txn`]. It sees the changes of the operations before it. A branch must not put a
+/// key twice, or put and delete it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Op(request_op::Request);
+
+impl Op {
+    /// Sets a key, and detaches it from its lease.
+    pub fn put(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
+        Self::put_with(key.into(), value.into(), 0)
+    }
+
+    /// Sets a key, which the store deletes when the lease ends.
+    pub fn put_with_lease(key: impl Into<Bytes>, value: impl Into<Bytes>, lease: LeaseId) -> Self {
+        Self::put_with(key.into(), value.into(), lease.0.get())
+    }
+
+    fn put_with(key: Bytes, value: Bytes, lease: i64) -> Self {
+        Self(request_op::Request::RequestPut(PutRequest {
+            key,
+            value,
+            lease,
+            ..Default::default()
+        }))
+    }
+
+    /// Deletes keys.
+    pub fn delete(keys: Keys) -> Self {
+        Self(request_op::Request::RequestDeleteRange(keys.into_deletion()))
+    }
+
+    /// Reads keys. All reads of a transaction together may return 15 MiB.
+    pub fn get(keys: Keys) -> Self {
+        Self(request_op::Request::RequestRange(keys.into_range()))
+    }
+}
+
+/// The result of a [`Txn`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TxnResult {
+    /// Whether all conditions held.
+    pub succeeded: bool,
+    /// The revision of the store after the transaction. All its changes have this revision.
+    pub revision: i64,
+    /// The results of the operations that ran, in their order.
+    pub results: Vec<OpResult>,
+}
+
+/// The result of an [`Op`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum OpResult {
+    /// The key was set.
+    Put,
+    /// This many keys were deleted.
+    Deleted(u64),
+    /// These keys were found, in ascending order.
+    Read(Vec<KeyValue>),
+}
+
+impl TxnResult {
+    fn of(response: TxnResponse) -> Option<Self> {
+        let results = response.responses.into_iter().map(|op| match op.response? {
+            response_op::Response::ResponsePut(_) => Some(OpResult::Put),
+            response_op::Response::ResponseDeleteRange(done) => {
+                Some(OpResult::Deleted(done.deleted.unsigned_abs()))
+            }
+            response_op::Response::ResponseRange(found) => {
+                Some(OpResult::Read(found.kvs.into_iter().map(KeyValue::of).collect()))
+            }
+            response_op::Response::ResponseTxn(_) => None,
+        });
+        let (succeeded, revision) = (response.succeeded, revision_of(response.header));
+        Some(Self { succeeded, revision, results: results.collect::<Option<_>>()? })
+    }
+}
+
+impl Client {
+    /// Runs a transaction. The cluster applies it once, however often the client has to send it.
+    pub async fn txn(&self, txn: Txn) -> Result<Found<TxnResult>, StoreError> {
+        let Found { value, receipt } = self.run_txn(txn.0).await?;
+        let value = TxnResult::of(value);
+        let value = value.ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
+        Ok(Found { value, receipt })
+    }
+
+    pub(super) async fn run_txn(&self, txn: TxnRequest) -> Result<Found<TxnResponse>, StoreError> {
+        let request = Request::Txn(txn);
+        request.check(OPERATIONS_MAX).map_err(StoreError::of_refusal)?;
+        let command = request.encode();
+        // The decoder limits the number of all operations together.
+        Request::decode(&command).map_err(StoreError::of_refusal)?;
+        let Applied { result, receipt } =
+            self.propose(command).await.map_err(|error| match error {
+                // The request has passed the store's checks, so the leader does not know such requests.
+                ClientError::Failed(failed) if failed.kind == FailedKind::Invalid => {
+                    StoreError::NotUpgraded
+                }
+                other => other.into(),
+            })?;
+        match Response::decode(&result) {
+            Some(Ok(Response::Txn(value))) => Ok(Found { value, receipt }),
+            Some(Err(refusal)) => Err(StoreError::of_refusal(refusal)),
+            Some(Ok(_)) | None => Err(undecodable_result(&"an answer of another kind").into()),
+        }
+    }
+
+    /// Sets a key, which the store deletes when the lease ends. Returns the revision of the write.
+    pub async fn put_with_lease(
+        &self,
+        key: impl Into<Bytes>,
+        value: impl Into<Bytes>,
+        lease: LeaseId,
+    ) -> Result<Found<i64>, StoreError> {
+        let done = self.txn(Txn::new().then(Op::put_with_lease(key, value, lease))).await?;
+        Ok(Found { value: done.value.revision, receipt: done.receipt })
+    }
+
+    /// Deletes keys in one step. Returns their number.
+    pub async fn delete_keys(&self, keys: Keys) -> Result<Found<u64>, StoreError> {
+        let Found { value, receipt } = self.txn(Txn::new().then(Op::delete(keys))).await?;
+        match value.results[..] {
+            [OpResult::Deleted(value)] => Ok(Found { value, receipt }),
+            _ => Err(undecodable_result(&"an answer of another kind").into()),
+        }
+    }
+}

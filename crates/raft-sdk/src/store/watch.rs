@@ -1,0 +1,224 @@
+//! Watches, which resume at another node when their node fails.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::stream::poll_fn;
+use raft_api::etcd::watch_client::WatchClient;
+use raft_kv::messages::event::EventType;
+use raft_kv::messages::watch_request::RequestUnion;
+use raft_kv::messages::{
+    self, WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse,
+};
+use raft_rpc::client::Channel;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, timeout_at};
+use tonic::metadata::MetadataValue;
+use tonic::{Code, Request, Status, Streaming};
+
+use super::etcd::{EtcdReply, EtcdRequest};
+use super::{KeyValue, Keys, Read, StoreError, revision_of};
+use crate::Client;
+
+/// After this time without a response, a watch asks for the node's revision. So a watch of quiet keys
+/// resumes from a recent revision, which the next node still has.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The largest response, in bytes. A node sends all events of a revision in one response.
+const RESPONSE_BYTES_MAX: usize = 1 << 30;
+
+/// A change of a key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Event {
+    /// The key was set.
+    Put(KeyValue),
+    /// The key was deleted, or its lease has ended.
+    #[non_exhaustive]
+    Delete {
+        /// The key.
+        key: Bytes,
+        /// The revision of the deletion.
+        revision: i64,
+    },
+}
+
+impl Event {
+    /// The key that has changed.
+    pub fn key(&self) -> &Bytes {
+        match self {
+            Self::Put(KeyValue { key, .. }) | Self::Delete { key, .. } => key,
+        }
+    }
+
+    /// The revision of the change.
+    pub fn revision(&self) -> i64 {
+        match self {
+            Self::Put(KeyValue { mod_revision: revision, .. }) | Self::Delete { revision, .. } => {
+                *revision
+            }
+        }
+    }
+
+    fn of(event: messages::Event) -> Self {
+        let kind = event.r#type();
+        let pair = event.kv.unwrap_or_default();
+        match kind {
+            EventType::Put => Self::Put(KeyValue::of(pair)),
+            EventType::Delete => Self::Delete { key: pair.key, revision: pair.mod_revision },
+        }
+    }
+}
+
+/// The changes of some keys: in the order of their revisions, without a gap and without a duplicate, also
+/// if nodes fail.
+///
+/// Each watch has its own connection, so a watch that nobody reads delays nothing else. Watch a prefix
+/// instead of many single keys.
+#[derive(Debug)]
+pub struct Watch {
+    client: Client,
+    keys: Keys,
+    /// The watch has returned all events up to this revision.
+    revision: i64,
+    stream: Option<Box<WatchStream>>,
+}
+
+impl Watch {
+    /// Waits for events. The result is not empty, and has all events of its revisions. No event is lost if
+    /// the caller drops the future.
+    ///
+    /// If no node serves the watch within the time limit of an operation, the error is
+    /// [transient](StoreError::is_transient), and the next call continues where the watch was. After
+    /// [`StoreError::Compacted`], events are lost: read the keys again, and start a new watch.
+    pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
+        loop {
+            let Some(stream) = &mut self.stream else {
+                sleep(self.client.options().backoff_min).await;
+                // This read also finds the current members.
+                self.client.current_revision(&self.keys).await?;
+                self.open().await?;
+                continue;
+            };
+            match stream.next().await {
+                Ok(Some(response)) if !response.canceled => {
+                    let events: Vec<Event> = response.events.into_iter().map(Event::of).collect();
+                    let reached =
+                        events.last().map_or(revision_of(response.header), Event::revision);
+                    self.revision = self.revision.max(reached);
+                    if !events.is_empty() {
+                        return Ok(events);
+                    }
+                }
+                ended => {
+                    self.stream = None;
+                    match ended {
+                        Ok(Some(WatchResponse { compact_revision: oldest @ 1.., .. })) => {
+                            return Err(StoreError::Compacted { oldest: Some(oldest) });
+                        }
+                        Err(status) if status.code() == Code::OutOfRange => {
+                            return Err(StoreError::Invalid(status.message().to_owned()));
+                        }
+                        _ => tracing::debug!(?ended, self.revision, "the watch resumes"),
+                    }
+                }
+            }
+        }
+    }
+
+    /// The revision up to which the watch has returned all events. To continue in another process, watch
+    /// from the next revision.
+    pub fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    async fn open(&mut self) -> Result<(), StoreError> {
+        let (Keys { key, range_end }, start_revision) = (self.keys.clone(), self.revision + 1);
+        let create = WatchCreateRequest { key, range_end, start_revision, ..Default::default() };
+        match self.client.call(&EtcdRequest::Watch(create)).await? {
+            EtcdReply::Watch(stream) => self.stream = Some(stream),
+            other => return Err(other.into_error()),
+        }
+        Ok(())
+    }
+}
+
+impl Client {
+    /// Watches the changes after this call.
+    pub async fn watch(&self, keys: Keys) -> Result<Watch, StoreError> {
+        let revision = self.current_revision(&keys).await?;
+        self.watch_after(keys, revision).await
+    }
+
+    /// Watches the changes from this revision on, which may lie in the past.
+    pub async fn watch_from(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
+        self.current_revision(&keys).await?;
+        self.watch_after(keys, revision.max(1) - 1).await
+    }
+
+    pub(super) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
+        let mut watch = Watch { client: self.clone(), keys, revision, stream: None };
+        watch.open().await?;
+        Ok(watch)
+    }
+
+    /// Reads the revision of the store, with the rights for these keys.
+    async fn current_revision(&self, keys: &Keys) -> Result<i64, StoreError> {
+        Ok(self.read(Read::new(Keys::one(keys.key.clone())).limit(0)).await?.revision)
+    }
+}
+
+/// A watch at one node.
+#[derive(Debug)]
+pub(crate) struct WatchStream {
+    requests: mpsc::Sender<RequestUnion>,
+    responses: Streaming<WatchResponse>,
+    progress_due: Instant,
+    /// The connection closes when this channel is dropped.
+    _channel: Channel,
+}
+
+impl WatchStream {
+    /// Opens the stream, and waits until the node has created the watcher.
+    pub(super) async fn open(
+        channel: &Channel,
+        create: WatchCreateRequest,
+    ) -> Result<Self, Status> {
+        let (requests, mut queue) = mpsc::channel(1);
+        requests.try_send(RequestUnion::CreateRequest(create)).expect("the queue is empty");
+        let mut request = Request::new(poll_fn(move |context| {
+            let next = queue.poll_recv(context);
+            next.map(|next| Some(WatchRequest { request_union: Some(next?) }))
+        }));
+        // A node that is cut off from the leader then ends the stream, instead of falling silent.
+        request.metadata_mut().insert("hasleader", MetadataValue::from_static("true"));
+        let mut api =
+            WatchClient::new(channel.clone()).max_decoding_message_size(RESPONSE_BYTES_MAX);
+        let mut responses = api.watch(request).await?.into_inner();
+        match responses.message().await? {
+            Some(first) if first.canceled => Err(Status::invalid_argument(first.cancel_reason)),
+            Some(first) if first.created => {
+                let progress_due = Instant::now() + PROGRESS_INTERVAL;
+                Ok(Self { requests, responses, progress_due, _channel: channel.clone() })
+            }
+            _ => Err(Status::unavailable("the node did not create the watcher")),
+        }
+    }
+
+    async fn next(&mut self) -> Result<Option<WatchResponse>, Status> {
+        loop {
+            let response = timeout_at(self.progress_due, self.responses.message()).await;
+            self.progress_due = Instant::now() + PROGRESS_INTERVAL;
+            match response {
+                Ok(response) => return response,
+                // If the queue is full, the last request is still waiting.
+                Err(_elapsed) => {
+                    drop(
+                        self.requests
+                            .try_send(RequestUnion::ProgressRequest(WatchProgressRequest {})),
+                    );
+                }
+            }
+        }
+    }
+}
