@@ -28,6 +28,9 @@ mod query;
 pub mod request;
 #[cfg(feature = "store")]
 mod store;
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod watchers;
 
 pub use codec::DecodeError;
 pub use command::{Command, InvalidCommand, Reply, validate};

@@ -125,6 +125,24 @@ impl History {
         changes.skip_while(move |change| change.revision < from)
     }
 
+    /// Like [`History::changes`], without the first changes, whose size is `skipped`. The time for the
+    /// search does not depend on this size.
+    pub(super) fn changes_after(
+        &self,
+        from: i64,
+        skipped: u64,
+    ) -> impl Iterator<Item = Change<'_>> {
+        let first = self.blocks(|block| block.last_revision < from).next().unwrap_or(&self.open);
+        let earlier = first.changes().take_while(|change| change.revision < from);
+        let position = first.start + earlier.map(|change| change.size()).sum::<u64>() + skipped;
+        let mut blocks = self.blocks(move |block| block.end <= position).peekable();
+        let mut end = blocks.peek().map_or(position, |block| block.start);
+        blocks.flat_map(Block::changes).skip_while(move |change| {
+            end += change.size();
+            end <= position
+        })
+    }
+
     /// The oldest revision from which on all changes are there and have at most this size. The result
     /// does not depend on the boundaries of the blocks.
     pub(super) fn start_of_newest(&self, bytes: u64) -> i64 {

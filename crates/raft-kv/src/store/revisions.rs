@@ -115,6 +115,17 @@ impl Store {
 }
 
 impl Store {
+    /// Whether the history has all changes from this revision on, even if they are compacted.
+    pub(crate) fn keeps(&self, from: i64) -> bool {
+        self.history.complete_from() <= from
+    }
+
+    /// The changes from a revision on that the store [keeps](Store::keeps), without the first changes,
+    /// whose size is `skipped`.
+    pub(crate) fn kept_changes(&self, from: i64, skipped: u64) -> impl Iterator<Item = Change<'_>> {
+        self.history.changes_after(from, skipped)
+    }
+
     /// The first revision that a command may read. It is the same on all nodes.
     pub(super) fn window_start(&self) -> i64 {
         self.history.start_of_newest(WINDOW_BYTES).max(self.compacted)

@@ -1,0 +1,439 @@
+//! The watchers of a node: which client gets which events, and when. Internal.
+//!
+//! [`Watchers`] has no I/O and no clock. Its driver passes requests, the time and the store to it, and
+//! takes responses out of it.
+//!
+//! Watchers that are up to date share one position in the history, so each change is read once. A
+//! watcher whose stream is full is *behind*: it keeps only the revision that it needs next, and later
+//! catches up from the history. If the history has moved on by then, the watcher is cancelled.
+//!
+//! The work is done in rounds. A round sends the new changes, answers requests, and lets one stream
+//! catch up. It can pause after each change and each event.
+
+mod index;
+mod pass;
+mod requests;
+mod response;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use self::index::WatcherIndex;
+use self::pass::{Batch, Pass};
+use self::requests::Job;
+pub use self::response::EncodedResponse;
+use crate::Store;
+use crate::messages::WatchResponse;
+
+/// The work for a call of [`Watchers::advance`] that takes a fraction of a millisecond.
+pub const WORK: usize = 1_000;
+
+/// The maximum number of watchers. It limits the steps that visit all watchers.
+const WATCHERS_MAX: usize = 100_000;
+
+/// The memory that an open stream counts for.
+const STREAM_BYTES: usize = 4 << 10;
+
+/// If memory is short, a stream ends when its client has read nothing for this time.
+const STALL_MAX: Duration = Duration::from_secs(1);
+
+/// The maximum number of requests that a round answers.
+const ROUND_JOBS_MAX: usize = 256;
+
+/// The limits of all watchers of a node.
+#[derive(Clone, Copy, Debug)]
+pub struct WatchLimits {
+    /// The memory for streams and watchers. Beyond it, new ones are refused.
+    pub watchers_bytes_max: usize,
+    /// The memory for the unsent responses of all streams. The events of one revision for one watcher
+    /// may need half of it.
+    pub unsent_bytes_max: usize,
+    /// A stream with more unsent bytes gets no events of further revisions.
+    pub stream_bytes_max: usize,
+    /// The size from which on a response is split, if its watcher allows fragments.
+    pub fragment_bytes: usize,
+    /// The time between the progress notifications of a watcher without events.
+    pub progress_interval: Duration,
+}
+
+impl Default for WatchLimits {
+    fn default() -> Self {
+        Self {
+            watchers_bytes_max: 64 << 20,
+            unsent_bytes_max: 64 << 20,
+            stream_bytes_max: 1 << 20,
+            fragment_bytes: 3 << 19,
+            progress_interval: Duration::from_secs(5),
+        }
+    }
+}
+
+/// Identifies a stream. No id is used twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StreamId(u64);
+
+/// A stream, and a watch id in it.
+type WatcherId = (StreamId, i64);
+
+/// All watch streams of a node.
+#[derive(Debug)]
+pub struct Watchers {
+    memory: Memory,
+    streams: BTreeMap<StreamId, Stream>,
+    opened: u64,
+    index: WatcherIndex,
+    /// The watchers of closed streams that are still in the index.
+    closed: Vec<(StreamId, BTreeMap<i64, Watcher>)>,
+    /// The first revision that the up-to-date watchers have not got.
+    position: i64,
+    round: Round,
+    /// No watcher is created or cancelled by a request while a pass is unfinished.
+    pass: Option<Pass>,
+    jobs: VecDeque<(StreamId, Job)>,
+    /// The streams that have watchers that are behind, and space for their events.
+    catching_up: VecDeque<StreamId>,
+    ready: BTreeSet<StreamId>,
+    /// The work that the running call may still do.
+    work: usize,
+}
+
+/// The memory in use, and its limits.
+#[derive(Debug)]
+struct Memory {
+    limits: WatchLimits,
+    watchers: usize,
+    unsent: usize,
+}
+
+/// What remains of the current round.
+#[derive(Debug, Default)]
+struct Round {
+    /// The revision of the store when the round began.
+    revision: i64,
+    /// The round answers only requests that are older than itself, so its revision is recent enough.
+    jobs: usize,
+    may_catch_up: bool,
+}
+
+#[derive(Debug, Default)]
+struct Stream {
+    watchers: BTreeMap<i64, Watcher>,
+    next_id: i64,
+    /// Responses that the driver has not taken. The flag allows fragments.
+    responses: VecDeque<(EncodedResponse, bool)>,
+    /// The cost of unanswered requests, of batches, and of responses that have not been sent.
+    unsent: usize,
+    /// The part of `unsent` that the driver has taken.
+    taken: usize,
+    /// The free memory without which catching up would fail again.
+    needed: usize,
+    /// Whether a watcher may be behind.
+    is_behind: bool,
+    /// Whether the stream is in [`Watchers::catching_up`].
+    is_queued: bool,
+    /// Whether a progress request waits for the watchers that are behind.
+    owes_progress: bool,
+    notify_at: Option<Duration>,
+    stalled_since: Option<Duration>,
+}
+
+#[derive(Debug)]
+struct Watcher {
+    key: Bytes,
+    range_end: Bytes,
+    options: WatchOptions,
+    /// The watcher needs no earlier revision. If it is up to date, the shared position may be higher.
+    next: i64,
+    state: WatcherState,
+    /// Whether the watcher has got no event since it was created.
+    is_new: bool,
+    /// Whether the watcher has got no event in this interval of progress notifications.
+    is_quiet: bool,
+    batch: Batch,
+}
+
+#[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the independent options of a request")]
+struct WatchOptions {
+    start_revision: i64,
+    puts: bool,
+    deletes: bool,
+    prev_kv: bool,
+    fragment: bool,
+    progress_notify: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum WatcherState {
+    UpToDate,
+    Behind,
+    /// The watcher is behind, and the running pass has had no space for one of its events.
+    Stopped,
+    /// The events of the revision `next` can never fit in memory. The running pass cancels the watcher.
+    Oversized,
+}
+
+impl Watchers {
+    /// Creates the state of a node without streams.
+    pub fn new(limits: WatchLimits) -> Self {
+        Self {
+            memory: Memory { limits, watchers: 0, unsent: 0 },
+            streams: BTreeMap::new(),
+            opened: 0,
+            index: WatcherIndex::default(),
+            closed: Vec::new(),
+            position: 1,
+            round: Round::default(),
+            pass: None,
+            jobs: VecDeque::new(),
+            catching_up: VecDeque::new(),
+            ready: BTreeSet::new(),
+            work: 0,
+        }
+    }
+
+    /// The number of watchers.
+    pub fn watchers(&self) -> usize {
+        self.index.len()
+    }
+
+    /// The number of open streams.
+    pub fn streams(&self) -> usize {
+        self.streams.len()
+    }
+
+    /// The memory of all streams, watchers and unsent responses.
+    pub fn bytes(&self) -> usize {
+        self.memory.watchers + self.memory.unsent
+    }
+
+    /// Opens a stream, unless there is no memory for it.
+    pub fn open(&mut self) -> Option<StreamId> {
+        self.memory.reserve_for_watchers(STREAM_BYTES).then(|| {
+            self.opened += 1;
+            self.streams.insert(StreamId(self.opened), Stream::default());
+            StreamId(self.opened)
+        })
+    }
+
+    /// Ends a stream with all its watchers and responses.
+    pub fn close(&mut self, id: StreamId) {
+        let Some(stream) = self.streams.remove(&id) else { return };
+        self.memory.watchers -= STREAM_BYTES;
+        self.memory.unsent -= stream.unsent - stream.taken;
+        self.ready.remove(&id);
+        self.closed.push((id, stream.watchers));
+    }
+
+    /// Whether neither the driver nor [`Watchers::tick`] has ended the stream.
+    pub fn is_open(&self, id: StreamId) -> bool {
+        self.streams.contains_key(&id)
+    }
+
+    /// Tells the monotonic time, about every 100 ms. This causes progress notifications, and lets streams
+    /// continue that have waited for the memory of others. If more than half of the memory for responses
+    /// is in use, streams end whose clients read nothing.
+    pub fn tick(&mut self, now: Duration) {
+        let (mut stalled, mut quiet) = (Vec::new(), Vec::new());
+        let next = now.saturating_add(self.memory.limits.progress_interval);
+        for (&id, stream) in &mut self.streams {
+            stream.queue_if_due(id, &self.memory, &mut self.catching_up);
+            if *stream.notify_at.get_or_insert(next) <= now {
+                stream.notify_at = Some(next);
+                quiet.extend(stream.has_space(&self.memory).then_some(id));
+            }
+            if stream.taken == 0 && stream.responses.is_empty() {
+                stream.stalled_since = None;
+            } else if *stream.stalled_since.get_or_insert(now) + STALL_MAX <= now {
+                stalled.push((stream.unsent, id));
+            }
+        }
+        for id in quiet {
+            self.queue(id, Job::Notify);
+        }
+        stalled.sort_unstable();
+        while self.memory.unsent > self.memory.limits.unsent_bytes_max / 2
+            && let Some((_, id)) = stalled.pop()
+        {
+            self.close(id);
+            self.ready.insert(id);
+        }
+    }
+
+    /// Whether [`Watchers::advance`] has work even if the store has not changed.
+    pub fn has_work(&self) -> bool {
+        self.pass.is_some()
+            || !(self.jobs.is_empty() && self.catching_up.is_empty() && self.closed.is_empty())
+    }
+
+    /// Sends events and answers requests. A unit of `work` is about one change or one event. Returns
+    /// whether work remains. The store may be another one than before, even with a lower revision.
+    pub fn advance(&mut self, store: &Store, work: usize) -> bool {
+        self.work = work;
+        while self.work > 0 {
+            if let Some(pass) = self.pass.take() {
+                self.pass = self.resume(pass, store);
+            } else if !self.step(store) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Takes the next step of the round. Returns `false` if there is nothing to do.
+    fn step(&mut self, store: &Store) -> bool {
+        self.spend(1);
+        let end = store.revision() + 1;
+        if self.index.len() == 0 || self.position > end || !store.keeps(self.position) {
+            self.move_position(end);
+        }
+        if self.position <= self.round.revision.min(store.revision()) {
+            self.pass = Some(Pass::shared(self.position, self.round.revision));
+        } else if let Some((id, watchers)) = self.closed.last_mut() {
+            match watchers.pop_first() {
+                Some((watch_id, watcher)) => {
+                    self.index.remove((*id, watch_id), &watcher);
+                    self.memory.watchers -= watcher.bytes();
+                }
+                None => drop(self.closed.pop()),
+            }
+        } else if self.round.jobs > 0 {
+            self.round.jobs -= 1;
+            let (id, job) = self.jobs.pop_front().expect("the round has counted the jobs");
+            self.run(id, job, store);
+        } else if std::mem::take(&mut self.round.may_catch_up) {
+            self.pass = self.catching_up.pop_front().and_then(|id| self.begin_catch_up(id, store));
+        } else if self.position < end || self.has_work() {
+            let jobs = self.jobs.len().min(ROUND_JOBS_MAX);
+            self.round = Round { revision: store.revision(), jobs, may_catch_up: true };
+        } else {
+            return false;
+        }
+        true
+    }
+
+    /// Moves the shared position without reading the history. Each watcher keeps the old position as its
+    /// own, and catching up then decides whether it continues, waits for its revision, or is cancelled.
+    fn move_position(&mut self, position: i64) {
+        let old = std::mem::replace(&mut self.position, position);
+        if self.index.len() == 0 {
+            return;
+        }
+        for (&id, stream) in &mut self.streams {
+            for watcher in stream.watchers.values_mut() {
+                if watcher.state == WatcherState::UpToDate {
+                    (watcher.next, watcher.state) = (watcher.next.max(old), WatcherState::Behind);
+                }
+            }
+            stream.is_behind = true;
+            stream.queue_if_due(id, &self.memory, &mut self.catching_up);
+        }
+        self.work = 0;
+    }
+
+    /// The streams that have got responses or were ended since the last call.
+    pub fn take_ready(&mut self) -> Vec<StreamId> {
+        std::mem::take(&mut self.ready).into_iter().collect()
+    }
+
+    /// Takes the next response of a stream. It counts as unsent until [`Watchers::sent`] reports it.
+    pub fn pop(&mut self, id: StreamId) -> Option<EncodedResponse> {
+        let stream = self.streams.get_mut(&id)?;
+        let (first, allows_fragments) = stream.responses.front_mut()?;
+        let bytes = self.memory.limits.fragment_bytes;
+        let fragment = if *allows_fragments { first.split_fragment(bytes) } else { None };
+        let response = fragment.or_else(|| stream.responses.pop_front().map(|(whole, _)| whole))?;
+        stream.taken += response.cost();
+        if stream.responses.is_empty() {
+            stream.responses.shrink_to(4);
+        }
+        Some(response)
+    }
+
+    /// Reports that the client has accepted data. `cost` is that of the responses that are now sent
+    /// completely. The driver must also report the responses that it drops when their stream ends.
+    pub fn sent(&mut self, id: StreamId, cost: usize) {
+        self.memory.unsent -= cost;
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        (stream.unsent, stream.taken) = (stream.unsent - cost, stream.taken - cost);
+        stream.stalled_since = None;
+        stream.queue_if_due(id, &self.memory, &mut self.catching_up);
+    }
+
+    /// Takes the next response of a stream, for a client in the same process.
+    pub fn receive(&mut self, id: StreamId) -> Option<WatchResponse> {
+        let response = self.pop(id)?;
+        self.sent(id, response.cost());
+        Some(response.decode())
+    }
+
+    /// Adds a response without events to a stream.
+    fn respond(&mut self, id: StreamId, response: WatchResponse) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let response = EncodedResponse::without_events(response);
+        stream.unsent += response.cost();
+        self.memory.unsent += response.cost();
+        stream.responses.push_back((response, false));
+        self.ready.insert(id);
+    }
+
+    /// Removes a watcher, and sends this last response for it. Does nothing for an unknown watcher.
+    fn cancel(&mut self, (id, watch_id): WatcherId, response: WatchResponse) {
+        let stream = self.streams.get_mut(&id);
+        let Some(watcher) = stream.and_then(|it| it.watchers.remove(&watch_id)) else { return };
+        self.index.remove((id, watch_id), &watcher);
+        self.memory.watchers -= watcher.bytes();
+        self.respond(id, WatchResponse { watch_id, canceled: true, ..response });
+        self.spend(4);
+    }
+
+    fn spend(&mut self, work: usize) {
+        self.work = self.work.saturating_sub(work);
+    }
+}
+
+impl Memory {
+    fn reserve_for_watchers(&mut self, bytes: usize) -> bool {
+        let fits = self.watchers + bytes <= self.limits.watchers_bytes_max;
+        self.watchers += if fits { bytes } else { 0 };
+        fits
+    }
+
+    /// The free memory for responses.
+    fn free(&self) -> usize {
+        self.limits.unsent_bytes_max.saturating_sub(self.unsent)
+    }
+
+    /// The unsent bytes above which a stream is full. The limit falls with the free memory, so that slow
+    /// streams leave memory for the others.
+    fn stream_bytes_max(&self) -> usize {
+        self.limits.stream_bytes_max.min(self.free() / 16)
+    }
+}
+
+impl Stream {
+    fn has_space(&self, memory: &Memory) -> bool {
+        self.unsent <= memory.stream_bytes_max()
+    }
+
+    /// Lets the stream catch up if it is behind, and has enough space to make a pass worthwhile.
+    fn queue_if_due(&mut self, id: StreamId, memory: &Memory, queue: &mut VecDeque<StreamId>) {
+        let has_space =
+            self.unsent <= memory.stream_bytes_max() / 2 && self.needed <= memory.free();
+        if self.is_behind && has_space && !self.is_queued {
+            self.is_queued = true;
+            queue.push_back(id);
+        }
+    }
+}
+
+impl Watcher {
+    /// The memory that the watcher counts for, with its entry in the index.
+    fn bytes(&self) -> usize {
+        768 + 2 * (self.key.len() + self.range_end.len())
+    }
+}

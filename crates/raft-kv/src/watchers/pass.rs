@@ -1,0 +1,283 @@
+//! Passes over the history, which turn changes into responses.
+//!
+//! The shared pass serves the watchers that are up to date. Any other pass serves the watchers of one
+//! stream that are behind. A pass collects the events of each watcher in a batch, and a batch becomes a
+//! response only with whole revisions.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+
+use super::response::{EncodedResponse, RESPONSE_BYTES, cost_of_event, encode_event};
+use super::{Memory, Stream, StreamId, Watcher, WatcherId, WatcherState, Watchers};
+use crate::messages::WatchResponse;
+use crate::{Change, Store};
+
+/// A stream that catches up reads about this many changes, and then lets the others continue.
+const CATCH_UP_CHANGES: usize = 4_096;
+
+/// etcd sends this many past events to a new watcher in one response, and its tests expect that even of
+/// large events. So the first response may exceed the limit of a stream by [`FIRST_RESPONSE_FACTOR`].
+const FIRST_RESPONSE_EVENTS: usize = 1_000;
+const FIRST_RESPONSE_FACTOR: usize = 16;
+
+/// Encoding this many bytes is a unit of work.
+const WORK_BYTES: usize = 1 << 10;
+
+const OVERSIZED: &str = "the events of a revision exceed the member's memory for watches";
+
+#[derive(Debug, Default)]
+pub(super) struct Pass {
+    /// The stream that catches up. `None` for the shared pass.
+    stream: Option<StreamId>,
+    /// The first revision that has not been read completely.
+    revision: i64,
+    /// The size of the changes of `revision` that have been read.
+    skipped: u64,
+    last_revision: i64,
+    changes: usize,
+    /// The watchers that still wait for the current change.
+    targets: Vec<WatcherId>,
+    /// The event of the current change, without and with the old version.
+    events: [Option<Bytes>; 2],
+    /// The watchers with a batch.
+    batched: VecDeque<WatcherId>,
+    has_stopped_watcher: bool,
+    is_read: bool,
+}
+
+/// The events of a watcher that are not yet in a response.
+#[derive(Debug, Default)]
+pub(super) struct Batch {
+    events: Vec<Bytes>,
+    cost: usize,
+    /// The revision of the last event, or 0 if the watcher is not in [`Pass::batched`].
+    revision: i64,
+    /// The number of events and the cost before this revision.
+    before: (usize, usize),
+}
+
+impl Pass {
+    pub(super) fn shared(revision: i64, last_revision: i64) -> Self {
+        Self { revision, last_revision, ..Self::default() }
+    }
+}
+
+impl Batch {
+    /// Drops the events of the last revision, and returns their cost.
+    fn drop_revision(&mut self) -> usize {
+        self.events.truncate(self.before.0);
+        std::mem::replace(&mut self.cost, self.before.1) - self.before.1
+    }
+}
+
+impl Watchers {
+    /// Cancels the watchers of a stream whose events are gone, and begins a pass for the others.
+    pub(super) fn begin_catch_up(&mut self, id: StreamId, store: &Store) -> Option<Pass> {
+        let stream = self.streams.get_mut(&id)?;
+        (stream.is_queued, stream.needed) = (false, 0);
+        let (mut first, mut compacted) = (self.position, Vec::new());
+        for (&watch_id, watcher) in &stream.watchers {
+            if watcher.state == WatcherState::Behind && !store.keeps(watcher.next) {
+                compacted.push(watch_id);
+            } else if watcher.state == WatcherState::Behind {
+                first = first.min(watcher.next);
+            }
+        }
+        let work = stream.watchers.len() / 16;
+        if compacted.is_empty() {
+            self.spend(work);
+            return Some(Pass { stream: Some(id), ..Pass::shared(first, self.position - 1) });
+        }
+        for watch_id in compacted.into_iter().take(self.work.max(work).max(1)) {
+            self.cancel((id, watch_id), WatchResponse::compacted(store.oldest_revision()));
+        }
+        self.streams.get_mut(&id)?.queue_if_due(id, &self.memory, &mut self.catching_up);
+        None
+    }
+
+    /// Continues a pass. Returns it if it is not finished.
+    pub(super) fn resume(&mut self, mut pass: Pass, store: &Store) -> Option<Pass> {
+        pass.is_read = pass.is_read || self.read(&mut pass, store);
+        if !(pass.is_read && self.flush(&mut pass)) {
+            return Some(pass);
+        }
+        match pass.stream {
+            Some(id) => self.end_catch_up(id, pass.revision),
+            None => self.position = pass.revision,
+        }
+        None
+    }
+
+    /// Adds changes to the batches. Returns whether the pass needs no more of them.
+    fn read(&mut self, pass: &mut Pass, store: &Store) -> bool {
+        if pass.revision > pass.last_revision.min(store.revision()) || !store.keeps(pass.revision) {
+            return true;
+        }
+        for change in store.kept_changes(pass.revision, pass.skipped) {
+            if change.revision > pass.revision {
+                (pass.revision, pass.skipped) = (change.revision, 0);
+                let pauses = match pass.stream {
+                    Some(_) => pass.has_stopped_watcher || pass.changes >= CATCH_UP_CHANGES,
+                    None => !self.flush(pass),
+                };
+                if pauses || pass.revision > pass.last_revision {
+                    return true;
+                }
+            }
+            if self.work == 0 || !self.distribute(pass, &change) {
+                return false;
+            }
+            pass.skipped += change.size();
+            pass.changes += 1;
+        }
+        pass.revision = store.revision() + 1;
+        true
+    }
+
+    /// Offers a change to its watchers. Returns whether all have had it.
+    fn distribute(&mut self, pass: &mut Pass, change: &Change<'_>) -> bool {
+        if pass.targets.is_empty() {
+            let work = self.index.find(change.key, pass.stream, &mut pass.targets);
+            self.spend(work);
+            pass.targets.reverse();
+            pass.events = [None, None];
+        }
+        while let Some(id) = pass.targets.pop() {
+            let work = self.offer(pass, id, change);
+            self.spend(1 + work);
+            if self.work == 0 {
+                break;
+            }
+        }
+        pass.targets.is_empty()
+    }
+
+    /// Adds a change to the batch of a watcher, or stops the watcher if there is no space. Returns the
+    /// work of encoding.
+    fn offer(&mut self, pass: &mut Pass, (id, watch_id): WatcherId, change: &Change<'_>) -> usize {
+        let Some(Stream { watchers, unsent, needed, .. }) = self.streams.get_mut(&id) else {
+            return 0;
+        };
+        let watcher = watchers.get_mut(&watch_id).expect("the index has only existing watchers");
+        let served =
+            if pass.stream.is_some() { WatcherState::Behind } else { WatcherState::UpToDate };
+        if watcher.state != served || !watcher.wants(change) {
+            return 0;
+        }
+        let (memory, batch) = (&mut self.memory, &mut watcher.batch);
+        if batch.revision == 0 {
+            pass.batched.push_back((id, watch_id));
+        }
+        let mut fits = true;
+        if batch.revision != change.revision {
+            (batch.revision, batch.before) = (change.revision, (batch.events.len(), batch.cost));
+            let is_first =
+                watcher.is_new && (1..FIRST_RESPONSE_EVENTS).contains(&batch.events.len());
+            fits = *unsent <= memory.limit_of_stream(is_first);
+        }
+        let (mut state, mut work) = (WatcherState::Stopped, 0);
+        if fits {
+            let prev_kv = watcher.options.prev_kv;
+            let event = pass.events[usize::from(prev_kv)].get_or_insert_with(|| {
+                let event = encode_event(change, prev_kv);
+                work = 2 + event.len() / WORK_BYTES;
+                event
+            });
+            let cost = cost_of_event(event) + if batch.cost == 0 { RESPONSE_BYTES } else { 0 };
+            let of_revision = batch.cost - batch.before.1 + cost;
+            if of_revision > memory.limits.unsent_bytes_max / 2 {
+                state = WatcherState::Oversized;
+            } else if cost > memory.free() {
+                *needed = of_revision;
+            } else {
+                batch.events.push(event.clone());
+                batch.cost += cost;
+                (*unsent, memory.unsent) = (*unsent + cost, memory.unsent + cost);
+                return work;
+            }
+        }
+        let dropped = batch.drop_revision();
+        (*unsent, memory.unsent) = (*unsent - dropped, memory.unsent - dropped);
+        (watcher.next, watcher.state, pass.has_stopped_watcher) = (change.revision, state, true);
+        work
+    }
+
+    /// Turns batches into responses. Returns whether none is left.
+    fn flush(&mut self, pass: &mut Pass) -> bool {
+        while self.work > 0
+            && let Some(id) = pass.batched.pop_front()
+        {
+            self.spend(1);
+            self.flush_batch(pass, id);
+        }
+        pass.batched.is_empty()
+    }
+
+    fn flush_batch(&mut self, pass: &Pass, (id, watch_id): WatcherId) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let watcher = stream.watchers.get_mut(&watch_id).expect("no request interrupts a pass");
+        let mut batch = std::mem::take(&mut watcher.batch);
+        if batch.revision >= pass.revision {
+            // The store has lost the rest of this revision.
+            let dropped = batch.drop_revision();
+            stream.unsent -= dropped;
+            self.memory.unsent -= dropped;
+        }
+        let (state, next) = (watcher.state, watcher.next);
+        let is_stopped = matches!(state, WatcherState::Stopped | WatcherState::Oversized);
+        if !batch.events.is_empty() {
+            (watcher.is_new, watcher.is_quiet) = (false, false);
+            let revision = if is_stopped { next } else { pass.revision } - 1;
+            let head = WatchResponse { watch_id, ..WatchResponse::at(revision) };
+            let response = EncodedResponse { head, events: batch.events.into(), cost: batch.cost };
+            stream.responses.push_back((response, watcher.options.fragment));
+            self.ready.insert(id);
+        }
+        if state == WatcherState::Oversized {
+            let cancel_reason = OVERSIZED.to_owned();
+            let response = WatchResponse { cancel_reason, ..WatchResponse::compacted(next + 1) };
+            self.cancel((id, watch_id), response);
+        } else if is_stopped && pass.stream.is_none() {
+            (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
+            stream.queue_if_due(id, &self.memory, &mut self.catching_up);
+        }
+    }
+
+    /// Notes that the watchers of the pass have everything before `revision`.
+    fn end_catch_up(&mut self, id: StreamId, revision: i64) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        stream.is_behind = false;
+        for watcher in stream.watchers.values_mut() {
+            match watcher.state {
+                WatcherState::UpToDate => continue,
+                WatcherState::Behind => watcher.next = watcher.next.max(revision),
+                WatcherState::Stopped | WatcherState::Oversized => (),
+            }
+            let is_behind = watcher.next < self.position;
+            watcher.state = if is_behind { WatcherState::Behind } else { WatcherState::UpToDate };
+            stream.is_behind |= is_behind;
+        }
+        stream.queue_if_due(id, &self.memory, &mut self.catching_up);
+        let work = stream.watchers.len() / 16;
+        self.spend(work);
+        self.answer_progress(id);
+    }
+}
+
+impl Memory {
+    fn limit_of_stream(&self, is_first_response: bool) -> usize {
+        if is_first_response {
+            self.limits.stream_bytes_max.saturating_mul(FIRST_RESPONSE_FACTOR).min(self.free() / 2)
+        } else {
+            self.stream_bytes_max()
+        }
+    }
+}
+
+impl Watcher {
+    fn wants(&self, change: &Change<'_>) -> bool {
+        let passes = if change.new.is_some() { self.options.puts } else { self.options.deletes };
+        passes && self.next <= change.revision
+    }
+}

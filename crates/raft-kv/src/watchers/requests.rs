@@ -1,0 +1,220 @@
+//! The requests of a stream, and the responses that report progress.
+
+use bytes::Bytes;
+
+use super::pass::Batch;
+use super::response::RESPONSE_BYTES;
+use super::{StreamId, WATCHERS_MAX, WatchOptions, Watcher, WatcherState, Watchers};
+use crate::messages::watch_create_request::FilterType;
+use crate::messages::watch_request::RequestUnion;
+use crate::messages::{ResponseHeader, WatchCreateRequest, WatchRequest, WatchResponse};
+use crate::{KEY_BYTES_MAX, KeyRange, Store};
+
+/// The watch id of a response that concerns no single watcher.
+const NO_WATCHER: i64 = -1;
+
+// The reasons for refusing a watcher. The first three are etcd's.
+const COMPACTED: &str = "etcdserver: mvcc: required revision has been compacted";
+const RANGE_EMPTY: &str = "mvcc: watcher range is empty";
+const ID_IN_USE: &str = "mvcc: duplicate watch ID provided on the WatchStream";
+const TOO_MANY: &str = "etcdserver: too many requests";
+const KEY_TOO_LONG: &str = "etcdserver: request is too large";
+
+/// Work for a stream that waits for its round.
+#[derive(Debug)]
+pub(super) enum Job {
+    /// Creates a watcher with this id. 0 stands for the next free id.
+    Create(i64, Box<Watcher>),
+    Refuse(&'static str),
+    Cancel(i64),
+    Progress,
+    /// Sends the periodic progress notifications.
+    Notify,
+}
+
+impl Job {
+    fn cost(&self) -> usize {
+        match self {
+            Self::Create(_, watcher) => watcher.bytes(),
+            Self::Refuse(_) | Self::Cancel(_) | Self::Progress | Self::Notify => RESPONSE_BYTES,
+        }
+    }
+
+    fn create(request: &WatchCreateRequest) -> Self {
+        let key: &[u8] = if request.key.is_empty() { &[0] } else { &request.key };
+        if request.start_revision < 0 {
+            return Self::Refuse(COMPACTED);
+        }
+        if KeyRange::new(key, &request.range_end).is_empty() {
+            return Self::Refuse(RANGE_EMPTY);
+        }
+        // The range that begins after the longest key has one more byte.
+        if key.len().max(request.range_end.len()) > KEY_BYTES_MAX + 1 {
+            return Self::Refuse(KEY_TOO_LONG);
+        }
+        let passes = |filter: FilterType| !request.filters.contains(&filter.into());
+        let options = WatchOptions {
+            start_revision: request.start_revision,
+            puts: passes(FilterType::Noput),
+            deletes: passes(FilterType::Nodelete),
+            prev_kv: request.prev_kv,
+            fragment: request.fragment,
+            progress_notify: request.progress_notify,
+        };
+        let watcher = Watcher {
+            // Parts of the request would keep all its memory.
+            key: Bytes::copy_from_slice(key),
+            range_end: Bytes::copy_from_slice(&request.range_end),
+            options,
+            next: request.start_revision,
+            state: WatcherState::UpToDate,
+            is_new: true,
+            is_quiet: true,
+            batch: Batch::default(),
+        };
+        Self::Create(request.watch_id, Box::new(watcher))
+    }
+}
+
+impl Watchers {
+    /// Whether the driver may pass on another request of this stream. If not, it asks again when the
+    /// stream is ready, or after it has sent something. A stream that is full of events accepts requests.
+    pub fn accepts_requests(&self, id: StreamId) -> bool {
+        self.streams.get(&id).is_some_and(|it| it.unsent <= 2 * self.memory.stream_bytes_max())
+    }
+
+    /// Queues a request. The answers have the order of the requests.
+    pub fn request(&mut self, id: StreamId, request: WatchRequest) {
+        let job = match request.request_union {
+            Some(RequestUnion::CreateRequest(create)) => Job::create(&create),
+            Some(RequestUnion::CancelRequest(cancel)) => Job::Cancel(cancel.watch_id),
+            Some(RequestUnion::ProgressRequest(_)) => Job::Progress,
+            None => return,
+        };
+        self.queue(id, job);
+    }
+
+    /// Queues the refusal of a create request.
+    pub fn refuse(&mut self, id: StreamId, reason: &'static str) {
+        self.queue(id, Job::Refuse(reason));
+    }
+
+    pub(super) fn queue(&mut self, id: StreamId, job: Job) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        stream.unsent += job.cost();
+        self.memory.unsent += job.cost();
+        self.jobs.push_back((id, job));
+    }
+
+    pub(super) fn run(&mut self, id: StreamId, job: Job, store: &Store) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        stream.unsent -= job.cost();
+        self.memory.unsent -= job.cost();
+        // Even without a response, the stream may accept requests again.
+        self.ready.insert(id);
+        let head = WatchResponse::at(store.revision());
+        match job {
+            Job::Create(watch_id, watcher) => self.create(id, watch_id, *watcher, store),
+            Job::Refuse(reason) => self.respond(id, head.refusing(reason)),
+            Job::Cancel(watch_id) => self.cancel((id, watch_id), head),
+            Job::Progress => {
+                stream.owes_progress = true;
+                self.answer_progress(id);
+            }
+            Job::Notify => self.notify(id),
+        }
+        if let Some(stream) = self.streams.get_mut(&id) {
+            stream.queue_if_due(id, &self.memory, &mut self.catching_up);
+        }
+    }
+
+    fn create(&mut self, id: StreamId, mut watch_id: i64, mut watcher: Watcher, store: &Store) {
+        self.spend(8);
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let head = WatchResponse::at(store.revision());
+        if let Err(error) = store.check_upgraded() {
+            return self.respond(id, head.refusing(&error.to_string()));
+        }
+        if watch_id != 0 && stream.watchers.contains_key(&watch_id) {
+            return self.respond(id, head.refusing(ID_IN_USE));
+        }
+        if self.index.len() >= WATCHERS_MAX || !self.memory.reserve_for_watchers(watcher.bytes()) {
+            return self.respond(id, head.refusing(TOO_MANY));
+        }
+        if watch_id == 0 {
+            while stream.watchers.contains_key(&stream.next_id) {
+                stream.next_id += 1;
+            }
+            watch_id = stream.next_id;
+            stream.next_id += 1;
+        }
+        if watcher.next == 0 {
+            watcher.next = store.revision() + 1;
+        }
+        let is_compacted = watcher.next < store.oldest_revision();
+        if watcher.next < self.position && !is_compacted {
+            (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
+        }
+        self.index.insert((id, watch_id), &watcher);
+        stream.watchers.insert(watch_id, watcher);
+        self.respond(id, WatchResponse { watch_id, created: true, ..head });
+        if is_compacted {
+            self.cancel((id, watch_id), WatchResponse::compacted(store.oldest_revision()));
+        }
+    }
+
+    /// Answers a waiting progress request, unless a watcher of the stream is behind.
+    pub(super) fn answer_progress(&mut self, id: StreamId) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
+            return;
+        }
+        let (revision, count) = (self.position - 1, stream.watchers.len());
+        if count > 0 && stream.watchers.values().all(|watcher| watcher.has_reached(revision)) {
+            self.respond(id, WatchResponse { watch_id: NO_WATCHER, ..WatchResponse::at(revision) });
+        }
+        self.spend(count / 16);
+    }
+
+    fn notify(&mut self, id: StreamId) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let (revision, mut due) = (self.position - 1, Vec::new());
+        for (&watch_id, watcher) in &mut stream.watchers {
+            let was_quiet = std::mem::replace(&mut watcher.is_quiet, true);
+            if was_quiet && watcher.options.progress_notify && watcher.has_reached(revision) {
+                due.push(watch_id);
+            }
+        }
+        let work = stream.watchers.len() / 16 + due.len();
+        for watch_id in due.into_iter().take(self.memory.free() / 2 / RESPONSE_BYTES) {
+            self.respond(id, WatchResponse { watch_id, ..WatchResponse::at(revision) });
+        }
+        self.spend(work);
+    }
+}
+
+impl Watcher {
+    /// Whether a progress response may name the revision before the shared position. The client resumes
+    /// after this revision, so it must lie neither after a missing event nor before the client's position.
+    fn has_reached(&self, revision: i64) -> bool {
+        self.state == WatcherState::UpToDate
+            && self.options.start_revision <= revision
+            && self.next <= revision + 1
+    }
+}
+
+impl WatchResponse {
+    pub(super) fn at(revision: i64) -> Self {
+        Self { header: ResponseHeader::at(revision), ..Self::default() }
+    }
+
+    /// The end of a watcher that could begin again at `compact_revision`.
+    pub(super) fn compacted(compact_revision: i64) -> Self {
+        Self { compact_revision, ..Self::at(0) }
+    }
+
+    fn refusing(self, reason: &str) -> Self {
+        let cancel_reason = reason.to_owned();
+        Self { watch_id: NO_WATCHER, created: true, canceled: true, cancel_reason, ..self }
+    }
+}

@@ -1,0 +1,354 @@
+//! Single cases of watches. `model` has the random test.
+
+mod model;
+
+use super::*;
+use crate::messages::event::EventType;
+use crate::messages::watch_create_request::FilterType;
+use crate::messages::watch_request::RequestUnion;
+use crate::messages::{
+    CompactionRequest, DeleteRangeRequest, WatchCancelRequest, WatchCreateRequest,
+    WatchProgressRequest, WatchRequest,
+};
+use crate::request::Request;
+use crate::{Command, prefix_end};
+
+/// A store with its watchers, and an open stream.
+struct Member {
+    store: Store,
+    watchers: Watchers,
+    stream: StreamId,
+}
+
+fn upgraded() -> Store {
+    let mut store = Store::new();
+    store.use_rules(2);
+    store
+}
+
+fn put(store: &mut Store, key: &str, len: usize) {
+    store.apply(&Command::Put { key: key.to_owned().into(), value: vec![7; len].into() });
+}
+
+fn delete_prefix(store: &mut Store, prefix: &str) {
+    let (key, range_end) = (prefix.to_owned().into(), prefix_end(prefix.as_bytes()));
+    let request = DeleteRangeRequest { key, range_end, ..Default::default() };
+    store.apply_bytes(&Request::DeleteRange(request).encode());
+}
+
+fn compact(store: &mut Store, revision: i64) {
+    let request = CompactionRequest { revision, ..Default::default() };
+    store.apply_bytes(&Request::Compact(request).encode());
+}
+
+/// The store of a node that has received a snapshot of this store.
+fn restored(store: &Store) -> Store {
+    let mut image = Vec::new();
+    store.image().write_to(&mut image).unwrap();
+    Store::restore(&mut &image[..]).unwrap()
+}
+
+fn prefix(prefix: &str, start_revision: i64) -> WatchCreateRequest {
+    let (key, range_end) = (prefix.to_owned().into(), prefix_end(prefix.as_bytes()));
+    WatchCreateRequest { key, range_end, start_revision, ..Default::default() }
+}
+
+fn request(request: RequestUnion) -> WatchRequest {
+    WatchRequest { request_union: Some(request) }
+}
+
+fn create(create: WatchCreateRequest) -> WatchRequest {
+    request(RequestUnion::CreateRequest(create))
+}
+
+fn cancel(watch_id: i64) -> WatchRequest {
+    request(RequestUnion::CancelRequest(WatchCancelRequest { watch_id }))
+}
+
+fn progress() -> WatchRequest {
+    request(RequestUnion::ProgressRequest(WatchProgressRequest {}))
+}
+
+/// A response in a few words: the watch id, the revision of the header, and the content.
+fn describe(response: &WatchResponse) -> String {
+    let mut words = vec![format!("{}@{}", response.watch_id, response.header.unwrap().revision)];
+    words.extend(response.created.then(|| "created".to_owned()));
+    words.extend(response.canceled.then(|| "canceled".to_owned()));
+    let compacted = response.compact_revision;
+    words.extend((compacted != 0).then(|| format!("compacted={compacted}")));
+    words.extend(response.fragment.then(|| "fragment".to_owned()));
+    for event in &response.events {
+        let (kv, sign) = (event.kv.as_ref().unwrap(), event.r#type() == EventType::Put);
+        let old = event.prev_kv.as_ref().map(|old| format!("<{}", old.mod_revision));
+        let (key, old) = (kv.key.escape_ascii(), old.unwrap_or_default());
+        words.push(format!("{}{key}{}{old}", if sign { '+' } else { '-' }, kv.mod_revision));
+    }
+    words.join(" ")
+}
+
+impl Member {
+    fn new(limits: WatchLimits) -> Self {
+        let mut watchers = Watchers::new(limits);
+        Self { store: upgraded(), stream: watchers.open().unwrap(), watchers }
+    }
+
+    fn put(&mut self, keys: &[&str], len: usize) {
+        for key in keys {
+            put(&mut self.store, key, len);
+        }
+    }
+
+    /// Does all work, and returns the number of calls.
+    fn advance(&mut self) -> usize {
+        (1..100_000).find(|_| !self.watchers.advance(&self.store, WORK)).expect("the work ends")
+    }
+
+    fn send(&mut self, request: WatchRequest) {
+        self.watchers.request(self.stream, request);
+        self.advance();
+    }
+
+    fn receive_from(&mut self, stream: StreamId) -> Vec<WatchResponse> {
+        let next = || {
+            self.advance();
+            self.watchers.receive(stream)
+        };
+        std::iter::from_fn(next).collect()
+    }
+
+    fn receive(&mut self) -> Vec<String> {
+        self.receive_from(self.stream).iter().map(describe).collect()
+    }
+
+    fn ask(&mut self, request: WatchRequest) -> Vec<String> {
+        self.send(request);
+        self.receive()
+    }
+
+    /// Opens another stream with one watcher.
+    fn open(&mut self, request: WatchCreateRequest) -> StreamId {
+        let stream = self.watchers.open().unwrap();
+        self.watchers.request(stream, create(request));
+        assert!(self.receive_from(stream)[0].created);
+        stream
+    }
+
+    fn tick(&mut self, seconds: u64) {
+        self.watchers.tick(Duration::from_secs(seconds));
+        self.advance();
+    }
+}
+
+fn member() -> Member {
+    Member::new(WatchLimits::default())
+}
+
+#[test]
+fn watch_ids_begin_at_zero_and_skip_ids_in_use() {
+    let mut member = member();
+    let with_id = |watch_id| create(WatchCreateRequest { watch_id, ..prefix("a", 0) });
+    for watch_id in [1, 0, 0, 1] {
+        member.watchers.request(member.stream, with_id(watch_id));
+    }
+    let answers = ["1@1 created", "0@1 created", "2@1 created", "-1@1 created canceled"];
+    assert_eq!(member.receive(), answers);
+    assert_eq!(member.ask(cancel(0)), ["0@1 canceled"]);
+    assert!(member.ask(cancel(0)).is_empty());
+    member.put(&["a", "b", "ab"], 1);
+    assert_eq!(member.receive(), ["1@2 +a2", "2@2 +a2", "1@4 +ab4", "2@4 +ab4"]);
+}
+
+#[test]
+fn bad_create_requests_are_refused_with_a_reason() {
+    let mut member = Member::new(WatchLimits { watchers_bytes_max: 6_000, ..Default::default() });
+    let empty = WatchCreateRequest { range_end: "a".into(), ..prefix("a", 0) };
+    for (request, reason) in [
+        (empty, "mvcc: watcher range is empty"),
+        (prefix("a", -1), "etcdserver: mvcc: required revision has been compacted"),
+        (prefix(&"a".repeat(5_000), 0), "etcdserver: request is too large"),
+        (prefix(&"a".repeat(1_000), 0), "etcdserver: too many requests"),
+    ] {
+        member.send(create(request));
+        let response = member.watchers.receive(member.stream).unwrap();
+        assert_eq!(describe(&response), "-1@1 created canceled");
+        assert_eq!(response.cancel_reason, reason);
+    }
+    assert_eq!(member.watchers.open(), None);
+    assert_eq!(member.ask(create(prefix("a", 0))), ["0@1 created"]);
+    member.store = Store::new();
+    assert_eq!(member.ask(create(prefix("a", 0))), ["-1@1 created canceled"]);
+}
+
+#[test]
+fn watch_from_the_past_gets_the_history_and_then_new_events() {
+    let mut member = member();
+    member.put(&["a", "b", "a", "a"], 1);
+    let filters = vec![FilterType::Nodelete.into()];
+    let request = WatchCreateRequest { prev_kv: true, filters, ..prefix("a", 3) };
+    assert_eq!(member.ask(create(request)), ["0@5 created", "0@5 +a4<2 +a5<4"]);
+    delete_prefix(&mut member.store, "a");
+    member.put(&["a"], 1);
+    assert_eq!(member.receive(), ["0@7 +a7"]);
+}
+
+#[test]
+fn watch_from_the_future_gets_no_earlier_event_and_no_progress() {
+    let mut member = member();
+    member.ask(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 4) }));
+    member.put(&["a"], 1);
+    member.tick(0);
+    member.tick(5);
+    assert!(member.ask(progress()).is_empty());
+    member.put(&["a", "a"], 1);
+    assert_eq!(member.ask(progress()), ["0@4 +a4", "-1@4"]);
+}
+
+#[test]
+fn watch_from_compacted_revision_is_cancelled() {
+    let mut member = member();
+    member.put(&["a", "a", "a"], 1);
+    compact(&mut member.store, 3);
+    assert_eq!(member.ask(create(prefix("a", 2))), ["0@4 created", "0@0 canceled compacted=3"]);
+    assert_eq!(member.ask(create(prefix("a", 3))), ["1@4 created", "1@4 +a3 +a4"]);
+}
+
+#[test]
+fn compaction_right_after_a_write_does_not_cancel_a_watcher() {
+    let mut member = member();
+    member.ask(create(prefix("a", 0)));
+    member.put(&["a", "a"], 1);
+    compact(&mut member.store, 3);
+    assert_eq!(member.receive(), ["0@2 +a2", "0@3 +a3"]);
+}
+
+#[test]
+fn snapshot_cancels_only_the_watchers_whose_events_it_lacks() {
+    let mut member = member();
+    member.ask(create(prefix("a", 0)));
+    member.ask(create(prefix("a", 4)));
+    member.put(&["a", "a", "a"], 1);
+    compact(&mut member.store, 4);
+    member.store = restored(&member.store);
+    assert_eq!(member.receive(), ["0@0 canceled compacted=4", "1@4 +a4"]);
+}
+
+#[test]
+fn store_with_a_lower_revision_repeats_no_event_and_reports_no_progress() {
+    let mut member = member();
+    member.ask(create(prefix("a", 0)));
+    member.put(&["a", "a"], 1);
+    assert_eq!(member.receive().len(), 2);
+    member.store = upgraded();
+    member.put(&["a"], 1);
+    assert!(member.ask(progress()).is_empty());
+    member.put(&["a", "a"], 1);
+    assert_eq!(member.receive(), ["0@4 +a4"]);
+}
+
+#[test]
+fn progress_answer_waits_for_the_events_of_a_full_stream() {
+    let mut member = Member::new(WatchLimits { stream_bytes_max: 1, ..Default::default() });
+    assert!(member.ask(progress()).is_empty(), "the stream has no watcher");
+    member.ask(create(prefix("a", 0)));
+    member.put(&["a", "a", "b"], 1);
+    member.advance();
+    assert_eq!(member.ask(progress()), ["0@2 +a2", "0@4 +a3", "-1@4"]);
+}
+
+#[test]
+fn progress_notification_follows_an_interval_without_events() {
+    let mut member = member();
+    member.ask(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 0) }));
+    member.ask(create(prefix("b", 0)));
+    member.tick(0);
+    member.tick(4);
+    assert!(member.receive().is_empty());
+    member.tick(5);
+    member.put(&["a", "c"], 1);
+    member.tick(10);
+    assert_eq!(member.receive(), ["0@1", "0@2 +a2"]);
+    member.tick(15);
+    assert_eq!(member.receive(), ["0@3"]);
+}
+
+#[test]
+fn large_response_is_split_only_if_the_watcher_allows_it() {
+    let limits =
+        WatchLimits { fragment_bytes: 2_500, stream_bytes_max: 1_000, ..Default::default() };
+    let mut member = Member::new(limits);
+    member.put(&["a", "a", "a"], 1_000);
+    member.put(&["a"], 3_000);
+    assert_eq!(member.ask(create(prefix("a", 1)))[1..], ["0@5 +a2 +a3 +a4 +a5"]);
+    let parts = member.ask(create(WatchCreateRequest { fragment: true, ..prefix("a", 1) }));
+    assert_eq!(parts[1..], ["1@5 fragment +a2 +a3", "1@5 fragment +a4", "1@5 +a5"]);
+}
+
+#[test]
+fn huge_revision_takes_many_calls_and_one_response() {
+    let mut member = member();
+    for number in 0..10_000 {
+        member.put(&[&format!("a{number}")], 1);
+    }
+    member.ask(create(prefix("a", 0)));
+    delete_prefix(&mut member.store, "a");
+    assert!(member.advance() > 10_000 / WORK);
+    let responses = member.receive_from(member.stream);
+    assert_eq!(responses.iter().map(|it| it.events.len()).collect::<Vec<_>>(), [10_000]);
+}
+
+#[test]
+fn work_for_a_change_does_not_depend_on_the_watchers_of_other_keys() {
+    let mut member = member();
+    for number in 0..2_000 {
+        let key = WatchCreateRequest { key: format!("k{number}").into(), ..Default::default() };
+        member.watchers.request(member.stream, create(key));
+        member.watchers.request(member.stream, create(prefix(&format!("p{number}/"), 0)));
+    }
+    assert_eq!(member.receive().len(), 4_000);
+    member.put(&["k7", "p7/a"], 1);
+    assert!(!member.watchers.advance(&member.store, 30));
+    assert_eq!(member.receive(), ["14@2 +k72", "15@3 +p7/a3"]);
+}
+
+#[test]
+fn revision_that_cannot_fit_in_memory_cancels_its_watcher() {
+    let mut member = Member::new(WatchLimits { unsent_bytes_max: 100_000, ..Default::default() });
+    member.put(&["a1", "a2", "a3"], 20_000);
+    member.ask(create(WatchCreateRequest { prev_kv: true, ..prefix("a", 0) }));
+    member.ask(create(prefix("a", 0)));
+    delete_prefix(&mut member.store, "a");
+    assert_eq!(member.receive(), ["0@0 canceled compacted=6", "1@5 -a15 -a25 -a35"]);
+}
+
+#[test]
+fn stalled_streams_stay_within_the_memory_and_end_when_it_is_short() {
+    let mut member = Member::new(WatchLimits { unsent_bytes_max: 1 << 20, ..Default::default() });
+    member.ask(create(prefix("a", 0)));
+    let stalled: Vec<_> = (0..40).map(|_| member.open(prefix("a", 0))).collect();
+    let idle = member.watchers.bytes();
+    for _ in 0..100 {
+        member.put(&["a"], 2_000);
+        assert_eq!(member.receive().len(), 1, "the other stream is not delayed");
+        assert!(member.watchers.bytes() - idle <= 1 << 20);
+    }
+    member.tick(0);
+    assert_eq!(member.watchers.streams(), 41);
+    member.tick(1);
+    let (open, ended): (Vec<_>, Vec<_>) =
+        stalled.into_iter().partition(|&stream| member.watchers.is_open(stream));
+    assert!(!ended.is_empty() && member.watchers.bytes() <= idle + (1 << 19));
+    let events = member.receive_from(open[0]).into_iter().flat_map(|response| response.events);
+    assert!(events.map(|event| event.kv.unwrap().mod_revision).eq(2..=101));
+}
+
+#[test]
+fn client_that_reads_no_answers_cannot_send_requests_without_end() {
+    let mut member = Member::new(WatchLimits { stream_bytes_max: 5_000, ..Default::default() });
+    let accepted = (0..1_000).take_while(|_| {
+        member.send(create(prefix("a", -1)));
+        member.watchers.accepts_requests(member.stream)
+    });
+    assert!(accepted.count() < 50);
+    member.receive();
+    assert!(member.watchers.accepts_requests(member.stream));
+}
