@@ -79,18 +79,34 @@ impl Inspection {
     ///
     /// [`Replica::cluster_id`]: crate::Replica::cluster_id
     pub fn cluster_id(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<u64> {
-        let cluster = self.identity.as_ref()?.cluster;
-        let store = SnapshotStore::look(Arc::clone(disk), root, cluster);
-        let whole = self.snapshots.iter().rev().filter(|snapshot| snapshot.state_hash.is_some());
-        let in_snapshot = whole.filter_map(|snapshot| {
-            let mut head = Vec::new();
-            let payload = store.reader(&snapshot.meta).ok()?;
-            payload.take(state::HEAD_WITH_CLUSTER).read_to_end(&mut head).ok()?;
-            state::cluster_id_in(&head)
-        });
+        let heads = self.heads(disk, root)?;
+        let in_snapshot = heads.iter().filter_map(|head| state::cluster_id_in(head));
         // The first number stays, so a later entry with another number has no effect.
         let in_log = self.log.entries.iter().filter_map(EntryInspection::upgrade);
         in_snapshot.chain(in_log.map(|(_level, id)| id)).find(|&id| id != 0)
+    }
+
+    /// The version of the state machine's rules after the last entry of the log. `disk` and `root` must
+    /// be those of the inspection. Internal.
+    #[doc(hidden)]
+    pub fn rules(&self, disk: &Arc<dyn Disk>, root: &Path) -> u64 {
+        let heads = self.heads(disk, root).unwrap_or_default();
+        let in_snapshot = heads.iter().filter_map(|head| state::rules_in(head));
+        let in_log = self.log.entries.iter().filter_map(EntryInspection::rules);
+        in_snapshot.chain(in_log).fold(1, u64::max)
+    }
+
+    /// The beginnings of the payloads of the intact snapshots, newest first.
+    fn heads(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<Vec<Vec<u8>>> {
+        let store = SnapshotStore::look(Arc::clone(disk), root, self.identity.as_ref()?.cluster);
+        let whole = self.snapshots.iter().rev().filter(|snapshot| snapshot.state_hash.is_some());
+        let heads = whole.filter_map(|snapshot| {
+            let mut head = Vec::new();
+            let payload = store.reader(&snapshot.meta).ok()?;
+            payload.take(state::LONG_HEAD).read_to_end(&mut head).ok()?;
+            Some(head)
+        });
+        Some(heads.collect())
     }
 
     /// Reads the state as a node with the state machine `S` does when it starts, and adds a problem if
@@ -204,6 +220,13 @@ impl EntryInspection {
             Content::Upgrade(Upgrade { level, cluster_id, .. }) => Some((level, cluster_id)),
             Content::Command { .. } | Content::Check(_) | Content::OpenSession { .. } => None,
         }
+    }
+
+    /// The version of the state machine's rules that an entry introduces. Internal.
+    #[doc(hidden)]
+    pub fn rules(entry: &Entry) -> Option<u64> {
+        let Content::Upgrade(upgrade) = Content::of(entry)? else { return None };
+        upgrade.rules
     }
 }
 

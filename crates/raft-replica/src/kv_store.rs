@@ -4,21 +4,41 @@ use std::io::{self, Read, Write};
 
 use bytes::Bytes;
 use raft_core::pack::SMALL_MAX;
-use raft_kv::{Store, StoreImage};
+use raft_kv::messages::TxnRequest;
+use raft_kv::messages::request_op::Request as Op;
+use raft_kv::request::Request;
+use raft_kv::{RULES_MAX, Store, StoreImage};
 
 use crate::{Image, Invalid, StateMachine};
 
 /// The key-value store of raft-kv as a replicated state machine.
 #[derive(Debug, Default)]
-pub struct KvStore(Store);
+pub struct KvStore {
+    store: Store,
+    /// The size of the history in an image, if it is larger than the window that all nodes share.
+    history_saved: u64,
+}
 
-/// The memory that a key needs besides its data. A leaf of the tree takes 1280 bytes, and has 8 keys
+/// The memory that a key needs besides its data. A leaf of the tree takes 1792 bytes, and has 8 keys
 /// after a start. The branches add 14 bytes for each key, and a shared value has a counter of 32 bytes.
-const KEY_OVERHEAD: u64 = 200;
+/// A lease with its deadline, and the link from a lease to a key, need no more.
+const KEY_OVERHEAD: u64 = 264;
+
+/// A restored or recovered store skips this many revisions. Clients may have seen later revisions than
+/// its data has, and must not see them again with other changes.
+const SKIPPED_REVISIONS: i64 = 1_000_000_000;
 
 /// A frozen copy of the store's state.
 #[derive(Debug)]
 pub struct KvImage(StoreImage);
+
+impl KvStore {
+    /// The store, for reads with revisions, watches and leases. Internal.
+    #[doc(hidden)]
+    pub fn store(&self) -> &Store {
+        &self.store
+    }
+}
 
 impl StateMachine for KvStore {
     type Image = KvImage;
@@ -27,34 +47,46 @@ impl StateMachine for KvStore {
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
         if command.len() > SMALL_MAX {
-            self.0.apply_and_keep(command)
+            self.store.apply_and_keep(command)
         } else {
-            self.0.apply_bytes(command)
+            self.store.apply_bytes(command)
         }
     }
 
+    fn version(&self) -> u32 {
+        RULES_MAX
+    }
+
+    fn use_version(&mut self, version: u32) {
+        self.store.use_rules(version);
+    }
+
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
-        raft_kv::validate(command).map_err(Invalid)
+        self.store.validate(command).map_err(Invalid)
     }
 
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
-        self.0.query_bytes(query).map_err(Invalid)
+        self.store.query_bytes(query).map_err(Invalid)
     }
 
     fn image(&self) -> KvImage {
-        KvImage(self.0.image())
+        KvImage(self.store.image_with_history(self.history_saved))
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        Store::restore(source).map(Self)
+        Ok(Self { store: Store::restore(source)?, history_saved: 0 })
+    }
+
+    fn digest(&self) -> Option<u64> {
+        self.store.digest()
     }
 
     fn len(&self) -> u64 {
-        u64::try_from(self.0.len()).unwrap_or(u64::MAX)
+        u64::try_from(self.store.len()).unwrap_or(u64::MAX)
     }
 
     fn bytes(&self) -> u64 {
-        self.0.bytes()
+        self.store.bytes()
     }
 
     fn item_overhead(&self) -> u64 {
@@ -62,8 +94,50 @@ impl StateMachine for KvStore {
     }
 
     fn growth(&self, command: &[u8]) -> u64 {
-        self.0.growth_with(command, KEY_OVERHEAD)
+        self.store.growth_with(command, KEY_OVERHEAD)
     }
+
+    fn items_in_memory(&self) -> u64 {
+        self.store.items() as u64
+    }
+
+    fn items_written_max(&self, command: &Bytes) -> u64 {
+        match Request::has_tag(command).then(|| Request::decode(command)) {
+            Some(Ok(Request::Put(put))) => items_of_put(put.lease),
+            Some(Ok(Request::Txn(txn))) => items_of_txn(&txn),
+            Some(_) | None => 1,
+        }
+    }
+
+    fn history_bytes(&self) -> u64 {
+        self.store.history_bytes()
+    }
+
+    fn limit_history(&mut self, bytes: u64, saved_bytes: u64) {
+        self.store.limit_history(bytes);
+        self.history_saved = saved_bytes;
+    }
+
+    fn on_new_cluster(&mut self) {
+        self.store.skip_revisions(SKIPPED_REVISIONS);
+    }
+}
+
+/// A put writes a key, and the link from its lease.
+fn items_of_put(lease: i64) -> u64 {
+    1 + u64::from(lease != 0)
+}
+
+fn items_of_txn(txn: &TxnRequest) -> u64 {
+    let [success, failure] = [&txn.success, &txn.failure].map(|branch| {
+        let items = branch.iter().map(|op| match &op.request {
+            Some(Op::RequestPut(put)) => items_of_put(put.lease),
+            Some(Op::RequestTxn(nested)) => items_of_txn(nested),
+            Some(Op::RequestRange(_) | Op::RequestDeleteRange(_)) | None => 0,
+        });
+        items.sum::<u64>()
+    });
+    success.max(failure)
 }
 
 impl Image for KvImage {

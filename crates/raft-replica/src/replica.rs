@@ -22,8 +22,8 @@ use bytes::Bytes;
 use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
-    Apply, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node, NodeId, Persist,
-    Proposal, Refusal, SnapshotMeta, Token,
+    Apply, CommitAnnouncer, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node,
+    NodeId, Persist, Proposal, Refusal, SnapshotMeta, Token,
 };
 
 use self::backups::Backups;
@@ -86,6 +86,8 @@ pub struct Turn<S: StateMachine> {
 enum Reading {
     Query(Bytes),
     Backup(BackupRequest),
+    /// The driver reads the state machine itself.
+    Machine,
 }
 
 /// One member of the cluster.
@@ -97,7 +99,7 @@ pub struct Replica<S: StateMachine> {
     /// The level at which this node founded the cluster; 1 if it joined.
     founded_at: u32,
     /// The version of the state machine's rules with which this node founds a cluster now; 1 if the
-    /// cluster has a log already.
+    /// cluster has begun already.
     founds_with: u32,
     /// `Some` while the first election of a cluster may have to wait.
     founding: Option<Founding>,
@@ -105,6 +107,7 @@ pub struct Replica<S: StateMachine> {
     log_time: LogTime,
     /// The leader's knowledge of log entries that are not applied yet.
     ahead: Ahead,
+    announcer: CommitAnnouncer,
     /// Queries and backups that wait until the state is recent enough.
     queries: BTreeMap<Token, Reading>,
     /// Queries to answer as soon as the state machine has applied the index.
@@ -149,7 +152,7 @@ impl<S: StateMachine> Replica<S> {
         let mut log_time = LogTime::default();
         log_time.follow(node.now(), state.sessions.clock_ms());
         let marked = node.snapshot().cloned();
-        let founds = founded_at >= LEVEL_OF_RULES && node.last().index == Index(0);
+        let founds = founded_at >= LEVEL_OF_RULES && !leading::has_data(&node);
         let founds_with = if founds { state.machine.version() } else { 1 };
         Self {
             founding: Founding::of(&node),
@@ -161,6 +164,7 @@ impl<S: StateMachine> Replica<S> {
             random,
             log_time,
             ahead: Ahead::default(),
+            announcer: CommitAnnouncer::default(),
             queries: BTreeMap::new(),
             ready: VecDeque::new(),
             due: VecDeque::new(),
@@ -216,22 +220,36 @@ impl<S: StateMachine> Replica<S> {
         self.begin_to_lead(now);
         let clock_ms = self.time_of_log(now, clock_ms);
         let (mut proposals, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
-        let mut growth = self.growth_before(requests.iter().map(|(_, request)| request));
+        let mut growth_max = requests.iter().map(|(_, it)| self.growth_max(&it.kind)).sum();
+        let mut growth = self.growth_before(growth_max);
         for (client, request) in requests {
             match self.objection(&request.kind, growth.as_mut()) {
                 None => proposals.push(self.proposal(clock_ms, client, request)),
-                Some(why) => refused.push((client, request, why)),
+                Some(why) => {
+                    growth_max -= self.growth_max(&request.kind);
+                    refused.push((client, request, why));
+                }
             }
         }
+        let before = self.node.last().index;
         self.node.step(now, Input::Propose(proposals));
+        self.note_appended(before, growth_max);
         self.refuse_new_writes(now, clock_ms, refused);
     }
 
     /// The reason why a request must not enter the log, unless it repeats a write.
     fn objection(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
         let RequestKind::Command { command, .. } = kind else { return None };
+        // The state of another node may be too old to judge the command. The core refers to the leader.
+        if !self.is_leader() {
+            return None;
+        }
         if let Err(Invalid(text)) = self.state.machine.validate(command) {
-            return Some(Refused::Invalid(text));
+            return Some(if self.awaits_rules() {
+                Refused::Overloaded
+            } else {
+                Refused::Invalid(text)
+            });
         }
         growth
             .is_some_and(|growth| self.exceeds_quota(command, growth))
@@ -262,7 +280,18 @@ impl<S: StateMachine> Replica<S> {
 
     /// Starts a query of a client.
     pub fn query(&mut self, now: Instant, token: Token, query: Bytes, consistency: Consistency) {
-        self.queries.insert(token, Reading::Query(query));
+        self.read(now, token, Reading::Query(query), consistency);
+    }
+
+    /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] itself. It must do so when it
+    /// takes the answer, whose result is empty. Internal.
+    #[doc(hidden)]
+    pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
+        self.read(now, token, Reading::Machine, consistency);
+    }
+
+    fn read(&mut self, now: Instant, token: Token, reading: Reading, consistency: Consistency) {
+        self.queries.insert(token, reading);
         match consistency {
             Consistency::Stale => self.due.push_back(token),
             Consistency::Linearizable => self.node.step(now, Input::Read(token)),
@@ -324,6 +353,7 @@ impl<S: StateMachine> Replica<S> {
                 let checks = std::mem::take(&mut self.state.checks);
                 let old = std::mem::replace(&mut self.state, State { checks, ..*state });
                 self.discard(old.machine);
+                self.limit_history();
                 self.state.checks.restart(self.state.applied, self.state.fingerprint());
                 self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
                 self.apply_backlog();
@@ -349,6 +379,7 @@ impl<S: StateMachine> Replica<S> {
         self.make_way();
         let Effects { send, persist, apply, reads, done, refused, snapshots, events } =
             self.node.take_effects();
+        self.announcer.note_sent(&send);
         self.turn.send = send;
         self.turn.send.extend(questions);
         if let Some(persist) = &persist {
@@ -361,6 +392,7 @@ impl<S: StateMachine> Replica<S> {
             self.apply_backlog();
             self.note_applied();
         }
+        self.limit_history();
         self.ready.extend(reads.into_iter().map(|read| (read.index, read.token)));
         self.answer_ready();
         self.refuse_stranded();
@@ -464,6 +496,7 @@ impl<S: StateMachine> Replica<S> {
                         break;
                     }
                     let outcome = self.state.apply(entry);
+                    self.note_copies(entry);
                     if let Outcome::Applied { duplicate: true, .. } = &outcome {
                         self.duplicates += 1;
                     }

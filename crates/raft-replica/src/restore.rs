@@ -26,6 +26,8 @@ pub struct BackupInspection {
     pub cluster_id: u64,
     /// The level of the formats that the cluster used.
     pub level: u32,
+    /// The version of the state machine's rules that the cluster used.
+    pub rules: u32,
     /// Hash of the replicated state.
     pub state_hash: u64,
     /// Number of items in the state machine.
@@ -70,6 +72,7 @@ pub fn inspect_backup<S: StateMachine>(
         meta,
         cluster_id: state.cluster_id,
         level: state.level,
+        rules: state.rules,
         state_hash: state.hash,
         items: state.machine.len(),
         sessions: state.sessions.len(),

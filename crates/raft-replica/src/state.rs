@@ -22,7 +22,7 @@ use crate::{applying, machine_name};
 /// * 2: since version 0.1.1: the cluster has an id, sessions have random ids, and results for retries are kept within
 ///   limits.
 /// * 3: since version 0.1.1: the rules of the state machine have a version, and its digest is compared.
-/// * 4: a session belongs to a client, and the data contains the name of its state machine.
+/// * 4: a session belongs to a client and keeps more results, and the data contains the name of its state machine.
 pub const LEVEL_MAX: u32 = 4;
 
 /// The first level at which the rules of the state machine have a version. Below it, version 1 applies.
@@ -35,8 +35,9 @@ pub(crate) const LEVEL_OF_NAMES: u32 = 4;
 /// hash.
 pub(crate) const HEAD: u64 = 32;
 
-/// Length of the same beginning with the cluster's id, which follows since format 2.
-pub(crate) const HEAD_WITH_CLUSTER: u64 = HEAD + 8;
+/// Length of the same beginning with the cluster's id, which follows since format 2, and the version of
+/// the rules, which follows since format 3.
+pub(crate) const LONG_HEAD: u64 = HEAD + 16;
 
 /// The state that the log determines.
 #[derive(Debug)]
@@ -169,6 +170,9 @@ impl<S: StateMachine> State<S> {
     /// Sets the level. Sets the cluster's id too, if the cluster has none.
     pub(crate) fn set_level(&mut self, level: u32, cluster_id: u64) {
         self.level = level;
+        if level >= LEVEL_OF_NAMES {
+            self.sessions.raise_limit();
+        }
         if level > 1 {
             self.sessions.limit();
             if self.cluster_id == 0 {
@@ -256,12 +260,20 @@ pub(crate) fn hash_in(mut head: &[u8]) -> Option<u64> {
     (1..=u64::from(LEVEL_MAX)).contains(&format).then_some(hash)
 }
 
-/// Reads the cluster's id from the first [`HEAD_WITH_CLUSTER`] bytes of a snapshot's payload. `None`
+/// Reads the cluster's id from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None`
 /// if the snapshot has none, or if this program does not know their format.
 pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
     let format = get_u64(&mut &*head).ok()?;
     let mut rest = head.get(usize::try_from(HEAD).ok()?..)?;
     (2..=u64::from(LEVEL_MAX)).contains(&format).then(|| get_u64(&mut rest).ok())?
+}
+
+/// Reads the version of the rules from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None` if
+/// the snapshot has none, or if this program does not know their format.
+pub(crate) fn rules_in(head: &[u8]) -> Option<u64> {
+    let format = u32::try_from(get_u64(&mut &*head).ok()?).ok()?;
+    let mut rest = head.get(usize::try_from(HEAD + 8).ok()?..)?;
+    (LEVEL_OF_RULES..=LEVEL_MAX).contains(&format).then(|| get_u64(&mut rest).ok())?
 }
 
 impl<I: Image> StateImage<I> {

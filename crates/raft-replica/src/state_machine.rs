@@ -115,11 +115,44 @@ pub trait StateMachine: Sized + Send + 'static {
     }
 
     /// The number of bytes by which a command would enlarge the state now, for the quota, with the
-    /// overhead of a new item. 0 for a command that frees space.
+    /// overhead of a new item. 0 for a command that frees space. The quota can be exceeded if a command
+    /// adds more than its own length and one item.
     fn growth(&self, command: &[u8]) -> u64 {
         let _ = command;
         0
     }
+
+    /// The number of items for the limits on memory, with those that [`StateMachine::len`] leaves out.
+    /// Internal.
+    #[doc(hidden)]
+    fn items_in_memory(&self) -> u64 {
+        self.len()
+    }
+
+    /// The most items that a command can add or overwrite, in any state and under any rules. Internal.
+    #[doc(hidden)]
+    fn items_written_max(&self, command: &Bytes) -> u64 {
+        let _ = command;
+        1
+    }
+
+    /// The memory of earlier states. It counts in the budget, but not in the quota. Internal.
+    #[doc(hidden)]
+    fn history_bytes(&self) -> u64 {
+        0
+    }
+
+    /// Limits the history in memory and in images. The limits differ between nodes, so no result may
+    /// depend on them. The replica calls this method in every turn. Internal.
+    #[doc(hidden)]
+    fn limit_history(&mut self, bytes: u64, saved_bytes: u64) {
+        let _ = (bytes, saved_bytes);
+    }
+
+    /// Prepares a restored or recovered state for its new cluster. Only the first member calls this
+    /// method, and the others receive the result in a snapshot. Internal.
+    #[doc(hidden)]
+    fn on_new_cluster(&mut self) {}
 }
 
 /// A frozen copy of a state.

@@ -2,7 +2,7 @@
 //! time, and the hash of its state.
 
 use bytes::Bytes;
-use raft_core::{Index, Input, Instant, Node, Payload, Proposal, Term, Token};
+use raft_core::{Index, Input, Instant, Message, Node, NodeId, Payload, Proposal, Term, Token};
 
 use super::{OWN_TOKEN, Replica};
 use crate::envelope::{Content, Envelope, Upgrade};
@@ -49,7 +49,29 @@ impl Ahead {
     }
 }
 
+/// Whether the node has a snapshot, or an entry with a level or a client's request.
+pub(super) fn has_data(node: &Node) -> bool {
+    let indexes = node.first_index().0..=node.last().index.0;
+    let mut entries = indexes.filter_map(|index| node.entry(Index(index)));
+    node.snapshot().is_some() || entries.any(|entry| matches!(entry.payload, Payload::Data(_)))
+}
+
 impl<S: StateMachine> Replica<S> {
+    /// Whether this leader has a commit that no message has carried to some peer. Internal.
+    #[doc(hidden)]
+    pub fn has_unannounced_commit(&self) -> bool {
+        self.divergence().is_none() && self.announcer.is_due(&self.node)
+    }
+
+    /// Returns the messages that tell such peers of the commit, if they are `wanted`. Internal.
+    #[doc(hidden)]
+    pub fn announce_commit(&mut self, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
+        if self.divergence().is_some() {
+            return Vec::new();
+        }
+        self.announcer.announce(&self.node, wanted)
+    }
+
     /// Sets the source of random numbers for the ids of sessions and of the cluster. Use a
     /// cryptographic generator, because a process that guesses a session's id can write in this
     /// session. Without this call, the numbers depend on [`raft_core::Config::seed`], which must
@@ -75,8 +97,23 @@ impl<S: StateMachine> Replica<S> {
     pub fn rules(&self) -> u32 {
         let leads = self.is_leader() && self.ahead.term == self.node.term();
         let rules = if leads { self.rules_of_log() } else { self.state.rules };
-        let has_begun = self.state.sessions.clock_ms() != 0;
+        // If the cluster has this node's level already, the node will not choose its rules.
+        let level = if leads { self.level_of_log() } else { self.state.level };
+        let has_begun = self.state.sessions.clock_ms() != 0 || self.founded_at <= level;
         if has_begun { rules } else { rules.max(self.founds_with) }
+    }
+
+    /// Whether the state machine will soon follow newer rules without an operator: the cluster is new,
+    /// or the log contains an upgrade that is not applied yet. A request that needs newer rules should
+    /// wait meanwhile. Internal.
+    #[doc(hidden)]
+    pub fn awaits_rules(&self) -> bool {
+        let used = self.state.rules;
+        if self.newest_rules() <= used {
+            return false;
+        }
+        let leads = self.is_leader() && self.ahead.term == self.node.term();
+        used < self.rules() || !leads && used < Ahead::read(&self.node, self.applied()).rules
     }
 
     /// A random number that distinguishes clusters with the same name. 0 until the cluster has one.
@@ -124,6 +161,7 @@ impl<S: StateMachine> Replica<S> {
         if self.ahead.term != self.node.term() {
             self.ahead = Ahead::read(&self.node, self.state.applied.index);
             self.log_time.reach(now, self.ahead.clock_ms);
+            self.note_inherited_entries();
         }
         let has_begun = self.ahead.has_begun || self.state.sessions.clock_ms() != 0;
         if !has_begun && self.level_of_log() < self.founded_at {

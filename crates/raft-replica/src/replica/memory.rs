@@ -1,18 +1,22 @@
 //! The memory that a replica uses, and its limits.
 //!
 //! The quota limits the state: a leader appends no command that would exceed it. The rest of the
-//! budget is the spare memory. It holds the log, and the old data that a running snapshot still needs:
+//! budget is free, and the history may have a quarter of it. What remains is the spare memory. It holds the
+//! log, and the old data that a running snapshot still needs:
 //!
 //! * The replica takes a snapshot when new entries have a third of it, or the log has two thirds.
 //! * After a snapshot, at most a third of it holds older entries for peers.
 //! * When it is used up, the driver must add no entries, see [`Replica::room`].
 
-use raft_core::{Index, Payload};
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use raft_core::{Entry, Index};
 
 use super::Replica;
-use crate::envelope::{Content, Envelope};
+use crate::envelope::Content;
 use crate::jobs::{Job, SnapshotJob};
-use crate::request::{Request, RequestKind};
+use crate::request::RequestKind;
 use crate::state_machine::StateMachine;
 
 /// The memory that a replica uses, in bytes. The parts are estimates: they contain the data and a
@@ -24,6 +28,8 @@ pub struct MemoryUse {
     pub data: u64,
     /// The state: the data with the overhead of its items. The quota limits this number.
     pub state: u64,
+    /// The history of the key-value store: its recent changes. The quota does not count it.
+    pub history: u64,
     /// The log in memory.
     pub log: u64,
     /// Old data that only a running snapshot still needs.
@@ -33,7 +39,7 @@ pub struct MemoryUse {
 impl MemoryUse {
     /// The sum of the parts.
     pub fn total(&self) -> u64 {
-        self.state + self.log + self.snapshot
+        self.state + self.history + self.log + self.snapshot
     }
 }
 
@@ -42,6 +48,12 @@ impl MemoryUse {
 pub(super) struct Memory<S> {
     budget: u64,
     quota: u64,
+    /// The limits of the history in memory and in snapshots.
+    history: u64,
+    history_saved: u64,
+    /// For each batch of a leader's entries that is not applied yet: its last index, and the most bytes
+    /// by which it can enlarge any state.
+    unapplied: VecDeque<(Index, u64)>,
     frozen: Option<Frozen>,
     /// Creates the state machine that stands in while a snapshot is loaded.
     empty: Option<fn() -> S>,
@@ -51,6 +63,10 @@ pub(super) struct Memory<S> {
 struct Frozen {
     applied: Index,
     bytes: u64,
+    /// The history in the image.
+    history: u64,
+    /// The number of items that the commands since then have written, beyond one for each command.
+    further_items: u64,
 }
 
 /// The memory that an entry needs beyond [`raft_core::Entry::size`], for its place in the log.
@@ -64,12 +80,26 @@ const COPIED_ITEMS: u64 = 10;
 /// Otherwise no client could delete anything.
 const SPARE_PART_MIN: u64 = 4;
 
-/// If more entries than this are not applied yet, the replica estimates their growth by their length.
+/// The history may have one part in this many of the memory that the state leaves.
+const HISTORY_PART: u64 = 4;
+
+/// The limit of the history in memory, unless the driver sets another limit.
+const HISTORY_DEFAULT: u64 = 64 << 20;
+
+/// If more entries than this are not applied yet, the replica does not compare them with the state.
 const COUNTED_MAX: u64 = 4096;
 
 impl<S> Default for Memory<S> {
     fn default() -> Self {
-        Self { budget: u64::MAX, quota: u64::MAX, frozen: None, empty: None }
+        Self {
+            budget: u64::MAX,
+            quota: u64::MAX,
+            history: HISTORY_DEFAULT,
+            history_saved: 0,
+            unapplied: VecDeque::new(),
+            frozen: None,
+            empty: None,
+        }
     }
 }
 
@@ -84,6 +114,14 @@ impl<S: StateMachine> Replica<S> {
     /// space. There is no limit by default.
     pub fn set_quota(&mut self, bytes: u64) {
         self.memory.quota = bytes;
+    }
+
+    /// Sets the most bytes of history in memory and in snapshots. The history in memory also gives way
+    /// to the state. Internal.
+    #[doc(hidden)]
+    pub fn set_history_limits(&mut self, bytes: u64, saved_bytes: u64) {
+        (self.memory.history, self.memory.history_saved) = (bytes, saved_bytes);
+        self.limit_history();
     }
 
     /// Lets the replica free its state before it loads a snapshot from the leader, so that it never
@@ -105,10 +143,12 @@ impl<S: StateMachine> Replica<S> {
         let snapshot = self.memory.frozen.map_or(0, |frozen| {
             // What was added since is either in the state, or has replaced other data.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
-            let added = self.log_bytes_with(frozen.applied, copied);
-            (frozen.bytes + added).saturating_sub(state).min(frozen.bytes)
+            let added = self.log_bytes_with(frozen.applied, copied) + frozen.further_items * copied;
+            (frozen.bytes + added).saturating_sub(state).min(frozen.bytes) + frozen.history
         });
-        MemoryUse { data, state, log: self.log_bytes_with(Index(0), ENTRY_OVERHEAD), snapshot }
+        let history = self.state.machine.history_bytes();
+        let log = self.log_bytes_with(Index(0), ENTRY_OVERHEAD);
+        MemoryUse { data, state, history, log, snapshot }
     }
 
     /// The number of bytes by which the memory may grow through new entries. Without room, the driver
@@ -124,7 +164,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// The most memory that an entry needs besides twice its size. Internal.
+    /// The most memory that an entry with one item needs besides twice its size. Internal.
     #[doc(hidden)]
     pub fn entry_overhead_max(&self) -> u64 {
         let copies = if self.is_frozen() { COPIED_ITEMS } else { 1 };
@@ -133,7 +173,14 @@ impl<S: StateMachine> Replica<S> {
 
     fn state_bytes(&self) -> u64 {
         let machine = &self.state.machine;
-        machine.bytes() + machine.item_overhead() * machine.len()
+        machine.bytes() + machine.item_overhead() * machine.items_in_memory()
+    }
+
+    /// Tells the state machine how much history it may keep beside the present state.
+    pub(super) fn limit_history(&mut self) {
+        let free = self.memory.budget.saturating_sub(self.state_bytes());
+        let bytes = self.memory.history.min(free / HISTORY_PART);
+        self.state.machine.limit_history(bytes, self.memory.history_saved);
     }
 
     /// The size of the entries after `index` in the log, if each has `overhead` more bytes.
@@ -146,7 +193,8 @@ impl<S: StateMachine> Replica<S> {
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being loaded
     /// may have any size.
     fn spare_memory(&self) -> u64 {
-        let state = if self.is_loading() { u64::MAX } else { self.state_bytes() };
+        let state = self.state_bytes() + self.state.machine.history_bytes();
+        let state = if self.is_loading() { u64::MAX } else { state };
         self.memory.budget.saturating_sub(state).max(self.memory.budget / SPARE_PART_MIN)
     }
 
@@ -178,7 +226,18 @@ impl<S: StateMachine> Replica<S> {
     /// Notes that a snapshot of the current state is being written.
     pub(super) fn freeze(&mut self) {
         let (applied, bytes) = (self.state.applied.index, self.state_bytes());
-        self.memory.frozen = Some(Frozen { applied, bytes });
+        let history = self.state.machine.history_bytes().min(self.memory.history_saved);
+        self.memory.frozen = Some(Frozen { applied, bytes, history, further_items: 0 });
+    }
+
+    /// Notes what an applied entry has copied from a frozen state.
+    pub(super) fn note_copies(&mut self, entry: &Entry) {
+        if let Some(frozen) = &mut self.memory.frozen
+            && let Some(command) = command_of(entry)
+        {
+            frozen.further_items +=
+                self.state.machine.items_written_max(&command).saturating_sub(1);
+        }
     }
 
     /// Notes that no snapshot is being written any more.
@@ -203,21 +262,43 @@ impl<S: StateMachine> Replica<S> {
         self.log_memory_max() < self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
     }
 
-    /// The growth through the log, if these requests could exceed the quota of a leader. Other nodes
-    /// refer the client to the leader instead.
-    pub(super) fn growth_before<'a>(
-        &self,
-        requests: impl Iterator<Item = &'a Request>,
-    ) -> Option<u64> {
-        let overhead = self.state.machine.item_overhead();
-        let length = |request: &Request| match &request.kind {
-            RequestKind::Command { command, .. } => command.len() as u64 + overhead,
+    /// The most bytes by which a request can enlarge any state.
+    pub(super) fn growth_max(&self, request: &RequestKind) -> u64 {
+        match request {
+            RequestKind::Command { command, .. } => self.growth_max_of_command(command),
             RequestKind::OpenSession => 0,
-        };
-        // No entry enlarges the state by more than its length and the overhead of an item.
-        let log = self.log_bytes_with(self.state.applied.index, overhead);
-        let most = self.state_bytes() + log + requests.map(length).sum::<u64>();
-        (self.memory.quota < most && self.is_leader()).then(|| self.growth_of_log())
+        }
+    }
+
+    fn growth_max_of_command(&self, command: &Bytes) -> u64 {
+        let machine = &self.state.machine;
+        command.len() as u64 + machine.item_overhead() * machine.items_written_max(command)
+    }
+
+    /// Notes that a leader's entries after `before` can enlarge the state by this many bytes.
+    pub(super) fn note_appended(&mut self, before: Index, growth_max: u64) {
+        let (applied, last) = (self.state.applied.index, self.node.last().index);
+        let batches = &mut self.memory.unapplied;
+        while batches.pop_front_if(|(last, _)| *last <= applied).is_some() {}
+        if before < last {
+            batches.push_back((last, growth_max));
+        }
+    }
+
+    /// Notes the entries that a new leader has not applied. Each is a batch of its own, because the
+    /// replica may apply them in many steps.
+    pub(super) fn note_inherited_entries(&mut self) {
+        let batch =
+            |(index, command): (Index, Bytes)| (index, self.growth_max_of_command(&command));
+        self.memory.unapplied = self.unapplied_commands().map(batch).collect();
+    }
+
+    /// The growth through the log, if requests with this [`Replica::growth_max`] could exceed the quota
+    /// of a leader. Other nodes refer the client to the leader instead.
+    pub(super) fn growth_before(&self, requests: u64) -> Option<u64> {
+        let most =
+            self.is_leader().then(|| self.state_bytes() + self.growth_max_of_log() + requests)?;
+        (self.memory.quota < most).then(|| self.growth_of_log())
     }
 
     /// Whether a command would exceed the quota after the state has grown by `growth`. Otherwise,
@@ -236,21 +317,25 @@ impl<S: StateMachine> Replica<S> {
     /// of the entries, even if some of them first make a value shorter.
     fn growth_of_log(&self) -> u64 {
         let (applied, last) = (self.state.applied.index, self.node.last().index);
-        if last.0.saturating_sub(applied.0) > COUNTED_MAX {
-            return self.log_bytes_with(applied, self.state.machine.item_overhead());
+        // Under the old rules, the state machine cannot tell the growth through a new command.
+        if last.0.saturating_sub(applied.0) > COUNTED_MAX || self.awaits_rules() {
+            return self.growth_max_of_log();
         }
-        let growth = (applied.next().0..=last.0).map(|index| {
-            let Some(Payload::Data(data)) = self.node.entry(Index(index)).map(|it| &it.payload)
-            else {
-                return 0;
-            };
-            match Envelope::decode(data.clone()) {
-                Some(Envelope { content: Content::Command { command, .. }, .. }) => {
-                    self.state.machine.growth(&command)
-                }
-                _ => 0,
-            }
-        });
-        growth.sum()
+        self.unapplied_commands().map(|(_, command)| self.state.machine.growth(&command)).sum()
     }
+
+    fn growth_max_of_log(&self) -> u64 {
+        let batches = self.memory.unapplied.iter();
+        batches.filter(|(last, _)| self.state.applied.index < *last).map(|(_, bytes)| bytes).sum()
+    }
+
+    fn unapplied_commands(&self) -> impl Iterator<Item = (Index, Bytes)> {
+        let indexes = (self.state.applied.index.next().0..=self.node.last().index.0).map(Index);
+        indexes.filter_map(|index| Some((index, command_of(self.node.entry(index)?)?)))
+    }
+}
+
+fn command_of(entry: &Entry) -> Option<Bytes> {
+    let Content::Command { command, .. } = Content::of(entry)? else { return None };
+    Some(command)
 }

@@ -5,6 +5,7 @@
 //! therefore ends with the result that exceeds the limit. The replica applies the remaining entries and answers the
 //! remaining queries in the next turns, in the same order.
 
+use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
 
 use super::{Reading, Replica};
@@ -13,6 +14,9 @@ use crate::state_machine::{Invalid, StateMachine};
 
 /// Bytes of results in a turn, before the last result, unless the driver sets another limit.
 pub(super) const TURN_BYTES_MAX: usize = 8 << 20;
+
+/// The maximum number of reads in a turn that the driver executes itself. Each may take long.
+const MACHINE_READS_MAX: usize = 64;
 
 impl<S: StateMachine> Replica<S> {
     /// Whether the last turn ended at its limit, so that the next turn has more results at once. Before that turn, the
@@ -62,6 +66,10 @@ impl<S: StateMachine> Replica<S> {
             match self.queries.remove(&token) {
                 Some(Reading::Query(query)) => self.answer_query(token, &query),
                 Some(Reading::Backup(request)) => self.await_snapshot(token, request),
+                Some(Reading::Machine) => {
+                    self.result_bytes += self.result_bytes_max / MACHINE_READS_MAX;
+                    self.answer(token, Outcome::Read { applied, result: Bytes::new() });
+                }
                 None => (),
             }
         }

@@ -60,7 +60,7 @@ const GOLDEN: [Golden; 4] = [
     },
 ];
 
-fn golden() -> PathBuf {
+pub(crate) fn golden() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden")
 }
 
@@ -98,6 +98,10 @@ fn write_golden(dir: &Path) {
     node.add_learner(NodeId(2), b"10.0.0.2:7001");
     node.request(once(session, 1, "once"));
     drop(node);
+    remove_needless_files(dir);
+}
+
+pub(crate) fn remove_needless_files(dir: &Path) {
     fs::remove_file(dir.join("LOCK")).unwrap();
     // Spare segments contain only zeros, and the next start removes them.
     for entry in fs::read_dir(dir.join("wal")).unwrap() {
@@ -108,7 +112,7 @@ fn write_golden(dir: &Path) {
     }
 }
 
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let path = entry.unwrap().path();
@@ -126,6 +130,7 @@ fn copy(from: &Path, to: &Path) {
 fn directories_of_all_versions_open() {
     let mut names: Vec<_> =
         fs::read_dir(golden()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    names.retain(|name| name != "kv"); // The directories of the key-value store have their own tests.
     names.sort();
     assert!(names.iter().eq(GOLDEN.iter().map(|known| known.name)), "{names:?}");
     for known in &GOLDEN {

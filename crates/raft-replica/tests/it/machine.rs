@@ -118,8 +118,8 @@ pub(crate) fn once(session: u64, sequence: u64, line: &str) -> RequestKind {
 }
 
 /// The only member of a cluster.
-pub(crate) struct Only {
-    pub(crate) replica: Replica<Lines>,
+pub(crate) struct Only<S: StateMachine = Lines> {
+    pub(crate) replica: Replica<S>,
     pub(crate) report: OpenReport,
     /// The client that sends the next requests.
     pub(crate) client: Owner,
@@ -130,6 +130,8 @@ pub(crate) struct Only {
     pub(crate) answers: Vec<Answer>,
     /// The most bytes of results that came in one turn.
     pub(crate) result_bytes_max: usize,
+    /// Whether jobs on snapshot files never end.
+    pub(crate) holds_jobs: bool,
 }
 
 pub(crate) const CLUSTER: ClusterId = ClusterId(7);
@@ -175,10 +177,21 @@ impl Only {
         dir: &Path,
         options: (Options, u32),
     ) -> Result<Self, OpenError> {
+        Self::open_as(disk, dir, options)
+    }
+}
+
+impl<S: StateMachine + Default> Only<S> {
+    /// Like [`Only::open_at`], with any state machine.
+    pub(crate) fn open_as(
+        disk: &(impl Disk + Clone + 'static),
+        dir: &Path,
+        options: (Options, u32),
+    ) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(disk.clone());
         let now = Instant::default();
         let Opened { replica, wal, snapshots, lock: _, report } =
-            open_at_level(&disk, dir, options, Lines::default, now)?;
+            open_at_level(&disk, dir, options, S::default, now)?;
         let (tokens, answers, client) = (0, Vec::new(), Owner::ANONYMOUS);
         Ok(Self {
             replica,
@@ -190,6 +203,7 @@ impl Only {
             tokens,
             answers,
             result_bytes_max: 0,
+            holds_jobs: false,
         })
     }
 
@@ -204,6 +218,16 @@ impl Only {
             self.settle();
         }
         panic!("it does not get itself elected: {:?}", self.replica.status(self.now));
+    }
+
+    /// Makes the node leader, but does not let it commit an entry of its term.
+    pub(crate) fn lead_without_applying(&mut self) {
+        self.now = self.now.max(self.replica.next_deadline());
+        self.replica.tick(self.now);
+        let vote = self.replica.take().persist.expect("the node votes for itself");
+        let durable = self.wal.run(vec![vote]).unwrap();
+        self.replica.persisted(self.now, durable.seq);
+        assert!(self.replica.node().leader().is_some());
     }
 
     pub(crate) fn now(&self) -> Instant {
@@ -311,7 +335,7 @@ impl Only {
                 let durable = self.wal.run(vec![persist]).unwrap();
                 self.replica.persisted(self.now, durable.seq);
             }
-            for job in snapshots {
+            for job in snapshots.into_iter().filter(|_| !self.holds_jobs) {
                 let done = self.snapshots.run(job).unwrap();
                 self.replica.snapshot_done(self.now, done);
             }

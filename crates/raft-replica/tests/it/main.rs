@@ -17,6 +17,9 @@ mod golden;
 #[cfg(test)]
 mod identity;
 #[cfg(test)]
+#[cfg(feature = "kv")]
+mod kv;
+#[cfg(test)]
 mod machine;
 #[cfg(test)]
 mod mem_disk;

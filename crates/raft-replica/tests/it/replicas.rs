@@ -14,7 +14,7 @@ use raft_replica::{
     SnapshotStore, StateMachine, Turn, Wal, open,
 };
 
-use crate::machine::options;
+use crate::machine::{PROGRAM, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -31,6 +31,14 @@ impl StateMachine for Counter {
     fn apply(&mut self, command: &Bytes) -> Bytes {
         self.count += 1 + u64::from(self.is_broken && command == "break");
         Bytes::copy_from_slice(&self.count.to_le_bytes())
+    }
+
+    fn version(&self) -> u32 {
+        PROGRAM.get()
+    }
+
+    fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
+        if command == b"invalid" { Err(Invalid::new("not a command")) } else { Ok(()) }
     }
 
     fn query(&self, _: &[u8]) -> Result<Bytes, Invalid> {

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use raft_core::Membership;
-use raft_replica::{LEVEL_MAX, Options, Outcome, Refused, RequestKind};
+use raft_core::{Membership, Token};
+use raft_replica::{LEVEL_MAX, Options, Outcome, Refused, Request, RequestKind};
 
 use crate::machine::{Only, PROGRAM, once, options};
 use crate::mem_disk::MemDisk;
+use crate::replicas::Cluster;
 use crate::support::root;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -76,6 +77,43 @@ fn a_new_cluster_begins_with_the_newest_rules() {
     let (_disk, mut node) = founded();
     node.write("line");
     assert_eq!((node.replica.rules(), &node.replica.machine().0[0][..]), (3, &b"new line"[..]));
+}
+
+/// Two older programs have founded the cluster, and no client has written yet. The third initial member
+/// starts late with a newer program. It must not take its own rules for those of the cluster, or it
+/// would refuse older peers, and upgrade without a look at their programs.
+#[test]
+fn a_late_founder_takes_the_rules_of_the_cluster() {
+    let mut cluster = Cluster::new(0, &[]);
+    cluster.stop(3);
+    cluster.leader();
+    cluster.pass(Duration::from_secs(1));
+    PROGRAM.set(2);
+    cluster.start(3);
+    assert_eq!(cluster.replica(3).rules(), 2);
+    cluster.leader();
+    cluster.pass(Duration::from_secs(1));
+    assert_eq!((cluster.replica(3).rules(), cluster.replica(3).awaits_rules()), (1, false));
+}
+
+/// The state of a follower may be too old to judge a command.
+#[test]
+fn a_follower_leaves_the_check_of_a_command_to_the_leader() {
+    let mut cluster = Cluster::new(0, &[]);
+    cluster.leader();
+    cluster.pass(Duration::from_secs(1));
+    let leader = cluster.replica(1).node().leader().unwrap();
+    let (now, token) = (cluster.now, Token(1 << 40));
+    for (id, process) in &mut cluster.processes {
+        let kind = RequestKind::Command { session: None, command: "invalid".into() };
+        process.replica.propose(now, 1, vec![Request { token, kind }]);
+        let expected = if *id == leader {
+            Refused::Invalid("not a command".to_owned())
+        } else {
+            Refused::NotLeader { leader: Some(leader) }
+        };
+        assert_eq!(process.replica.take().answers[0].outcome, Outcome::Refused(expected));
+    }
 }
 
 /// A node that joins a cluster begins at level 1 and learns the cluster's level from the log,

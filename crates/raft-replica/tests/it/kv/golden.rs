@@ -1,0 +1,182 @@
+//! Data directories of the key-value store, in `tests/golden/kv/`.
+//!
+//! A released program wrote those with version 1 of the rules. They have the keys `key 1` to `key 30`,
+//! with the values `value 1` to `value 30`. A snapshot has the first keys, and the log has the others.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use raft_core::NodeId;
+use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
+use raft_kv::request::{Request, Revoke, StoreError};
+use raft_replica::{
+    Disk, KvStore, LEVEL_MAX, Options, Outcome, ReadOnlyDisk, RealDisk, Refused, force_new_cluster,
+    inspect, restore_backup,
+};
+use tempfile::{TempDir, tempdir};
+
+use super::{KvNode, command, grant, put, txn};
+use crate::backup::new_cluster;
+use crate::golden::{copy, golden, remove_needless_files};
+use crate::machine::{Only, options};
+
+const RELEASED: [&str; 2] = ["level1-rules1", "level3-rules1"];
+const NEWEST: &str = "level4-rules2";
+
+fn stored(name: &str) -> PathBuf {
+    golden().join("kv").join(name)
+}
+
+fn copy_of(name: &str) -> TempDir {
+    let dir = tempdir().unwrap();
+    copy(&stored(name), dir.path());
+    dir
+}
+
+fn read_only() -> Arc<dyn Disk> {
+    Arc::new(ReadOnlyDisk)
+}
+
+fn start(dir: &Path) -> KvNode {
+    let identity = inspect(&read_only(), dir).unwrap().identity;
+    let cluster = identity.map_or(options().cluster, |identity| identity.cluster);
+    let options = Options { cluster, snapshot_entries: 1000, ..options() };
+    Only::open_as(&RealDisk, dir, (options, LEVEL_MAX)).unwrap().lead()
+}
+
+fn newest_snapshot(dir: &Path) -> PathBuf {
+    inspect(&read_only(), dir).unwrap().snapshots.pop().unwrap().path
+}
+
+/// The image of the store in the newest snapshot.
+fn image(dir: &Path) -> Vec<u8> {
+    let bytes = fs::read(newest_snapshot(dir)).unwrap();
+    let start = bytes.windows(6).position(|it| it == b"raftkv").unwrap();
+    bytes[start..].to_vec()
+}
+
+fn assert_old_keys(node: &KvNode) {
+    for number in 1..=30 {
+        let value = node.store().get(format!("key {number}").as_bytes());
+        assert_eq!(value.unwrap(), &format!("value {number}"));
+    }
+}
+
+/// Applies each kind of request, in such a way that each part of the image has content.
+fn run_all_requests(node: &mut KvNode, lease: i64) {
+    node.run(&grant(lease));
+    node.run(&grant(-lease));
+    node.run(&txn(0, 3, lease));
+    node.run(&Request::Compact(CompactionRequest {
+        revision: node.store().revision(),
+        physical: false,
+    }));
+    node.run(&txn(1, 2, -lease));
+    node.run(&put("0/0", 5));
+    node.run(&Request::Renew(LeaseKeepAliveRequest { id: lease }));
+    node.run(&Request::Revoke(Revoke::expiry(-lease, node.store().lease(-lease).unwrap().serial)));
+    let (key, range_end) = ("0/2".into(), "1".into());
+    node.run(&Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: true }));
+}
+
+/// Until the upgrade, the older program can read what this program writes, and has the same digest.
+#[test]
+fn released_data_keeps_its_rules_without_an_upgrade() {
+    for name in RELEASED {
+        let dir = copy_of(name);
+        let mut node = start(dir.path());
+        assert_old_keys(&node);
+        let refused = Refused::Invalid(StoreError::NotUpgraded.to_string());
+        assert_eq!(node.request(command(&grant(1))), Outcome::Refused(refused));
+        assert_eq!((node.replica.rules(), node.replica.digest()), (1, None));
+        node.back_up();
+        let mut expected = b"raftkv1\n".to_vec();
+        expected.extend([0_u64, 0, 30].map(u64::to_le_bytes).concat());
+        for part in node.store().iter().flat_map(|(key, value)| [key, &value[..]]) {
+            expected.extend(u32::try_from(part.len()).unwrap().to_le_bytes());
+            expected.extend(part);
+        }
+        assert_eq!(image(dir.path()), expected, "{name}");
+    }
+}
+
+/// The node restarts twice: with the upgrade in its log, and with the upgrade in its snapshot.
+#[test]
+fn released_data_is_upgraded() {
+    for name in RELEASED {
+        let dir = copy_of(name);
+        let mut node = start(dir.path());
+        node.upgrade(LEVEL_MAX);
+        assert_eq!((node.store().revision(), node.store().compacted()), (2, 2), "{name}");
+        run_all_requests(&mut node, 1);
+        let expected = node.store().clone();
+        for _ in 0..2 {
+            drop(node);
+            node = start(dir.path());
+            assert_eq!((node.replica.rules(), node.store()), (2, &expected), "{name}");
+            assert_old_keys(&node);
+            node.back_up();
+        }
+        assert!(image(dir.path()).starts_with(b"raftkv2\n"));
+    }
+}
+
+/// The same requests still give the stored image, and the same hash of all responses. If the directory is
+/// missing, this test prints the command that stores it.
+#[test]
+fn rules_2_are_unchanged() {
+    let new = tempdir().unwrap();
+    let mut node = start(new.path());
+    run_all_requests(&mut node, 1);
+    node.back_up();
+    run_all_requests(&mut node, 2);
+    drop(node);
+    if !stored(NEWEST).exists() {
+        remove_needless_files(new.path());
+        panic!("cp -r {} {}", new.keep().display(), stored(NEWEST).display());
+    }
+    let old = copy_of(NEWEST);
+    assert_eq!(image(old.path()), image(new.path()));
+    let [old, new] = [&old, &new].map(|dir| start(dir.path()));
+    assert_eq!((old.store(), old.store().revision()), (new.store(), 11));
+    let [old, new] = [old, new].map(|node| node.replica.status(node.now()).state_hash);
+    assert_eq!(old, new);
+}
+
+/// Makes a new cluster from the newest snapshot of a directory, and another one from all its data.
+fn restored_and_recovered(name: &str) -> [TempDir; 2] {
+    let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+    let (old, [restored, recovered]) = (stored(name), [(); 2].map(|()| tempdir().unwrap()));
+    let (backup, new) = (newest_snapshot(&old), (NodeId(1), new_cluster()));
+    restore_backup::<KvStore>((&ReadOnlyDisk, &backup), (&disk, restored.path()), new).unwrap();
+    let into = (&disk, recovered.path());
+    force_new_cluster((&read_only(), &old), into, new_cluster(), KvStore::default).unwrap();
+    [restored, recovered]
+}
+
+#[test]
+fn restored_revisions_never_go_back() {
+    for (dir, revision) in restored_and_recovered(NEWEST).iter().zip([6, 11]) {
+        let mut node = start(dir.path());
+        let skipped = revision + 1_000_000_000;
+        assert_eq!((node.store().revision(), node.store().compacted()), (skipped, skipped));
+        assert_eq!(node.store().changes(revision + 1).err(), Some(StoreError::Compacted));
+        assert_eq!(node.store().key_info(b"0/0").unwrap().mod_revision, revision - 2);
+        assert!(node.store().lease(1).is_some());
+        node.run(&put("key", 1));
+        drop(node);
+        assert_eq!(start(dir.path()).store().revision(), skipped + 1);
+    }
+}
+
+#[test]
+fn restored_released_data_keeps_its_rules() {
+    for dir in RELEASED.into_iter().flat_map(restored_and_recovered) {
+        let mut node = start(dir.path());
+        assert_eq!((node.replica.rules(), node.replica.awaits_rules()), (1, false));
+        assert_eq!(node.store().get(b"key 1").unwrap(), "value 1");
+        node.upgrade(LEVEL_MAX);
+        assert_eq!((node.replica.rules(), node.store().revision()), (2, 2));
+    }
+}

@@ -1,0 +1,129 @@
+//! Transactions, leases and history in the quota and in the budget.
+
+use raft_core::Token;
+use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
+use raft_kv::request::{Request, Revoke};
+use raft_replica::{LEVEL_MAX, Outcome, Refused};
+
+use super::{KvNode, command, grant, new_leader, put, start_at, txn};
+use crate::mem_disk::MemDisk;
+
+const MIB: u64 = 1 << 20;
+const FULL: Outcome = Outcome::Refused(Refused::DiskFull);
+
+/// Proposes a request, and does not let the replica apply it.
+fn propose(node: &mut KvNode, request: &Request) {
+    let request = raft_replica::Request { token: Token(1 << 40), kind: command(request) };
+    node.replica.propose(node.now(), 1, vec![request]);
+}
+
+fn refusals(node: &KvNode) -> usize {
+    node.answers.iter().filter(|answer| answer.outcome == FULL).count()
+}
+
+/// Each transaction has less than 2 KB, and needs 53 KB for its keys and their links to a lease.
+#[test]
+fn short_transactions_cannot_exceed_the_quota_together() {
+    let requests: Vec<_> = (0..10).map(|prefix| txn(prefix, 100, 1)).collect();
+    for is_one_batch in [true, false] {
+        let mut node = new_leader();
+        node.run(&grant(1));
+        node.replica.set_quota(200_000);
+        if is_one_batch {
+            node.request_all(requests.iter().map(command).collect(), Vec::new());
+        } else {
+            for request in &requests {
+                propose(&mut node, request);
+            }
+            node.settle();
+        }
+        assert_eq!((refusals(&node), node.store().len()), (7, 300));
+        assert!((150_000..=200_000).contains(&node.replica.memory_use().state));
+    }
+}
+
+/// After a restart, the leader's log has transactions that the state does not contain yet.
+#[test]
+fn inherited_transactions_count_in_the_quota() {
+    let disk = MemDisk::new();
+    let mut node = start_at(&disk, LEVEL_MAX).lead();
+    node.back_up();
+    node.run(&txn(0, 700, 0));
+    drop(node);
+    let mut node = start_at(&disk, LEVEL_MAX);
+    node.replica.set_quota(200_000);
+    node.lead_without_applying();
+    assert_eq!(node.store().len(), 0);
+    propose(&mut node, &txn(1, 100, 0));
+    node.settle();
+    assert_eq!((refusals(&node), node.store().len()), (1, 700));
+}
+
+#[test]
+fn full_quota_refuses_leases_and_accepts_what_needs_no_space() {
+    let mut node = new_leader();
+    node.replica.set_quota(10_000);
+    node.run(&grant(1));
+    node.run(&txn(0, 2, 1));
+    node.run(&put("key", 1));
+    node.request_all((2..102).map(|id| command(&grant(id))).collect(), Vec::new());
+    assert_eq!((refusals(&node), node.store().lease_count()), (69, 32));
+    node.replica.set_quota(1);
+    assert_eq!(node.request(command(&put("new", 1))), FULL);
+    node.run(&put("key", 1));
+    node.run(&Request::Renew(LeaseKeepAliveRequest { id: 1 }));
+    node.run(&Request::Compact(CompactionRequest { revision: 3, physical: false }));
+    node.run(&Request::Revoke(Revoke::new(1)));
+    let key = "key".into();
+    node.run(&Request::DeleteRange(DeleteRangeRequest { key, ..DeleteRangeRequest::default() }));
+    assert_eq!(node.store().items(), 31);
+}
+
+#[test]
+fn history_counts_in_the_budget_and_gives_way_to_data() {
+    let mut node = new_leader();
+    node.replica.set_memory_budget(16 * MIB);
+    node.replica.set_quota(200_000);
+    for _ in 0..30 {
+        node.run(&put("key", 100_000));
+    }
+    let used = node.replica.memory_use();
+    assert!((3 * MIB..4 * MIB).contains(&used.history) && used.state < 200_000, "{used:?}");
+    assert_eq!(used.total() + node.replica.room(), 16 * MIB);
+    node.replica.set_quota(u64::MAX);
+    for number in 0..80 {
+        node.run(&put(&format!("key {number}"), 100_000));
+    }
+    let used = node.replica.memory_use();
+    assert!((MIB..=(16 * MIB - used.state) / 4).contains(&used.history), "{used:?}");
+}
+
+#[test]
+fn snapshot_has_the_saved_history() {
+    for (saved, expected) in [(0, MIB / 2..MIB), (3 * MIB, 2 * MIB..3 * MIB)] {
+        let disk = MemDisk::new();
+        let mut node = start_at(&disk, LEVEL_MAX).lead();
+        node.replica.set_history_limits(8 * MIB, saved);
+        for _ in 0..20 {
+            node.run(&put("key", 100_000));
+        }
+        node.back_up();
+        drop(node);
+        let history = start_at(&disk, LEVEL_MAX).replica.memory_use().history;
+        assert!(expected.contains(&history), "{history} bytes instead of {saved}");
+    }
+}
+
+/// While a snapshot is written, a short transaction copies many nodes of the tree.
+#[test]
+fn transaction_during_a_snapshot_counts_its_copies() {
+    let mut node = new_leader();
+    node.run(&txn(0, 1000, 0));
+    node.holds_jobs = true;
+    node.replica.set_memory_budget(0);
+    node.settle();
+    assert_eq!(node.replica.memory_use().snapshot, 0);
+    node.run(&txn(0, 1000, 0));
+    let used = node.replica.memory_use();
+    assert_eq!(used.snapshot, used.state);
+}

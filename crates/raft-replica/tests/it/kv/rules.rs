@@ -1,0 +1,38 @@
+//! When a cluster gets version 2 of the rules.
+
+use raft_kv::request::StoreError;
+use raft_replica::{LEVEL_MAX, Outcome, Refused};
+
+use super::{command, grant, start_at};
+use crate::mem_disk::MemDisk;
+
+/// The same holds after a restart, when the node applies its log from the beginning.
+#[test]
+fn new_cluster_never_asks_for_an_upgrade() {
+    let disk = MemDisk::new();
+    for lease in 1..=2 {
+        let mut node = start_at(&disk, LEVEL_MAX);
+        assert!(node.replica.awaits_rules());
+        node.lead_without_applying();
+        assert!(node.replica.awaits_rules() && node.store().rules() == 1);
+        assert_eq!(node.request(command(&grant(lease))), Outcome::Refused(Refused::Overloaded));
+        assert!(!node.replica.awaits_rules());
+        node.run(&grant(lease));
+        assert_eq!(node.store().revision(), 1);
+    }
+}
+
+/// Below level 3, the rules have no version.
+#[test]
+fn cluster_founded_at_an_old_level_needs_an_upgrade() {
+    for level in 1..=LEVEL_MAX {
+        let mut node = start_at(&MemDisk::new(), level).lead();
+        assert!(!node.replica.awaits_rules());
+        if level < 3 {
+            let refused = Refused::Invalid(StoreError::NotUpgraded.to_string());
+            assert_eq!(node.request(command(&grant(1))), Outcome::Refused(refused));
+            node.upgrade(LEVEL_MAX);
+        }
+        node.run(&grant(1));
+    }
+}
