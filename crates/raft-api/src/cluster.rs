@@ -4,7 +4,9 @@
 //! node twice, use an address twice, or contain timeouts with which no leader could last. Its paths
 //! are absolute, so the file means the same directories from every working directory.
 
+mod etcd;
 mod listen;
+mod node_options;
 mod raw;
 mod security;
 mod validate;
@@ -20,6 +22,9 @@ use crate::contact::NodeAddresses;
 use raft_console::units::DurationRange;
 use raft_console::yaml::Source;
 
+pub use self::etcd::{EtcdConfig, Retention};
+#[doc(hidden)]
+pub use self::node_options::ListenLists;
 pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
 #[expect(deprecated, reason = "the former path")]
 pub use crate::compat::ClusterConfig;
@@ -51,6 +56,11 @@ pub struct ClusterSpec {
     /// The host at which the nodes listen, as it stands before a port. `None`: each node listens at
     /// its addresses.
     pub listen_host: Option<String>,
+    /// The limits of the history of changes.
+    pub history: HistoryLimits,
+    /// The settings of etcd's API.
+    pub etcd: EtcdConfig,
+    node_options: BTreeMap<NodeId, node_options::NodeOptions>,
     origin: Arc<validate::Origin>,
 }
 
@@ -61,9 +71,9 @@ pub struct NodeConfig {
     pub id: NodeId,
     /// The address for other nodes, as `host:port`.
     pub peer: String,
-    /// The address for clients, as `host:port`.
+    /// The address for clients, as `host:port`. It is empty if the node announces it.
     pub client: String,
-    /// The address for health checks and monitoring, as `host:port`.
+    /// The address for health checks and monitoring, as `host:port`. It is empty if the node has none.
     pub http: String,
     /// Additional environment variables for the node's process.
     pub env: BTreeMap<String, String>,
@@ -115,6 +125,16 @@ pub struct MemoryLimits {
 impl MemoryLimits {
     /// The smallest value of `memory` with which a node works.
     pub const MEMORY_MIN: u64 = 64 << 20;
+}
+
+/// The limits of the history, which serves watches and reads at old revisions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HistoryLimits {
+    /// The maximum size of the history in memory.
+    pub bytes_max: u64,
+    /// The maximum size of the history in snapshots and backups.
+    pub saved_bytes_max: u64,
 }
 
 /// The settings for starting and stopping processes.
@@ -196,6 +216,37 @@ impl ClusterSpec {
         self.nodes.iter().find(|node| node.id == id)
     }
 
+    /// Returns the name of a node in etcd's list of members. The node need not be in the file.
+    pub fn node_name(&self, id: NodeId) -> String {
+        let named = self.node_options.get(&id).map(|options| options.name.clone());
+        named.unwrap_or_else(|| node_options::default_name(id))
+    }
+
+    /// Returns the addresses at which a node listens. It is internal to the project.
+    #[doc(hidden)]
+    pub fn listen_lists(&self, node: &NodeConfig) -> ListenLists {
+        let given = self.node_options.get(&node.id).map(|options| options.listen.clone());
+        let ListenLists { peer, client, http } = given.unwrap_or_default();
+        let or_at = |list: Vec<String>, address: &String| match address.rsplit_once(':') {
+            Some((host, port)) if list.is_empty() => {
+                vec![format!("{}:{port}", self.listen_host.as_deref().unwrap_or(host))]
+            }
+            _ => list,
+        };
+        ListenLists {
+            peer: or_at(peer, &node.peer),
+            client: or_at(client, &node.client),
+            http: or_at(http, &node.http),
+        }
+    }
+
+    /// Whether the file lacks the client address of a node. The leader then writes the addresses that the
+    /// nodes announce into the log. It is internal to the project.
+    #[doc(hidden)]
+    pub fn has_announced_addresses(&self) -> bool {
+        self.nodes.iter().any(|node| node.client.is_empty())
+    }
+
     /// Returns the id of the cluster, which is a hash of its name (FNV-1a, 64 bits). Nodes of
     /// clusters with different ids refuse each other.
     pub fn cluster_id(&self) -> ClusterId {
@@ -205,8 +256,15 @@ impl ClusterSpec {
 
     /// Returns the initial configuration of a new cluster, in which every node is a voter.
     pub fn membership(&self) -> Membership {
-        let member =
-            |node: &NodeConfig| Member { contact: node.contact().encode(), ..Member::default() };
+        let member = |node: &NodeConfig| {
+            // All nodes must begin with the same configuration, although their files differ.
+            let addresses = if self.has_announced_addresses() {
+                NodeAddresses { peer: node.peer.clone(), ..NodeAddresses::default() }
+            } else {
+                node.contact()
+            };
+            Member { contact: addresses.encode(), ..Member::default() }
+        };
         let seats = self.nodes.iter().map(|node| (node.id, member(node))).collect();
         let voters = Membership::of_voters(self.nodes.iter().map(|node| node.id));
         Membership { seats, ..voters }
@@ -218,9 +276,9 @@ impl ClusterSpec {
         validate::newcomer(self, id, addr)
     }
 
-    /// Returns the addresses for clients, in the order of the nodes.
+    /// Returns the addresses for clients that the file contains, in the order of the nodes.
     pub fn client_endpoints(&self) -> Vec<String> {
-        self.nodes.iter().map(|node| node.client.clone()).collect()
+        self.nodes.iter().map(|node| node.client.clone()).filter(|it| !it.is_empty()).collect()
     }
 
     /// Checks whether a program may create the data directories. The result is an error if

@@ -90,6 +90,14 @@ storage:
   segment: 64MiB                # Size of a log file.
   # memory: 4GiB                # By default, half of what the process may use.
   # quota: 2GiB                 # Of all keys and values. By default, two thirds of `memory`.
+  history: 64MiB                # Of changes in memory, for watches and reads at old revisions.
+  history_saved: 1MiB           # Of changes in snapshots and backups.
+
+etcd:
+  # request_max: 1536KiB        # By default, `raft.command_max`.
+  operations_max: 128           # In each branch of a transaction.
+  progress_interval: 5s         # Of notifications for idle watches.
+  # keep_age: 1h                # Compacts older revisions. `keep_revisions` is the alternative.
 
 runner:
   bin: raft-server       # Searched beside chaos-ctl, in target/, and in PATH.
@@ -127,9 +135,9 @@ mod tests {
         let load = |yaml: &str| {
             let file = dir.path().join("cluster.yaml");
             std::fs::write(&file, yaml).unwrap();
-            let ClusterSpec { name, nodes, raft, storage, runner, .. } =
+            let ClusterSpec { name, nodes, raft, storage, runner, history, etcd, .. } =
                 ClusterSpec::load(&file).unwrap();
-            format!("{:?}", (name, nodes, raft, storage, runner))
+            format!("{:?}", (name, nodes, raft, storage, runner, history, etcd))
         };
         for (nodes, base_port) in [(1, 7000), (3, 7000), (5, 9000)] {
             let init = InitArgs { nodes, base_port, name: "mine".to_owned() };

@@ -26,6 +26,7 @@ pub(super) struct File {
     pub(super) nodes: Option<Vec<Node>>,
     pub(super) raft: Option<Raft>,
     pub(super) storage: Option<Storage>,
+    pub(super) etcd: Option<Etcd>,
     pub(super) runner: Option<Runner>,
     /// Whether nodes and clients use TLS. `off` confirms that a cluster is meant to do without it.
     #[serde(default)]
@@ -67,14 +68,31 @@ pub(super) struct Node {
     pub(super) addr: Option<String>,
     /// The address for the other nodes.
     pub(super) peer: Option<String>,
-    /// The address for clients.
+    /// The address for clients. `announced` means that only the node's own file contains it.
     pub(super) client: Option<String>,
-    /// The address for health checks and monitoring: `/livez`, `/readyz`, `/metrics` and `/status`.
+    /// The address for health checks and monitoring: `/livez`, `/readyz`, `/metrics` and `/status`. `off` means
+    /// that the node has none.
     pub(super) http: Option<String>,
+    /// The name in etcd's list of members. By default, `n` and the id.
+    pub(super) name: Option<String>,
+    pub(super) listen: Option<Listen>,
     /// Environment variables that chaos-ctl sets for the node.
     pub(super) env: Option<BTreeMap<String, String>>,
     /// Arguments that chaos-ctl adds to the node's command line.
     pub(super) args: Option<Vec<String>>,
+}
+
+/// Where this node listens, if not at its addresses. Each list replaces `cluster.listen`.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping: peer, client, http")]
+pub(super) struct Listen {
+    /// For the other nodes, as `host:port`.
+    pub(super) peer: Option<Vec<String>>,
+    /// For clients.
+    pub(super) client: Option<Vec<String>>,
+    /// For health checks and monitoring.
+    pub(super) http: Option<Vec<String>>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -107,7 +125,7 @@ pub(super) struct Snapshot {
 
 #[derive(Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: dir, segment, memory, quota")]
+#[serde(deny_unknown_fields, expecting = "a mapping of storage settings")]
 pub(super) struct Storage {
     /// The directory for the data of a node, with `{name}` and `{id}`. A relative path begins at the
     /// directory of this file.
@@ -117,9 +135,29 @@ pub(super) struct Storage {
     /// The memory that a node should not exceed for its state, its log and its snapshots. Near this limit, the leader
     /// delays writes. By default, half of the memory that the process may use.
     pub(super) memory: Option<ByteSize>,
-    /// The maximum size of all keys and values, with 200 bytes for each key. The leader refuses writes that would exceed it, and accepts writes that
+    /// The maximum size of all keys and values, with 264 bytes for each key. The leader refuses writes that would exceed it, and accepts writes that
     /// free space. By default, two thirds of `memory`.
     pub(super) quota: Option<ByteSize>,
+    /// The maximum size of the history of changes in memory, for watches and for reads at old revisions.
+    pub(super) history: Option<ByteSize>,
+    /// The maximum size of the history in snapshots and backups.
+    pub(super) history_saved: Option<ByteSize>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping of settings for etcd's API")]
+pub(super) struct Etcd {
+    /// The maximum size of a request that writes. By default, `raft.command_max`.
+    pub(super) request_max: Option<ByteSize>,
+    /// The maximum number of comparisons of a transaction, and of operations in each branch.
+    pub(super) operations_max: Option<Count>,
+    /// The time without events after which a watch gets a progress notification, if it has asked for them.
+    pub(super) progress_interval: Option<HumanDuration>,
+    /// The leader compacts the revisions that are older than this.
+    pub(super) keep_age: Option<HumanDuration>,
+    /// The leader compacts all but this number of revisions.
+    pub(super) keep_revisions: Option<Count>,
 }
 
 #[derive(Debug, Default, Deserialize)]

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use raft_core::{MEMBERS_MAX, NodeId};
 
-use super::{AccessRules, listen, raw, security};
+use super::{AccessRules, HistoryLimits, etcd, listen, node_options, raw, security};
 use super::{ClusterSpec, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
 use crate::address::{Address, check_host};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
@@ -32,6 +32,8 @@ mod default {
     pub(super) const TRAILING_ENTRIES: u64 = 10_000;
     pub(super) const COMMAND_BYTES_MAX: u64 = 4 << 20;
     pub(super) const SEGMENT_BYTES: u64 = 64 << 20;
+    pub(super) const HISTORY_BYTES: u64 = 64 << 20;
+    pub(super) const HISTORY_SAVED_BYTES: u64 = 1 << 20;
     pub(super) const DATA_DIR: &str = ".raft/{name}/n{id}";
     pub(super) const LOGS_DIR: &str = ".raft/{name}/logs";
     pub(super) const READY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -132,6 +134,7 @@ fn check(
             format!("{} nodes are more than the {MEMBERS_MAX} a cluster may have", listed.len());
         return Err(source.error(&[Key("nodes"), Item(MEMBERS_MAX)], what));
     }
+    let node_options = node_options::check(&source, &listed)?;
     for (position, node) in listed.into_iter().enumerate() {
         nodes.push(cluster.node(&source, position, node)?);
     }
@@ -148,8 +151,12 @@ fn check(
     let logs_dir = settings.logs.take().and_then(|logs| logs.dir);
     let logs_dir = logs_dir.unwrap_or_else(|| default::LOGS_DIR.to_owned());
     let [memory, quota] = [storage.memory, storage.quota].map(|size| size.map(|size| size.0));
+    let raft = raft(&source, file.raft.unwrap_or_default())?;
     Ok(ClusterSpec {
-        raft: raft(&source, file.raft.unwrap_or_default())?,
+        etcd: etcd::check(&source, &file.etcd.unwrap_or_default(), raft.command_bytes_max)?,
+        raft,
+        history: history(&source, &storage)?,
+        node_options,
         storage: storage_config(&source, &storage)?,
         runner: runner(&source, settings, &base, &cluster.name, &logs_dir)?,
         name: cluster.name.clone(),
@@ -290,12 +297,18 @@ impl ClusterSection {
             Some(peer) => peer,
             None => derived("peer", &self.host, self.base_port.saturating_add(id))?,
         };
-        let or_beside_peer = |role, text, offset| match given(role, text)? {
-            Some(address) => Ok(address),
-            None => derived(role, &peer.host, u64::from(peer.port) + offset),
+        let or_beside_peer = |role, text: Option<String>, offset, absent| {
+            if text.as_deref() == Some(absent) {
+                return Ok(String::new());
+            }
+            let address = match given(role, text)? {
+                Some(address) => address,
+                None => derived(role, &peer.host, u64::from(peer.port) + offset)?,
+            };
+            Ok::<_, ConfigError>(address.to_string())
         };
-        let client = or_beside_peer("client", node.client, CLIENT_PORT_OFFSET)?;
-        let http = or_beside_peer("http", node.http, HTTP_PORT_OFFSET)?;
+        let client = or_beside_peer("client", node.client, CLIENT_PORT_OFFSET, "announced")?;
+        let http = or_beside_peer("http", node.http, HTTP_PORT_OFFSET, "off")?;
         let env = node.env.unwrap_or_default();
         if let Some(name) = env.keys().find(|name| name.is_empty() || name.contains(['=', '\0'])) {
             return Err(source.error(&at("env"), format!("`{name}` cannot name a variable")));
@@ -303,8 +316,8 @@ impl ClusterSection {
         Ok(NodeConfig {
             id: NodeId(id),
             peer: peer.to_string(),
-            client: client.to_string(),
-            http: http.to_string(),
+            client,
+            http,
             env,
             args: node.args.unwrap_or_default(),
             data_dir: PathBuf::new(),
@@ -312,8 +325,9 @@ impl ClusterSection {
     }
 }
 
-fn roles(node: &NodeConfig) -> [(&'static str, &str); 3] {
-    [("peer", &node.peer), ("client", &node.client), ("http", &node.http)]
+fn roles(node: &NodeConfig) -> impl Iterator<Item = (&'static str, &String)> {
+    let all = [("peer", &node.peer), ("client", &node.client), ("http", &node.http)];
+    all.into_iter().filter(|(_, address)| !address.is_empty())
 }
 
 /// Checks that all ids and addresses are different. `nodes` has the order of the file.
@@ -358,7 +372,8 @@ fn set_data_dirs(
     let at = [Key("storage"), Key("dir")];
     if !template.contains("{id}") {
         let mut hosts = BTreeMap::new();
-        for node in &*nodes {
+        // A node whose address is announced has a file of its own.
+        for node in nodes.iter().filter(|node| !node.client.is_empty()) {
             let Some(other) = hosts.insert(machine(&node.peer), node.id) else { continue };
             let (first, second) = (other.0, node.id.0);
             let what =
@@ -526,6 +541,17 @@ fn storage_config(source: &Source, storage: &raw::Storage) -> Result<StorageConf
     Ok(StorageConfig { segment_bytes: segment.0 })
 }
 
+fn history(source: &Source, storage: &raw::Storage) -> Result<HistoryLimits, ConfigError> {
+    let at = |key| [Key("storage"), Key(key)];
+    let min = ByteSize(default::HISTORY_SAVED_BYTES);
+    let in_memory = storage.history.unwrap_or(ByteSize(default::HISTORY_BYTES));
+    within(source, &at("history"), in_memory, [min, ByteSize(1 << 50)])?;
+    let saved = storage.history_saved.unwrap_or(min);
+    within(source, &at("history_saved"), saved, [min, in_memory])
+        .map_err(|error| error.with_hint("write a size from 1MiB to `storage.history`"))?;
+    Ok(HistoryLimits { bytes_max: in_memory.0, saved_bytes_max: saved.0 })
+}
+
 fn runner(
     source: &Source,
     runner: raw::Runner,
@@ -551,7 +577,7 @@ fn runner(
     Ok(RunnerConfig { bin, ready_timeout: ready.0, stop_grace: grace.0, logs_dir })
 }
 
-fn within<T: Copy + PartialOrd + fmt::Display>(
+pub(super) fn within<T: Copy + PartialOrd + fmt::Display>(
     source: &Source,
     at: &[Step],
     value: T,

@@ -7,6 +7,8 @@ mod cluster;
 #[cfg(test)]
 mod convert;
 #[cfg(test)]
+mod etcd;
+#[cfg(test)]
 mod generated;
 #[cfg(test)]
 #[path = "generated/released.rs"]

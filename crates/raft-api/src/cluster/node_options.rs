@@ -1,0 +1,66 @@
+//! The keys of a node for which [`super::NodeConfig`] has no field: `name` and `listen`.
+
+use std::collections::BTreeMap;
+
+use raft_core::NodeId;
+
+use super::raw;
+use crate::address;
+use raft_console::yaml::Step::{Item, Key};
+use raft_console::yaml::{ConfigError, Source};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct NodeOptions {
+    pub(super) name: String,
+    pub(super) listen: ListenLists,
+}
+
+/// The addresses at which a node listens, as `host:port`. It is internal to the project.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListenLists {
+    /// For other nodes.
+    pub peer: Vec<String>,
+    /// For clients.
+    pub client: Vec<String>,
+    /// For health checks and monitoring.
+    pub http: Vec<String>,
+}
+
+pub(super) fn default_name(id: NodeId) -> String {
+    format!("n{}", id.0)
+}
+
+/// `nodes` has the order of the file.
+pub(super) fn check(
+    source: &Source,
+    nodes: &[raw::Node],
+) -> Result<BTreeMap<NodeId, NodeOptions>, ConfigError> {
+    let mut all = BTreeMap::<NodeId, NodeOptions>::new();
+    for (position, node) in nodes.iter().enumerate() {
+        let id = NodeId(node.id);
+        let name = node.name.clone().unwrap_or_else(|| default_name(id));
+        let at = [Key("nodes"), Item(position), Key("name")];
+        if name.is_empty() || name.contains(char::is_control) {
+            return Err(source.error(&at, "the name is empty or contains a control character"));
+        }
+        if let Some((other, _)) = all.iter().find(|(other, it)| it.name == name && **other != id) {
+            let what = format!("nodes {} and {} have the name `{name}`", other.0, id.0);
+            return Err(source.error(&at, what));
+        }
+        let list = |role, addresses: Option<Vec<String>>| {
+            let addresses = addresses.unwrap_or_default();
+            let at = [Key("nodes"), Item(position), Key("listen"), Key(role)];
+            let checked = addresses.iter().try_for_each(|it| address::check(it));
+            checked.map(|()| addresses).map_err(|what| source.error(&at, what))
+        };
+        let raw::Listen { peer, client, http } = node.listen.clone().unwrap_or_default();
+        let listen = ListenLists {
+            peer: list("peer", peer)?,
+            client: list("client", client)?,
+            http: list("http", http)?,
+        };
+        all.insert(id, NodeOptions { name, listen });
+    }
+    Ok(all)
+}
