@@ -6,6 +6,12 @@
     #[doc(hidden)]
     pub mod deliberate_bug;
 
+- file: crates/raft-kv/src/lib.rs
+  find: mod codec;
+  replace: |
+    mod codec;
+    mod deliberate_bug;
+
 - file: crates/raft-replica/src/sessions.rs
   find: |
     /// Limits the results from now on.

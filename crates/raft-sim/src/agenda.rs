@@ -13,6 +13,7 @@ use crate::machine::SimStore;
 use crate::network::{Network, Path};
 use crate::rng::Rng;
 use crate::scenario::{Sabotage, Scenario};
+use crate::sometimes::StoreMark;
 
 /// An event of the simulation.
 pub enum Event {
@@ -156,6 +157,11 @@ impl Env {
     /// Whether the cluster was founded from a survivor of another cluster.
     pub fn has_former(&self) -> bool {
         self.others.contains_key(&Party::Former)
+    }
+
+    /// Counts an event of transactions, watches or leases.
+    pub(crate) fn note_store(&mut self, mark: StoreMark) {
+        self.witness.sometimes.hit_store(mark);
     }
 
     /// Schedules an event `delay_us` from now.

@@ -7,6 +7,7 @@ mod log_length;
 mod names;
 mod note;
 mod process;
+mod store;
 mod work;
 
 use std::collections::BTreeMap;
@@ -211,12 +212,14 @@ impl Host {
         let now = self.clock.local(env.now_us);
         let dir = Path::new(ROOT).join(format!("{}", self.id));
         let options = (options, env.scenario.level);
-        let opened = match open_at_level(&disk, &dir, options, SimStore::default, now) {
+        let empty = SimStore::empty(env.scenario.workload);
+        let opened = match open_at_level(&disk, &dir, options, empty, now) {
             Ok(mut opened) => {
                 if self.life.is_multiple_of(2) {
                     opened.replica.limit_results(0); // One result in a turn.
                 }
-                opened.replica.free_state_before_loading(SimStore::default);
+                opened.replica.free_state_before_loading(empty);
+                self.limit_history(&env.scenario, &mut opened.replica);
                 opened
             }
             Err(error) if self.disk.has_failed() || self.disk.ran_full() => {
@@ -459,6 +462,7 @@ impl Host {
         let deadline = process.replica.next_deadline();
         self.note_all(env, &before, &events)?;
         env.send(self.sender(), send)?;
+        self.announce_commit(env)?;
         self.queue_work(env, persist, snapshots);
         self.send_answers(env, answers)?;
         if deadline != Instant(u64::MAX) {

@@ -5,10 +5,11 @@
 //! A [`Plan`] is drawn from the seed. It contains a [`Scenario`] and the times of all faults.
 //! [`run()`] executes the plan in a [`world`] of nodes and clients: first with faults, then without
 //! them. The invariants are checked after every turn of every node, and the clients' history is
-//! checked at the end. The simulation has no sockets, no threads and no gRPC. Tests with real
-//! processes cover them.
+//! checked at the end. In some runs, applications also use transactions, watches, leases and locks.
+//! The simulation has no sockets, no threads and no gRPC. Tests with real processes cover them.
 
 pub mod agenda;
+mod applications;
 pub mod client;
 pub mod disk;
 pub mod explore;

@@ -3,6 +3,7 @@
 //! because a fault that is always present can hide other bugs.
 
 mod settings;
+mod workload;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use raft_core::{ClusterId, Config, Incarnation, Membership, NodeId};
 use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
 
 use crate::rng::Rng;
+pub(crate) use workload::Workload;
 
 /// The time within which all members must agree after all faults and all client operations have ended.
 pub(crate) const CONVERGENCE_US: u64 = 30_000_000;
@@ -186,6 +188,8 @@ pub struct Scenario {
     pub level: u32,
     /// Whether clients have names, and an intruder tries to write in their sessions.
     pub has_names: bool,
+    /// The applications that use transactions, watches and leases.
+    pub(crate) workload: Workload,
     template: Options,
 }
 
@@ -233,14 +237,18 @@ impl Scenario {
         if !scenario.is_fit_for_many() {
             scenario.clients.retain(|&number| number <= 4);
         }
-        scenario.enlarge_chunks();
+        // If a snapshot hardly arrives in time, it cannot also contain a history.
+        if !scenario.enlarge_chunks() {
+            scenario.draw_workload();
+        }
         scenario.settle();
         scenario
     }
 
     /// Enlarges the chunks of snapshots until a transfer takes at most half of the time that the members
     /// have to agree, so that a second leader can begin again. A leader sends one chunk at a time.
-    fn enlarge_chunks(&mut self) {
+    /// Returns whether the chunks were too small.
+    fn enlarge_chunks(&mut self) -> bool {
         // The sessions of a client keep about three answers with a value.
         let size = (self.keys + 3 * self.clients.len() as u64) * self.padding as u64;
         // On average, two messages, two operations of disks, their notices, and repetitions after losses.
@@ -249,7 +257,7 @@ impl Scenario {
             self.delay_us.1 + self.write_us.0 + self.write_us.1 + self.notice_us.1 + repetitions_us;
         let needed = usize::try_from(size * round_us / (CONVERGENCE_US / 2)).unwrap_or(usize::MAX);
         let chunk = &mut self.template.core.snapshot_chunk_bytes;
-        *chunk = needed.max(*chunk);
+        std::mem::replace(chunk, needed.max(*chunk)) < needed
     }
 
     /// Draws a quota that the data reaches. Most seeds have none.
@@ -354,6 +362,7 @@ impl Scenario {
             sabotage: None,
             level: LEVEL_MAX,
             has_names: false,
+            workload: Workload::default(),
             template: options(),
         };
         plain.settle();

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-use raft_sim::{Mark, Plan, Report, Sometimes, run};
+use raft_sim::{Plan, Report, Sometimes, run};
 
 use crate::trial::{self, VIOLATED};
 
@@ -118,12 +118,11 @@ impl SeedSearch<'_> {
         if sum.failed != 0 {
             return Ok(VIOLATED);
         }
-        let missing = sum.sometimes.missing();
+        let missing = sum.sometimes.missing_texts();
         if missing.is_empty() {
             return Ok(0);
         }
-        let texts: Vec<_> = missing.into_iter().map(Mark::text).collect();
-        writeln!(out, "not tested, because it never happened: {}", texts.join(", "))?;
+        writeln!(out, "not tested, because it never happened: {}", missing.join(", "))?;
         Ok(u8::from(self.count >= MEETS_ALL))
     }
 }

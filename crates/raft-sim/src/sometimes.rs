@@ -5,19 +5,23 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 macro_rules! sometimes {
-    ($($(#[doc = $doc:expr])+ $name:ident = $text:expr,)+) => {
-        /// An event that must happen in some of the runs.
+    (
+        #[doc = $about:expr]
+        $visibility:vis enum $type:ident;
+        $($(#[doc = $doc:expr])+ $name:ident = $text:expr,)+
+    ) => {
+        #[doc = $about]
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum Mark {
+        $visibility enum $type {
             $($(#[doc = $doc])+ $name,)+
         }
 
-        impl Mark {
+        impl $type {
             /// All marks.
-            pub const ALL: &[Self] = &[$(Self::$name,)+];
+            $visibility const ALL: &[Self] = &[$(Self::$name,)+];
 
             /// A description of the event.
-            pub fn text(self) -> &'static str {
+            $visibility fn text(self) -> &'static str {
                 match self {
                     $(Self::$name => $text,)+
                 }
@@ -26,7 +30,14 @@ macro_rules! sometimes {
     };
 }
 
+mod store;
+
+pub(crate) use store::StoreMark;
+
 sometimes! {
+    /// An event that must happen in some of the runs.
+    pub enum Mark;
+
     /// A node became leader.
     Elected = "leaders elected",
     /// A cluster began to use a higher level, or newer rules of its state machine.
@@ -243,7 +254,7 @@ sometimes! {
 
 /// How often each mark was reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Sometimes(BTreeMap<Mark, u64>);
+pub struct Sometimes(BTreeMap<Mark, u64>, BTreeMap<StoreMark, u64>);
 
 impl Sometimes {
     /// Counts an event.
@@ -256,6 +267,11 @@ impl Sometimes {
         *self.0.entry(mark).or_default() += count;
     }
 
+    /// Counts an event of transactions, watches or leases.
+    pub(crate) fn hit_store(&mut self, mark: StoreMark) {
+        *self.1.entry(mark).or_default() += 1;
+    }
+
     /// How often the event happened.
     pub fn count(&self, mark: Mark) -> u64 {
         self.0.get(&mark).copied().unwrap_or_default()
@@ -266,18 +282,36 @@ impl Sometimes {
         for (&mark, &count) in &other.0 {
             self.add(mark, count);
         }
+        for (&mark, &count) in &other.1 {
+            *self.1.entry(mark).or_default() += count;
+        }
     }
 
     /// The events that never happened.
     pub fn missing(&self) -> Vec<Mark> {
         Mark::ALL.iter().copied().filter(|&mark| self.count(mark) == 0).collect()
     }
+
+    /// The count and the description of each event, also of those of transactions, watches and leases.
+    /// Internal.
+    #[doc(hidden)]
+    pub fn rows(&self) -> impl Iterator<Item = (u64, &'static str)> {
+        let store = |mark: &StoreMark| (self.1.get(mark).copied().unwrap_or_default(), mark.text());
+        let marks = Mark::ALL.iter().map(|&mark| (self.count(mark), mark.text()));
+        marks.chain(StoreMark::ALL.iter().map(store))
+    }
+
+    /// The descriptions of the [`Sometimes::rows`] that never happened. Internal.
+    #[doc(hidden)]
+    pub fn missing_texts(&self) -> Vec<&'static str> {
+        self.rows().filter(|(count, _)| *count == 0).map(|(_, text)| text).collect()
+    }
 }
 
 impl fmt::Display for Sometimes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for &mark in Mark::ALL {
-            writeln!(f, "{:>10}  {}", self.count(mark), mark.text())?;
+        for (count, text) in self.rows() {
+            writeln!(f, "{count:>10}  {text}")?;
         }
         Ok(())
     }

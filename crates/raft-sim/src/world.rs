@@ -8,6 +8,7 @@ mod forced_recovery;
 mod operator;
 mod recovery;
 mod streams;
+mod with_applications;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +18,7 @@ use raft_core::{NodeId, Token};
 use raft_replica::Outcome;
 
 use crate::agenda::{Arrival, Env, Event, Party};
+use crate::applications::{Applications, Origin};
 use crate::client::{Ask, Client, Move, Surroundings};
 use crate::host::Host;
 use crate::invariants::{Violation, Witness};
@@ -35,6 +37,8 @@ enum Asker {
     Operator,
     /// The operator, who asks for an upgrade.
     Upgrader,
+    /// An application, or a node that works for applications.
+    Application(Origin),
 }
 
 /// The world of a seed.
@@ -47,6 +51,7 @@ pub struct World {
     /// Operations that a cluster confirmed before it lost its majority. They may be lost with it.
     doubted: BTreeSet<OpId>,
     clients: Vec<Client>,
+    applications: Option<Applications>,
     operator: Operator,
     /// The streams that arrive at each machine.
     streams: BTreeMap<NodeId, Streams>,
@@ -100,6 +105,7 @@ impl World {
             .collect();
         roads.insert(None, Rng::stream(scenario.seed, "road of the operator"));
         Self {
+            applications: Applications::new(&env),
             env,
             hosts,
             history: History::new(),
@@ -135,11 +141,17 @@ impl World {
         wanted: impl Fn(&Self) -> bool,
     ) -> Result<bool, Violation> {
         while !wanted(self) {
-            let Some(event) = self.env.next(until_us) else {
-                self.env.now_us = self.env.now_us.max(until_us);
-                return Ok(false);
-            };
-            self.happen(event)?;
+            let due_us = self.applications.as_ref().and_then(Applications::due_us);
+            let due_us = due_us.filter(|&due_us| due_us <= until_us);
+            if let Some(event) = self.env.next(due_us.unwrap_or(until_us)) {
+                self.happen(event)?;
+            } else {
+                self.env.now_us = self.env.now_us.max(due_us.unwrap_or(until_us));
+                if due_us.is_none() {
+                    return Ok(false);
+                }
+                self.let_applications_act();
+            }
             self.happened += 1;
             if self.happened > HAPPENINGS_MAX {
                 let what = format!("the run has not ended after {HAPPENINGS_MAX} events");
@@ -161,7 +173,8 @@ impl World {
             }),
             Event::Wake(id, life) => {
                 self.report_reachability(id);
-                self.of_life(id, life, Host::wake)
+                self.of_life(id, life, Host::wake)?;
+                self.show_turn(id)
             }
             Event::Write(id, life) => self.of_life(id, life, Host::write),
             Event::Snapshot(id, life) => self.of_life(id, life, Host::snapshot),
@@ -226,6 +239,13 @@ impl World {
             Some(Asker::Operator) => self.on_outcome(token, &outcome),
             Some(Asker::Upgrader) => {
                 self.on_upgrade(&outcome);
+                Ok(())
+            }
+            Some(Asker::Application(origin)) => {
+                self.check_reply(token, &outcome)?;
+                if let Some(applications) = &mut self.applications {
+                    applications.on_answer(&mut self.env, origin, outcome);
+                }
                 Ok(())
             }
             Some(Asker::Client(client, step)) => self.reply(client, step, party, token, outcome),
@@ -346,7 +366,7 @@ impl World {
         self.note_asked(token, &ask);
         let road = match asker {
             Asker::Client(client, _) => Some(client),
-            Asker::Operator | Asker::Upgrader => None,
+            Asker::Operator | Asker::Upgrader | Asker::Application(_) => None,
         };
         let road = self.roads.get_mut(&road).expect("everybody who asks has a road");
         let delay = road.within(self.env.scenario.delay_us);

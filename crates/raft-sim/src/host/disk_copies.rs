@@ -67,8 +67,8 @@ impl Host {
             incarnation,
             segment_bytes: env.scenario.options(self.id, 0).segment_bytes,
         };
-        let founded = match force_new_cluster((&old, dir), (&new, dir), settings, SimStore::default)
-        {
+        let empty = SimStore::empty(env.scenario.workload);
+        let founded = match force_new_cluster((&old, dir), (&new, dir), settings, empty) {
             Ok(founded) => founded,
             Err(ForceNewClusterError::Nothing { .. }) => return Ok(None),
             Err(error) => return Err(impossible(&error)),

@@ -71,7 +71,8 @@ impl fmt::Display for Finder {
 }
 
 /// The files of the list, in the order in which the command looks for the bugs.
-const FILES: [&str; 6] = ["elections", "replication", "clients", "reads", "members", "storage"];
+const FILES: [&str; 7] =
+    ["elections", "replication", "clients", "reads", "members", "storage", "revisions"];
 
 /// All bugs.
 pub(super) fn all() -> io::Result<Vec<Bug>> {

@@ -10,8 +10,8 @@ use std::{fs, io};
 use super::bugs::{Bug, Finder, additions};
 use super::choices::{replace, with_choices};
 
-/// The crate that contains the switch.
-const SWITCH: &str = "crates/raft-core/src/";
+/// The crates that contain a switch. All other crates with bugs import the first.
+const SWITCHES: [&str; 2] = ["crates/raft-core/src/", "crates/raft-kv/src/"];
 
 /// A copy of the source tree.
 pub(crate) struct Copy {
@@ -145,14 +145,15 @@ pub(super) fn changed_files(bugs: &[Bug]) -> io::Result<BTreeMap<PathBuf, String
     for (file, places) in places {
         let path = PathBuf::from(file);
         let text = files.remove(&path).map_or_else(|| source_text(&path), Ok)?;
-        let at = if file.starts_with(SWITCH) { "crate" } else { "raft_core" };
+        let has_switch = SWITCHES.iter().any(|dir| file.starts_with(dir));
+        let at = if has_switch { "crate" } else { "raft_core" };
         let text = with_choices(&text, &places, &format!("{at}::deliberate_bug::number()"));
         files.insert(path, text.map_err(|what| named(file, what))?);
     }
     let list: Vec<&str> = bugs.iter().map(|bug| bug.name.as_str()).collect();
     let switch = source_text(Path::new("crates/raft-sim/mutants/deliberate_bug.rs"))?
         .replace("= &[];", &format!("= &{list:?};"));
-    files.insert(Path::new(SWITCH).join("deliberate_bug.rs"), switch);
+    files.extend(SWITCHES.map(|dir| (Path::new(dir).join("deliberate_bug.rs"), switch.clone())));
     Ok(files)
 }
 

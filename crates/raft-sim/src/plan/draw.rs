@@ -171,7 +171,8 @@ fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
 /// Draws the upgrades of the level and of the state machine.
 fn upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "upgrades");
-    if rng.chance(500) || scenario.level < raft_replica::LEVEL_MAX {
+    let is_needed = scenario.level < raft_replica::LEVEL_MAX || scenario.workload.has_revisions;
+    if rng.chance(500) || is_needed {
         each(&mut rng, scenario, 700_000, |rng, at_us| {
             let act = Act::Upgrade { salt: Salt(rng.draw()) };
             acts.push(Planned { at: Span(at_us), act });

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use raft_replica::LEVEL_MAX;
 
-use super::{Fault, MACHINES_MAX, Sabotage, Scenario};
+use super::workload::APPLICATIONS_MAX;
+use super::{Fault, MACHINES_MAX, Sabotage, Scenario, Workload};
 use crate::word::{Word, named};
 
 /// A setting of any type.
@@ -75,6 +76,12 @@ impl Scenario {
             ("sabotage", &mut self.sabotage),
             ("level", &mut self.level),
             ("names", &mut self.has_names),
+            ("revisions", &mut self.workload.has_revisions),
+            ("revisions_at_once", &mut self.workload.begins_with_revisions),
+            ("long_history", &mut self.workload.has_long_history),
+            ("writers", &mut self.workload.writers),
+            ("watchers", &mut self.workload.watchers),
+            ("holders", &mut self.workload.holders),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),
@@ -147,6 +154,12 @@ impl Scenario {
         }
         if self.clients.is_empty() || self.keys == 0 || self.think_us == 0 {
             return Err("clients, keys and think_us must not be 0".to_owned());
+        }
+        let Workload { writers, watchers, holders, .. } = self.workload;
+        if APPLICATIONS_MAX < writers.max(watchers).max(holders) {
+            return Err(format!(
+                "writers, watchers and holders must be at most {APPLICATIONS_MAX}"
+            ));
         }
         if !(1..=LEVEL_MAX).contains(&self.level) {
             return Err(format!("level must be 1 to {LEVEL_MAX}"));

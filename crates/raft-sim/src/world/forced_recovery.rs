@@ -100,7 +100,7 @@ impl World {
         // Requests to the old cluster get no reply any more.
         self.tokens.clear();
         self.env.after(1_000, Event::Start(id));
-        Ok(())
+        self.replace_applications(id)
     }
 
     /// Chooses the nodes of the old cluster that keep their disks. They have no majority, whatever

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use raft_core::{Instant, NodeId};
 
 use super::World;
+use crate::applications::Applications;
 use crate::client::Client;
 use crate::host::{End, Host};
 use crate::invariants::Violation;
@@ -28,7 +29,8 @@ impl World {
         }
         self.heal()?;
         self.demand_progress()?;
-        self.demand_agreement()
+        self.demand_agreement()?;
+        self.finish_applications()
     }
 
     /// Ends all faults, but keeps some nodes stopped or cut off. The other nodes can do without
@@ -112,8 +114,11 @@ impl World {
 
     /// Checks that without new client operations, all members reach the same state in time, and
     /// every request gets an outcome.
-    fn demand_agreement(&mut self) -> Result<(), Violation> {
+    pub(super) fn demand_agreement(&mut self) -> Result<(), Violation> {
         self.open = false;
+        if let Some(applications) = &mut self.applications {
+            applications.close();
+        }
         let until_us = self.env.now_us + CONVERGENCE_US;
         let at_rest = |world: &Self| world.clients_done() && world.agrees();
         // A membership change without an outcome may still change the set of members that must
@@ -134,6 +139,7 @@ impl World {
 
     fn clients_done(&self) -> bool {
         self.clients.iter().all(Client::is_idle)
+            && self.applications.iter().all(Applications::is_idle)
     }
 
     /// Whether all members run, and have applied their complete logs with the same result.

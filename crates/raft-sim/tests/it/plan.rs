@@ -36,6 +36,7 @@ fn a_plan_that_makes_no_sense_is_refused_with_its_line() {
         ("raft-sim plan 1\nnods 3\nrecover all", "line 2: nods: unknown setting"),
         ("raft-sim plan 1\nnodes x\nrecover all", "line 2: nodes: invalid number `x`"),
         ("raft-sim plan 1\nnodes 3\nnodes 3\nrecover all", "line 3: nodes is repeated"),
+        ("raft-sim plan 1\nwriters 17\nrecover all", "holders must be at most 16"),
         ("raft-sim plan 1\nnodes 8\nrecover all", "a cluster needs 1 to 7 machines"),
         (
             "raft-sim plan 1\nfaults Powr\nrecover all",

@@ -3,7 +3,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use raft_sim::{Mark, Plan, Report, Sometimes, run};
+use raft_sim::{Plan, Report, Sometimes, run};
 
 fn run_seed(seed: u64) -> Report {
     run(Plan::draw(seed), None)
@@ -39,7 +39,7 @@ fn batch(seeds: &[u64]) -> Sometimes {
 fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
     let seeds: Vec<u64> = (1..=200).collect();
     let sometimes = batch(&seeds);
-    let missing: Vec<_> = sometimes.missing().into_iter().map(Mark::text).collect();
+    let missing = sometimes.missing_texts();
     assert!(missing.is_empty(), "never happened: {missing:?}\n{sometimes}");
 }
 
@@ -47,12 +47,20 @@ fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
 /// transfer would take 20 to 33 s.
 #[test]
 fn a_drawn_snapshot_can_arrive_in_time() {
-    batch(&[8_817, 19_223]);
+    let seeds = [8_817, 19_223];
+    for seed in seeds {
+        assert!(
+            Plan::draw(seed).to_string().contains("revisions false"),
+            "{seed} has other limits"
+        );
+    }
+    batch(&seeds);
 }
 
 #[test]
 fn the_same_seed_gives_the_same_run() {
-    for seed in [3, 17, 29] {
+    let has_holders = |seed: &u64| Plan::draw(*seed).to_string().contains("holders 3");
+    for seed in [3, 17, 29].into_iter().chain((1..100).find(has_holders)) {
         let (first, second) = (run_seed(seed), run_seed(seed));
         assert_eq!(first.hash, second.hash, "seed {seed}");
         assert_eq!(first.sometimes, second.sometimes, "seed {seed}");

@@ -1,0 +1,173 @@
+- name: a failed transaction is not undone
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/txn.rs
+      find: '*self = before;'
+      replace: drop(before);
+
+- name: a transaction ignores all comparisons but the last
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/txn.rs
+      find: succeeded = succeeded && self.holds(compare, budget)?;
+      replace: succeeded = self.holds(compare, budget)?;
+
+- name: a transaction reads the history that only its node keeps
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/txn.rs
+      find: self.plan(txn, || self.window_start(), budget)?
+      replace: self.plan(txn, || self.oldest_revision(), budget)?
+
+- name: a read at an old revision undoes only the last change of a key
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/range.rs
+      find: former.entry(change.key).or_insert(change.old);
+      replace: former.insert(change.key, change.old);
+
+- name: the history in a snapshot lacks the old versions
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/image.rs
+      find: for version in [old, new] {
+      replace: for version in [None, new] {
+
+- name: a recovered cluster repeats the revisions of its former cluster
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/revisions.rs
+      find: if self.rules > 1 && count > 0 {
+      replace: if self.rules > 1 && count == 1 {
+
+- name: a watcher with a full stream loses an event
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/watchers/pass.rs
+      find: = (change.revision, state, true);
+      replace: = (change.revision + 1, state, true);
+
+- name: a watcher that catches up gets an event twice
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/watchers/pass.rs
+      find: passes && self.next <= change.revision
+      replace: passes && self.next <= change.revision + 1
+
+- name: a watcher is told of progress before its events
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/watchers/requests.rs
+      find: self.state == WatcherState::UpToDate && self.options.start_revision <= revision
+      replace: self.options.start_revision <= revision
+
+- name: a watcher skips dropped history silently
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/watchers/pass.rs
+      find: compacted.push(watch_id);
+      replace: first = first.min(store.oldest_revision());
+
+- name: a watcher skips the changes in a received snapshot
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/watchers.rs
+      find: (watcher.next.max(old), WatcherState::Behind);
+      replace: (watcher.next.max(position), WatcherState::Behind);
+
+- name: an expiry ignores the serial number of its lease
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/lease_clock.rs
+      find: expiries.push(Revoke::expiry(id, timer.serial));
+      replace: expiries.push(Revoke::new(id));
+
+- name: the deadline of a lease ignores a renewal
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/lease_clock.rs
+      find: let (serial, deadline) = (lease.serial, now + ttl(lease));
+      replace: |
+        let old = self.timers.get(&lease.id).map(|timer| timer.deadline);
+        let (serial, deadline) = (lease.serial, old.unwrap_or(now + ttl(lease)));
+
+- name: a new leader never ends a lease that was overdue before
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/lease_clock.rs
+      find: timer.due = now + Duration::from_nanos(1);
+      replace: timer.due = Duration::MAX;
+
+- name: a leader does not repeat the lost expiry of a lease
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/lease_clock.rs
+      find: timer.due = now + RETRY;
+      replace: timer.due = Duration::MAX;
+
+- name: a key stays with its lease after a put without one
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/leases.rs
+      find: if from != to && from != 0 {
+      replace: if from != to && from != 0 && to != 0 {
+
+- name: a lock goes to the second in line
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/locks.rs
+      find: 'max_create_revision: self.revision - 1,'
+      replace: 'max_create_revision: self.revision - 2,'
+
+- name: a lock goes to a client whose key is gone
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/locks.rs
+      find: return Some(Self::Lost);
+      replace: return Some(Self::Holds);
+
+- name: a transaction applies only its first put
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/txn.rs
+      find: Op::RequestPut(put) => self.put(put, memory, budget).map(OpResult::ResponsePut),
+      replace: |
+        Op::RequestPut(put) if !std::ptr::eq(*op, plan.ops[0]) => {
+            self.clone().put(put, memory, budget).map(OpResult::ResponsePut)
+        }
+        Op::RequestPut(put) => self.put(put, memory, budget).map(OpResult::ResponsePut),
+
+- name: a watcher that catches up misses deletions
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/watchers/pass.rs
+      find: '|| !watcher.wants(change) {'
+      replace: '|| !watcher.wants(change) || (pass.stream.is_some() && change.new.is_none()) {'
+
+- name: a client holds a lock as soon as it waits for it
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/locks.rs
+      find: .first()?.create_revision == revision;
+      replace: .first()?.create_revision <= revision;

@@ -1,0 +1,344 @@
+//! The applications that use transactions, watches, leases and locks, and the services that nodes run
+//! for them. The applications record their calls, and `lin-check` audits the records.
+//!
+//! They have timers and random numbers of their own, so a run without them does not depend on this
+//! module.
+
+mod caller;
+mod holder;
+mod messages;
+mod revisions;
+mod services;
+mod upkeep;
+mod watcher;
+mod writer;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use lin_check::store::{Action, Keys, Record, Reply, Step, Tolerance, Txn, audit};
+use raft_core::NodeId;
+use raft_kv::request::{Request, Response, StoreError};
+use raft_kv::{ReadBudget, Store};
+use raft_replica::{Outcome, RequestKind};
+
+use crate::agenda::{Env, Party};
+use crate::client::Ask;
+use crate::host::Host;
+use crate::invariants::Violation;
+use crate::rng::Rng;
+use crate::scenario::Fault;
+use crate::sometimes::StoreMark;
+use caller::{Caller, Role};
+use holder::Holder;
+use revisions::Revisions;
+use services::Services;
+use upkeep::{Compactor, Filler};
+use watcher::Watcher;
+use writer::Writer;
+
+/// How late an abandoned lease may end: after an extension for an election, and a repeated expiry.
+const EXPIRY_DELAY_MS: u64 = 5_000;
+
+/// The time after which a stable cluster must have ended all abandoned leases, by any clock.
+pub(crate) const EXPIRY_US: u64 = 2 * (holder::TTL_MAX * 1_000_000 + EXPIRY_DELAY_MS * 1_000);
+
+/// The time after which a node continues unfinished work for its watchers.
+const YIELD_US: u64 = 300;
+
+type Hosts = BTreeMap<NodeId, Host>;
+
+/// The applications of one cluster. A cluster that is founded from a survivor gets new applications
+/// with other keys, because it may have lost any part of the old data.
+pub(crate) struct Applications {
+    common: Common,
+    callers: Vec<Caller>,
+    watchers: Vec<Watcher>,
+    services: BTreeMap<NodeId, Services>,
+    revisions: Revisions,
+    timers: BTreeMap<(u64, u64), Alarm>,
+    scheduled: u64,
+    /// Decides how long requests travel.
+    road: Rng,
+    outbox: Vec<Dispatch>,
+}
+
+/// What the applications tell each other, and their records.
+#[derive(Default)]
+struct Common {
+    /// The beginning of all recorded keys. They sort after all other keys.
+    prefix: String,
+    /// Whether applications may begin new calls.
+    is_open: bool,
+    /// The highest revision in any answer.
+    revision: i64,
+    /// The highest revision in any request for a compaction.
+    compacted: i64,
+    /// The id of the latest lease.
+    lease: i64,
+    /// The keys of locks that their holders have abandoned.
+    abandoned: BTreeSet<Bytes>,
+    records: Vec<Record>,
+}
+
+/// A scheduled event.
+enum Alarm {
+    /// A caller acts, unless it has left this step.
+    Caller(usize, u64),
+    /// A watcher reads its stream.
+    Watcher(usize),
+    /// A node looks at its clock.
+    Tick(NodeId),
+    /// A node continues the work for its watchers.
+    Resume(NodeId),
+}
+
+/// The sender of a request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// A caller in one of its steps.
+    Caller(usize, u64),
+    /// A node that ends a lease.
+    Expiry,
+}
+
+/// A request on its way to a node.
+pub(crate) struct Dispatch {
+    pub(crate) origin: Origin,
+    pub(crate) to: NodeId,
+    pub(crate) ask: Ask,
+    pub(crate) delay_us: u64,
+}
+
+impl Applications {
+    /// The applications of the current cluster, if the scenario has any.
+    pub(crate) fn new(env: &Env) -> Option<Self> {
+        let (workload, cluster) = (env.scenario.workload, i64::from(env.has_former()));
+        if !workload.has_revisions {
+            return None;
+        }
+        let mut seeds = Rng::stream(env.scenario.seed, &format!("applications {cluster}"));
+        let mut rng = || Rng::stream(seeds.draw(), "application");
+        let is_long = workload.has_long_history;
+        let mut roles: Vec<Box<dyn Role>> = vec![Box::new(Compactor::new(rng(), is_long))];
+        if is_long {
+            roles.push(Box::new(Filler::new(rng())));
+        }
+        for _ in 0..workload.writers {
+            roles.push(Box::new(Writer::new(rng(), roles.len() as u64)));
+        }
+        for _ in 0..workload.holders {
+            roles.push(Box::new(Holder::new(rng(), roles.len() as u64)));
+        }
+        let callers: Vec<_> = (0..).zip(roles).map(|(at, it)| Caller::new(rng(), at, it)).collect();
+        let prefix = format!("x{cluster}/");
+        let numbers = (0..workload.watchers).map(|number| callers.len() as u64 + number);
+        let mut all = Self {
+            watchers: numbers.map(|number| Watcher::new(rng(), number, &prefix)).collect(),
+            callers,
+            services: BTreeMap::new(),
+            revisions: Revisions::new(&prefix),
+            common: Common { prefix, is_open: true, lease: cluster << 20, ..Common::default() },
+            timers: BTreeMap::new(),
+            scheduled: 0,
+            road: rng(),
+            outbox: Vec::new(),
+        };
+        let callers = (0..all.callers.len()).map(|position| Alarm::Caller(position, 0));
+        let watchers = (0..all.watchers.len()).map(Alarm::Watcher);
+        for alarm in callers.chain(watchers).chain(env.scenario.ids().into_iter().map(Alarm::Tick))
+        {
+            all.after(env, seeds.between(0, 100_000), alarm);
+        }
+        Some(all)
+    }
+
+    /// Audits the calls to the former cluster, and begins again with the cluster of this founder.
+    pub(crate) fn succeed(self, env: &mut Env, founder: NodeId) -> Result<Option<Self>, Violation> {
+        let former = self.revisions.newest();
+        self.audit(env)?;
+        let mut new = Self::new(env);
+        if let Some(new) = &mut new {
+            new.revisions.expect_above(founder, former);
+        }
+        Ok(new)
+    }
+
+    /// The time of the next event.
+    pub(crate) fn due_us(&self) -> Option<u64> {
+        self.timers.first_key_value().map(|((at_us, _), _)| *at_us)
+    }
+
+    /// Executes the next event, and returns the requests to send.
+    pub(crate) fn happen(&mut self, env: &mut Env, hosts: &Hosts) -> Vec<Dispatch> {
+        match self.timers.pop_first().map(|(_, alarm)| alarm) {
+            Some(Alarm::Caller(position, step)) if self.callers[position].step() == step => {
+                self.call(env, hosts, position);
+            }
+            Some(Alarm::Watcher(position)) => {
+                let watcher = &mut self.watchers[position];
+                let pause_us = watcher.on_timer(env, &mut self.common, hosts, &mut self.services);
+                if let Some(host) = watcher.node().and_then(|id| hosts.get(&id)) {
+                    self.serve(env, host);
+                }
+                self.after(env, pause_us, Alarm::Watcher(position));
+            }
+            Some(Alarm::Tick(id)) => self.tick(env, &hosts[&id]),
+            Some(Alarm::Resume(id)) => {
+                if let Some(services) = self.services.get_mut(&id) {
+                    services.will_resume = false;
+                }
+                self.serve(env, &hosts[&id]);
+            }
+            Some(Alarm::Caller(..)) | None => (),
+        }
+        std::mem::take(&mut self.outbox)
+    }
+
+    fn call(&mut self, env: &mut Env, hosts: &Hosts, position: usize) {
+        let caller = &mut self.callers[position];
+        let next = caller.on_timer(env, &mut self.common, hosts);
+        let step = caller.step();
+        if let Some(timer_us) = next.timer_us {
+            self.after(env, timer_us, Alarm::Caller(position, step));
+        }
+        if let Some((to, ask)) = next.ask {
+            let (origin, delay_us) =
+                (Origin::Caller(position, step), self.road.within(env.scenario.delay_us));
+            self.outbox.push(Dispatch { origin, to, ask, delay_us });
+        }
+    }
+
+    /// Passes the outcome of a request to its sender.
+    pub(crate) fn on_answer(&mut self, env: &mut Env, origin: Origin, outcome: Outcome) {
+        match (origin, outcome) {
+            (Origin::Caller(position, step), outcome) if self.callers[position].step() == step => {
+                let caller = &mut self.callers[position];
+                let pause_us = caller.on_answer(env, &mut self.common, outcome);
+                let alarm = Alarm::Caller(position, caller.step());
+                self.after(env, pause_us, alarm);
+            }
+            (Origin::Expiry, Outcome::Applied { result, .. }) => match Response::decode(&result) {
+                Some(Ok(_)) => env.note_store(StoreMark::LeaseExpired),
+                Some(Err(StoreError::LeaseRenewed)) => env.note_store(StoreMark::ExpiryRefused),
+                _ => (),
+            },
+            _ => (),
+        }
+    }
+
+    /// Checks the store of a node after a turn, and passes its changes to the node's watchers.
+    pub(crate) fn on_turn(&mut self, env: &mut Env, host: &Host) -> Result<(), Violation> {
+        let Some(services) = Services::of(&mut self.services, env, host) else { return Ok(()) };
+        services.on_turn(host);
+        if let Some(store) = host.store() {
+            self.revisions.on_turn(env, (host.id, host.life(), services.loads()), store)?;
+        }
+        self.serve(env, host);
+        Ok(())
+    }
+
+    fn serve(&mut self, env: &Env, host: &Host) {
+        let Some(services) = Services::of(&mut self.services, env, host) else { return };
+        if services.serve(host) && !std::mem::replace(&mut services.will_resume, true) {
+            self.after(env, YIELD_US, Alarm::Resume(host.id));
+        }
+    }
+
+    fn tick(&mut self, env: &mut Env, host: &Host) {
+        self.after(env, services::TICK_US, Alarm::Tick(host.id));
+        let Some(services) = Services::of(&mut self.services, env, host) else { return };
+        for expiry in services.tick(env, host) {
+            let line = format_args!("{} proposes to end lease {:x}", host.id, expiry.id);
+            env.witness.trace.note(env.now_us, line);
+            // A proposal may wait in a queue while the client renews its lease.
+            let delay_us = if env.faulty { self.road.pick(&[10, 5_000, 300_000]) } else { 10 };
+            let command = Request::Revoke(expiry).encode();
+            let ask = Ask::Write(RequestKind::Command { session: None, command });
+            self.outbox.push(Dispatch { origin: Origin::Expiry, to: host.id, ask, delay_us });
+        }
+        self.serve(env, host);
+    }
+
+    fn after(&mut self, env: &Env, delay_us: u64, alarm: Alarm) {
+        self.scheduled += 1;
+        self.timers.insert((env.now_us + delay_us, self.scheduled), alarm);
+    }
+
+    /// Lets the applications begin no further calls. So they abandon their leases.
+    pub(crate) fn close(&mut self) {
+        self.common.is_open = false;
+    }
+
+    /// Whether no call waits for its answer.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.callers.iter().all(Caller::is_idle)
+    }
+
+    /// A watcher that has not heard of the newest revision.
+    pub(crate) fn late_watcher(&self) -> Option<String> {
+        let newest = self.revisions.newest();
+        self.watchers.iter().find_map(|watcher| watcher.lag(newest))
+    }
+
+    /// Records that the cluster has had one leader and no faults since this time.
+    pub(crate) fn record_stable(&mut self, env: &mut Env, since_us: u64) {
+        self.common.record(env, (0, NodeId(0)), since_us, Action::Stable);
+    }
+
+    /// Records a read of all keys, unless another node has applied more changes.
+    pub(crate) fn record_keys(&mut self, env: &mut Env, id: NodeId, store: &Store) {
+        let keys = Keys::Prefix(self.common.prefix.clone());
+        let txn = Txn::of(vec![Step::Range { keys, revision: 0 }]);
+        if store.revision() == self.revisions.newest()
+            && let Ok(response) = store.read_txn(&messages::request(&txn), ReadBudget::UNLIMITED)
+        {
+            let action = Action::Txn { txn, reply: Reply::Done(messages::result(&response)) };
+            let now_us = env.now_us;
+            self.common.record(env, (0, id), now_us, action);
+        }
+    }
+
+    /// Ends all calls and watches, and checks their records.
+    pub(crate) fn audit(mut self, env: &mut Env) -> Result<(), Violation> {
+        for caller in &mut self.callers {
+            caller.stop(env, &mut self.common);
+        }
+        for watcher in &mut self.watchers {
+            watcher.stop(env, &mut self.common);
+        }
+        // With all changes, the checker can decide everything. In some runs it gets only what clients
+        // saw, as in a test with real processes.
+        if self.road.chance(750) {
+            self.common.records.extend(self.revisions.into_records(env.now_us));
+        }
+        let drift_percent = if env.scenario.has(Fault::Drift) { 20 } else { 0 };
+        let tolerance = Tolerance { drift_percent, expiry_delay_ms: EXPIRY_DELAY_MS };
+        let audit = audit(&self.common.records, tolerance).map_err(|unfit| {
+            Violation::named("the checker accepts the records")(unfit.to_string())
+        })?;
+        let Some(breach) = audit.breaches.first() else { return Ok(()) };
+        Err(Violation::named(messages::property(breach.rule.subject()))(breach.to_string()))
+    }
+}
+
+impl Common {
+    /// Records a call of a client to a node, which ends now.
+    fn record(
+        &mut self,
+        env: &mut Env,
+        (client, node): (u64, NodeId),
+        since_us: u64,
+        action: Action,
+    ) {
+        let (called_ns, returned_ns) = (since_us * 1_000, env.now_us * 1_000);
+        let record = Record { client, node: node.0, called_ns, returned_ns, action };
+        env.witness.trace.note(env.now_us, format_args!("application: {record}"));
+        self.records.push(record);
+    }
+}
+
+/// Whether a machine accepts connections of applications. They refuse the nodes of a former cluster.
+fn accepts(host: &Host) -> bool {
+    host.party == Party::Cluster && host.replica().is_some()
+}

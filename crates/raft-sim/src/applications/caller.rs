@@ -1,0 +1,240 @@
+//! An application that makes one call at a time. Its [`Role`] chooses the calls. It has no session, so
+//! it repeats a write only after a refusal.
+
+use lin_check::store::{Action, Reply, Step, Txn};
+use raft_core::NodeId;
+use raft_kv::messages::{LeaseGrantRequest, LeaseKeepAliveRequest, TxnRequest};
+use raft_kv::request::{Request, Response, Revoke, StoreError};
+use raft_replica::{Outcome, Refused, RequestKind};
+
+use super::{Common, Hosts, accepts, messages};
+use crate::agenda::Env;
+use crate::client::{Ask, Move};
+use crate::rng::Rng;
+
+/// The time that a caller waits for an answer.
+const ATTEMPT_US: u64 = 400_000;
+/// The time after which a caller gives up a call that nodes refuse.
+const PATIENCE_US: u64 = 1_000_000;
+/// The maximum time that a caller waits after a refusal.
+const BACKOFF_US: u64 = 40_000;
+/// The minimum time that a caller waits after a call has failed.
+const FAILURE_US: u64 = 100_000;
+
+/// The subject of a call.
+pub(super) enum Intent {
+    /// A recorded transaction.
+    Txn(Txn),
+    /// The recorded grant of a lease, with its id and its TTL in seconds.
+    Grant(i64, u64),
+    /// The recorded renewal of a lease.
+    Renew(i64),
+    /// The recorded revocation of a lease.
+    Revoke(i64),
+    /// A command without a record.
+    Write(Request),
+    /// A linearizable read without a record.
+    Read(TxnRequest),
+}
+
+/// The outcome of a call.
+pub(super) type Ending = Reply<Result<Response, StoreError>>;
+
+/// The behaviour of an application.
+pub(super) trait Role {
+    /// Chooses the next call.
+    fn next(&mut self, env: &Env, common: &mut Common) -> Intent;
+
+    /// Handles the outcome of that call, and returns the pause before the next call.
+    fn on_end(&mut self, env: &mut Env, common: &mut Common, call: &Intent, ending: &Ending)
+    -> u64;
+
+    /// Records unfinished work that spans several calls.
+    fn stop(&mut self, _env: &mut Env, _common: &mut Common) {}
+}
+
+pub(super) struct Caller {
+    number: u64,
+    rng: Rng,
+    role: Box<dyn Role>,
+    /// The node that the caller takes for the leader.
+    leader: Option<NodeId>,
+    call: Option<Call>,
+    /// Timers and answers of earlier steps do not count.
+    step: u64,
+}
+
+struct Call {
+    intent: Intent,
+    ask: Ask,
+    since_us: u64,
+    node: NodeId,
+    /// Whether a node has the request, and has not answered.
+    is_sent: bool,
+}
+
+impl Caller {
+    pub(super) fn new(rng: Rng, number: u64, role: Box<dyn Role>) -> Self {
+        Self { number, rng, role, leader: None, call: None, step: 0 }
+    }
+
+    pub(super) fn step(&self) -> u64 {
+        self.step
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.call.is_none()
+    }
+
+    /// Begins a call, repeats it or gives it up.
+    pub(super) fn on_timer(&mut self, env: &mut Env, common: &mut Common, hosts: &Hosts) -> Move {
+        self.step += 1;
+        let call = match &mut self.call {
+            None if !common.is_open => return Move { ask: None, timer_us: None },
+            None => {
+                let intent = self.role.next(env, common);
+                let (ask, since_us) = (intent.ask(), env.now_us);
+                self.call.insert(Call { intent, ask, since_us, node: NodeId(0), is_sent: false })
+            }
+            Some(call) if call.is_sent || call.since_us + PATIENCE_US < env.now_us => {
+                let ending = if call.is_sent { Reply::Unknown } else { Reply::Failed };
+                self.leader = None;
+                return Move { ask: None, timer_us: Some(self.end(env, common, &ending)) };
+            }
+            Some(call) => call,
+        };
+        let is_anywhere = matches!(call.ask, Ask::Read(_)) && self.rng.chance(300);
+        let leader = self.leader.filter(|_| !is_anywhere);
+        call.node = leader.unwrap_or_else(|| self.rng.pick(&env.scenario.ids()));
+        call.is_sent = hosts.get(&call.node).is_some_and(accepts);
+        if !call.is_sent {
+            self.leader = None;
+            return Move { ask: None, timer_us: Some(self.rng.between(1, BACKOFF_US)) };
+        }
+        Move { ask: Some((call.node, call.ask.clone())), timer_us: Some(ATTEMPT_US) }
+    }
+
+    /// Handles the answer to the last request, and returns the time until the caller acts again.
+    pub(super) fn on_answer(
+        &mut self,
+        env: &mut Env,
+        common: &mut Common,
+        outcome: Outcome,
+    ) -> u64 {
+        self.step += 1;
+        let call = self.call.as_mut().expect("a step ends with its call");
+        call.is_sent = false;
+        let ending = match outcome {
+            Outcome::Applied { result, .. } | Outcome::Read { result, .. } => {
+                Reply::Done(Response::decode(&result).expect("the store's responses are sound"))
+            }
+            Outcome::Refused(Refused::OutcomeUnknown) => Reply::Unknown,
+            // Before the upgrade, the commands are invalid.
+            Outcome::Refused(Refused::DiskFull | Refused::Invalid(_)) => Reply::Failed,
+            Outcome::Refused(Refused::NotLeader { leader }) => {
+                self.leader = leader;
+                return self.rng.between(1, if leader.is_some() { 2_000 } else { BACKOFF_US });
+            }
+            Outcome::Refused(Refused::Overloaded | Refused::Transferring { .. }) => {
+                return self.rng.between(1, BACKOFF_US);
+            }
+            outcome => panic!("invalid answer to an application: {outcome:?}"),
+        };
+        if matches!(call.ask, Ask::Write(_)) && ending != Reply::Failed {
+            self.leader = Some(call.node);
+        }
+        self.end(env, common, &ending)
+    }
+
+    /// Gives up the current call for good.
+    pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
+        self.end(env, common, &Reply::Unknown);
+        self.role.stop(env, common);
+    }
+
+    fn end(&mut self, env: &mut Env, common: &mut Common, ending: &Ending) -> u64 {
+        let Some(Call { intent, since_us, node, .. }) = self.call.take() else { return 0 };
+        let header = match ending {
+            Reply::Done(Ok(Response::Txn(response))) => response.header,
+            Reply::Done(Ok(Response::Compact(response))) => response.header,
+            _ => None,
+        };
+        common.revision = common.revision.max(header.unwrap_or_default().revision);
+        if let Some(action) = intent.action(ending) {
+            common.record(env, (self.number, node), since_us, action);
+        }
+        let pause_us = self.role.on_end(env, common, &intent, ending);
+        let has_failed =
+            matches!(ending, Reply::Failed | Reply::Done(Err(StoreError::NotUpgraded)));
+        if has_failed { pause_us.max(FAILURE_US) } else { pause_us }
+    }
+}
+
+impl Intent {
+    fn ask(&self) -> Ask {
+        let is_read = |step: &Step| matches!(step, Step::Range { .. });
+        let request = match self {
+            Self::Read(txn) => return Ask::Read(Request::Txn(txn.clone()).encode()),
+            Self::Txn(txn) if txn.success.iter().chain(&txn.failure).all(is_read) => {
+                return Self::Read(messages::request(txn)).ask();
+            }
+            Self::Txn(txn) => Request::Txn(messages::request(txn)),
+            &Self::Grant(id, ttl) => {
+                Request::Grant(LeaseGrantRequest { id, ttl: ttl.cast_signed() })
+            }
+            &Self::Renew(id) => Request::Renew(LeaseKeepAliveRequest { id }),
+            &Self::Revoke(id) => Request::Revoke(Revoke::new(id)),
+            Self::Write(request) => request.clone(),
+        };
+        Ask::Write(RequestKind::Command { session: None, command: request.encode() })
+    }
+
+    /// The record of the call, if it has one.
+    fn action(&self, ending: &Ending) -> Option<Action> {
+        let ttl_ms = |ttl: i64| ttl.cast_unsigned() * 1_000;
+        Some(match *self {
+            Self::Txn(ref txn) => {
+                let reply = reply(ending, |answer| match answer {
+                    Ok(Response::Txn(response)) => Some(messages::result(response)),
+                    _ => None,
+                });
+                Action::Txn { txn: txn.clone(), reply }
+            }
+            Self::Grant(lease, _) => {
+                let reply = reply(ending, |answer| match answer {
+                    Ok(Response::Grant(response)) => Some(ttl_ms(response.ttl)),
+                    _ => None,
+                });
+                Action::Grant { lease, reply }
+            }
+            Self::Renew(lease) => {
+                let reply = reply(ending, |answer| match answer {
+                    Ok(Response::Renew(response)) => Some(Some(ttl_ms(response.ttl))),
+                    Err(StoreError::LeaseNotFound) => Some(None),
+                    _ => None,
+                });
+                Action::Renew { lease, reply }
+            }
+            Self::Revoke(lease) => {
+                let reply = reply(ending, |answer| match answer {
+                    Ok(_) | Err(StoreError::LeaseNotFound) => Some(answer.is_ok()),
+                    Err(_) => None,
+                });
+                Action::Revoke { lease, reply }
+            }
+            Self::Write(_) | Self::Read(_) => return None,
+        })
+    }
+}
+
+/// Converts an outcome for a record. `convert` returns `None` for an error that counts as a failure.
+fn reply<T>(
+    ending: &Ending,
+    convert: impl FnOnce(&Result<Response, StoreError>) -> Option<T>,
+) -> Reply<T> {
+    match ending {
+        Reply::Done(answer) => convert(answer).map_or(Reply::Failed, Reply::Done),
+        Reply::Failed => Reply::Failed,
+        Reply::Unknown => Reply::Unknown,
+    }
+}

@@ -1,0 +1,159 @@
+//! Checks that every node gives each revision the same changes, also after it has loaded them from a
+//! snapshot, and that a new cluster repeats no revision.
+
+use std::collections::BTreeMap;
+
+use lin_check::store::{Action, Keys, Notice, Record, Watch};
+use raft_core::NodeId;
+use raft_kv::{Change, KeyInfo, Store};
+
+use super::messages;
+use crate::agenda::{Env, Life};
+use crate::invariants::Violation;
+use crate::rng::{FNV_START, fnv};
+use crate::sometimes::StoreMark;
+
+/// Values differ within this many bytes. The rest is padding.
+const HASHED_BYTES: usize = 16;
+
+/// The revisions of a cluster.
+pub(super) struct Revisions {
+    prefix: String,
+    /// A hash of the changes of each revision.
+    hashes: BTreeMap<i64, u64>,
+    /// The highest revision of any node.
+    newest: i64,
+    checked: BTreeMap<NodeId, CheckedStore>,
+    /// The changes of the applications' keys, each at the time at which the first node applied it.
+    /// Each watch has its start time.
+    watches: Vec<(u64, Watch)>,
+    /// The founder of this cluster until its first turn, and the last revision of the former cluster.
+    founder: Option<(NodeId, i64)>,
+}
+
+/// A store after the last check.
+#[derive(Clone, Copy)]
+struct CheckedStore {
+    /// The process, and the number of snapshots that it had received.
+    origin: (Life, u64),
+    /// 0 under version 1 of the rules.
+    revision: i64,
+    oldest: i64,
+}
+
+impl Revisions {
+    pub(super) fn new(prefix: &str) -> Self {
+        let (hashes, checked, watches) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        Self { prefix: prefix.to_owned(), hashes, newest: 0, checked, watches, founder: None }
+    }
+
+    /// The highest revision of any node, or 0 before the upgrade.
+    pub(super) fn newest(&self) -> i64 {
+        self.newest
+    }
+
+    /// Demands that the founder's store begins above this revision, unless it has missed the upgrade.
+    pub(super) fn expect_above(&mut self, founder: NodeId, revision: i64) {
+        self.founder = Some((founder, revision));
+    }
+
+    /// Checks the changes that a node has applied or loaded since its last turn.
+    pub(super) fn on_turn(
+        &mut self,
+        env: &mut Env,
+        (id, life, loads): (NodeId, Life, u64),
+        store: &Store,
+    ) -> Result<(), Violation> {
+        let revision = if store.rules() > 1 { store.revision() } else { 0 };
+        let now = CheckedStore { origin: (life, loads), revision, oldest: store.oldest_revision() };
+        let before = self.checked.insert(id, now).filter(|before| before.origin == now.origin);
+        let former = self.founder.take_if(|(founder, _)| *founder == id);
+        if revision == 0 {
+            return Ok(());
+        }
+        if let Some((_, former)) = former {
+            if revision <= former {
+                let what = format!("{id} founds a cluster at revision {revision}, after {former}");
+                return Err(Violation::named("revisions never go back")(what));
+            }
+            env.note_store(StoreMark::RevisionsSkipped);
+        }
+        if self.newest == 0 && store.compacted() == 2 {
+            env.note_store(StoreMark::UpgradedWithKeys);
+        }
+        match before {
+            _ if now.oldest <= store.compacted().max(1) => (),
+            Some(before) if before.oldest < now.oldest => env.note_store(StoreMark::HistoryDropped),
+            Some(_) => (),
+            None => env.note_store(StoreMark::HistoryCut),
+        }
+        let from = before.map_or(1, |before| before.revision + 1).max(now.oldest);
+        if revision < from {
+            return Ok(());
+        }
+        self.compare(env.now_us, store, from).map_err(|what| {
+            Violation::named("a revision has the same changes on all nodes")(format!("{id} {what}"))
+        })
+    }
+
+    fn compare(&mut self, now_us: u64, store: &Store, from: i64) -> Result<(), String> {
+        let changes = store.changes(from).map_err(|error| format!("has no history: {error}"))?;
+        let mut changes = changes.peekable();
+        for revision in from..=store.revision() {
+            let own: Vec<_> =
+                std::iter::from_fn(|| changes.next_if(|it| it.revision == revision)).collect();
+            let hash = own.iter().fold(FNV_START, add);
+            if *self.hashes.entry(revision).or_insert(hash) != hash {
+                let keys: Vec<_> = own.iter().map(|it| String::from_utf8_lossy(it.key)).collect();
+                return Err(format!(
+                    "differs at revision {revision}, which changes {keys:?} there"
+                ));
+            }
+            if self.newest < revision {
+                self.extend(now_us, revision, &own);
+            }
+        }
+        changes.next().map_or(Ok(()), |it| Err(format!("has a stray change of {}", it.revision)))
+    }
+
+    /// Adds a revision that no node had before.
+    fn extend(&mut self, now_us: u64, revision: i64, changes: &[Change<'_>]) {
+        if self.watches.is_empty() || self.newest + 1 < revision {
+            let (keys, responses) = (Keys::Prefix(self.prefix.clone()), Vec::new());
+            let watch = Watch { keys, start_revision: revision, prev_kv: true, responses };
+            self.watches.push((now_us, watch));
+        }
+        self.newest = revision;
+        let own = changes.iter().filter(|change| change.key.starts_with(self.prefix.as_bytes()));
+        let events: Vec<_> = own.map(|change| messages::event(&change.event(true))).collect();
+        let Some((_, watch)) = self.watches.last_mut() else { return };
+        watch.responses.pop_if(|(_, notice)| matches!(notice, Notice::Progress(_)));
+        if !events.is_empty() {
+            watch.responses.push((now_us * 1_000, Notice::Events(events)));
+        }
+        watch.responses.push((now_us * 1_000, Notice::Progress(revision)));
+    }
+
+    /// All changes, as the records of a watcher that is never late.
+    pub(super) fn into_records(self, now_us: u64) -> impl Iterator<Item = Record> {
+        self.watches.into_iter().map(move |(since_us, watch)| Record {
+            client: 0,
+            node: 0,
+            called_ns: since_us * 1_000,
+            returned_ns: now_us * 1_000,
+            action: Action::Watch(watch),
+        })
+    }
+}
+
+/// Adds a change to a hash.
+fn add(hash: u64, change: &Change<'_>) -> u64 {
+    [change.old, change.new].iter().fold(fnv(hash, change.key), |hash, version| {
+        let Some(version) = version else { return fnv(hash, &[0]) };
+        let (KeyInfo { create_revision, mod_revision, version: count, lease }, value) =
+            (version.info, version.value());
+        let numbers = [create_revision, mod_revision, count, lease].map(i64::to_le_bytes);
+        let hash = fnv(fnv(hash, numbers.as_flattened()), &value.len().to_le_bytes());
+        fnv(hash, &value[..value.len().min(HASHED_BYTES)])
+    })
+}

@@ -1,0 +1,81 @@
+//! The applications that determine the length of the history.
+
+use bytes::Bytes;
+use lin_check::store::Reply;
+use raft_kv::messages::{CompactionRequest, PutRequest, TxnRequest};
+use raft_kv::request::{Request, Response};
+
+use super::Common;
+use super::caller::{Ending, Intent, Role};
+use crate::agenda::Env;
+use crate::rng::Rng;
+use crate::sometimes::StoreMark;
+
+/// The length of the filler's value.
+const VALUE_BYTES: usize = 24 << 10;
+
+/// Compacts the history. In most runs it does so often, which keeps snapshots small.
+pub(super) struct Compactor {
+    rng: Rng,
+    think_us: u64,
+    /// The number of revisions that stay.
+    kept: i64,
+}
+
+/// Fills the history through small commands: it puts a large key again and again, and keeps its value.
+pub(super) struct Filler {
+    rng: Rng,
+    has_key: bool,
+}
+
+impl Compactor {
+    pub(super) fn new(mut rng: Rng, is_history_long: bool) -> Self {
+        let (think_us, kept) =
+            if is_history_long { (1_500_000, 600) } else { (150_000, rng.pick(&[0, 10, 60])) };
+        Self { rng, think_us, kept }
+    }
+}
+
+impl Role for Compactor {
+    fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
+        let revision = common.revision - self.kept;
+        if revision <= common.compacted {
+            return Intent::Read(TxnRequest::default()); // The answer has the current revision.
+        }
+        common.compacted = revision;
+        Intent::Write(Request::Compact(CompactionRequest { revision, physical: false }))
+    }
+
+    fn on_end(&mut self, env: &mut Env, common: &mut Common, _: &Intent, ending: &Ending) -> u64 {
+        if let Reply::Done(Ok(Response::Compact(_))) = ending {
+            let line = format_args!("application: revision {} is compacted", common.compacted);
+            env.witness.trace.note(env.now_us, line);
+            env.note_store(StoreMark::Compacted);
+        }
+        self.rng.between(1, self.think_us)
+    }
+}
+
+impl Filler {
+    pub(super) fn new(rng: Rng) -> Self {
+        Self { rng, has_key: false }
+    }
+}
+
+impl Role for Filler {
+    fn next(&mut self, _: &Env, _: &mut Common) -> Intent {
+        let value = vec![b'.'; if self.has_key { 0 } else { VALUE_BYTES }].into();
+        let (key, ignore_value) = (Bytes::from_static(b"filler"), self.has_key);
+        Intent::Write(Request::Put(PutRequest {
+            key,
+            value,
+            ignore_value,
+            ..PutRequest::default()
+        }))
+    }
+
+    fn on_end(&mut self, _: &mut Env, _: &mut Common, _: &Intent, ending: &Ending) -> u64 {
+        self.has_key |= matches!(ending, Reply::Done(Ok(_)));
+        self.rng.between(1, 40_000)
+    }
+}

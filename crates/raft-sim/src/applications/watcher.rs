@@ -1,0 +1,253 @@
+//! An application that watches keys through one stream. It reads the stream fast or slowly, asks for
+//! its progress, and resumes at another node after a crash or at random.
+
+use std::collections::BTreeMap;
+
+use lin_check::store::{Action, Event, Keys, Notice, Watch};
+use raft_core::NodeId;
+use raft_kv::messages::watch_request::RequestUnion;
+use raft_kv::messages::{WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse};
+use raft_kv::watchers::StreamId;
+
+use super::services::Services;
+use super::{Common, Hosts, accepts, messages, writer};
+use crate::agenda::{Env, Life};
+use crate::rng::Rng;
+use crate::sometimes::StoreMark;
+
+/// The watch id of a response that concerns the whole stream.
+const WHOLE_STREAM: i64 = -1;
+
+pub(super) struct Watcher {
+    number: u64,
+    rng: Rng,
+    /// The maximum time between two reads of the stream.
+    think_us: u64,
+    connection: Option<Connection>,
+    subscriptions: Vec<Subscription>,
+    /// The id of the latest watch.
+    watch_id: i64,
+}
+
+#[derive(Clone, Copy)]
+struct Connection {
+    node: NodeId,
+    life: Life,
+    stream: StreamId,
+    /// The time at which the watcher moves to another node.
+    until_us: u64,
+}
+
+/// Keys that the watcher follows through a series of watches.
+struct Subscription {
+    keys: Keys,
+    prev_kv: bool,
+    /// The first revision that the watcher has not heard of. 0 stands for the present.
+    next: i64,
+    watch: Option<OpenWatch>,
+}
+
+struct OpenWatch {
+    id: i64,
+    since_us: u64,
+    /// The record, after the node has created the watch.
+    record: Option<Watch>,
+    /// The events of an incomplete response.
+    fragments: Vec<Event>,
+    /// Whether the watch continues an earlier watch, until its first events.
+    is_resumed: bool,
+    /// The number of snapshots that the node had loaded at the latest events.
+    loads: u64,
+}
+
+impl Watcher {
+    pub(super) fn new(mut rng: Rng, number: u64, prefix: &str) -> Self {
+        let subscriptions = (0..rng.between(1, 3)).map(|_| {
+            let keys = match rng.between(0, 3) {
+                0 => Keys::One(writer::key(prefix, rng.draw())),
+                1 => writer::all_keys(prefix),
+                _ => Keys::Prefix(prefix.to_owned()),
+            };
+            Subscription { keys, prev_kv: rng.chance(500), next: rng.pick(&[0, 1]), watch: None }
+        });
+        let subscriptions = subscriptions.collect();
+        let think_us = rng.pick(&[10_000, 60_000, 600_000]);
+        Self { number, rng, think_us, connection: None, subscriptions, watch_id: 0 }
+    }
+
+    /// The node of the stream.
+    pub(super) fn node(&self) -> Option<NodeId> {
+        self.connection.map(|connection| connection.node)
+    }
+
+    /// Describes a watch that has not heard of this revision.
+    pub(super) fn lag(&self, revision: i64) -> Option<String> {
+        let late = self.subscriptions.iter().find(|it| revision > 0 && it.next <= revision)?;
+        let (number, node) = (self.number, self.node());
+        Some(format!("watcher {number} at {node:?} waits for revision {} of {revision}", late.next))
+    }
+
+    /// Reads the stream or opens one, and returns the time until the watcher acts again.
+    pub(super) fn on_timer(
+        &mut self,
+        env: &mut Env,
+        common: &mut Common,
+        hosts: &Hosts,
+        all: &mut BTreeMap<NodeId, Services>,
+    ) -> u64 {
+        let think_us = if common.is_open { self.think_us } else { 20_000 };
+        let pause_us = self.rng.between(1, think_us);
+        let Some(connection) = self.connection else {
+            self.connect(env, hosts, all);
+            return pause_us;
+        };
+        let host = &hosts[&connection.node];
+        if !accepts(host) || host.life() != connection.life {
+            self.stop(env, common);
+            return pause_us;
+        }
+        let Some(services) = Services::of(all, env, host) else { return pause_us };
+        // At the end, a watcher stays at a member, so that a stalled stream is noticed.
+        let stays = if common.is_open {
+            env.now_us < connection.until_us
+        } else {
+            env.witness.ledger.membership().contains(connection.node)
+        };
+        if stays && services.watchers.is_open(connection.stream) {
+            self.read(env, common, services, connection.stream);
+        } else {
+            services.watchers.close(connection.stream);
+            self.stop(env, common);
+        }
+        pause_us
+    }
+
+    fn connect(&mut self, env: &Env, hosts: &Hosts, all: &mut BTreeMap<NodeId, Services>) {
+        let host = &hosts[&self.rng.pick(&env.scenario.ids())];
+        // A server opens no stream before the upgrade.
+        let services = Services::of(all, env, host);
+        let services = services.filter(|_| host.store().is_some_and(|store| store.rules() > 1));
+        let Some(services) = services else { return };
+        let stream = services.watchers.open().expect("the limit is far away");
+        let until_us = env.now_us + self.rng.pick(&[300_000, 1_500_000, 5_000_000]);
+        self.connection = Some(Connection { node: host.id, life: host.life(), stream, until_us });
+        self.create(env, services, stream);
+    }
+
+    /// Asks for a watch for each subscription that has none.
+    fn create(&mut self, env: &Env, services: &mut Services, stream: StreamId) {
+        // A progress request has no answer while any watch of the stream begins in the future.
+        let notify_permille = if self.subscriptions.len() > 1 { 1_000 } else { 300 };
+        for subscription in self.subscriptions.iter_mut().filter(|it| it.watch.is_none()) {
+            self.watch_id += 1;
+            let (key, range_end) = messages::range(&subscription.keys);
+            let create = RequestUnion::CreateRequest(WatchCreateRequest {
+                key,
+                range_end,
+                start_revision: subscription.next,
+                progress_notify: self.rng.chance(notify_permille),
+                filters: Vec::new(),
+                prev_kv: subscription.prev_kv,
+                watch_id: self.watch_id,
+                fragment: self.rng.chance(500),
+            });
+            services.watchers.request(stream, WatchRequest { request_union: Some(create) });
+            subscription.watch = Some(OpenWatch {
+                id: self.watch_id,
+                since_us: env.now_us,
+                record: None,
+                fragments: Vec::new(),
+                is_resumed: subscription.next > 1,
+                loads: services.loads(),
+            });
+        }
+    }
+
+    fn read(&mut self, env: &mut Env, common: &mut Common, services: &mut Services, id: StreamId) {
+        let client = (self.number, self.node().unwrap_or(NodeId(0)));
+        for _ in 0..self.rng.pick(&[2, 100]) {
+            let Some(response) = services.watchers.receive(id) else { break };
+            for subscription in &mut self.subscriptions {
+                if subscription.on_response(env, &response, services.loads()) {
+                    subscription.end(env, common, client);
+                    // The watcher continues with the oldest history, or with the present.
+                    subscription.next = self.rng.pick(&[0, response.compact_revision]);
+                }
+            }
+        }
+        self.create(env, services, id);
+        if self.rng.chance(if common.is_open { 100 } else { 300 }) {
+            let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
+            services.watchers.request(id, WatchRequest { request_union: Some(progress) });
+        }
+    }
+
+    /// Forgets the stream, and records its watches.
+    pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
+        let Some(connection) = self.connection.take() else { return };
+        for subscription in &mut self.subscriptions {
+            subscription.end(env, common, (self.number, connection.node));
+        }
+    }
+}
+
+impl Subscription {
+    /// Handles a response of the stream. Returns whether the node has cancelled this watch.
+    fn on_response(&mut self, env: &mut Env, response: &WatchResponse, loads: u64) -> bool {
+        let is_meant =
+            |watch: &&mut OpenWatch| [watch.id, WHOLE_STREAM].contains(&response.watch_id);
+        let Some(watch) = self.watch.as_mut().filter(is_meant) else { return false };
+        let revision = response.header.unwrap_or_default().revision;
+        if response.created {
+            assert!(!response.canceled, "a valid watch was refused: {}", response.cancel_reason);
+            if self.next == 0 {
+                self.next = revision + 1;
+            }
+            let (keys, prev_kv, responses) = (self.keys.clone(), self.prev_kv, Vec::new());
+            watch.record = Some(Watch { keys, start_revision: self.next, prev_kv, responses });
+            return false;
+        }
+        let Some(record) = &mut watch.record else {
+            assert_eq!(response.watch_id, WHOLE_STREAM, "a response came before `created`");
+            return false;
+        };
+        watch.fragments.extend(response.events.iter().map(messages::event));
+        if response.fragment {
+            env.note_store(StoreMark::WatchFragmented);
+            return false;
+        }
+        let notice = if response.canceled {
+            env.note_store(StoreMark::WatchCompacted);
+            Notice::Compacted(response.compact_revision)
+        } else if response.events.is_empty() {
+            env.note_store(StoreMark::WatchProgress);
+            self.next = self.next.max(revision + 1);
+            Notice::Progress(revision)
+        } else {
+            let events = std::mem::take(&mut watch.fragments);
+            let (first, last) =
+                (events[0].kv.mod_revision, events[events.len() - 1].kv.mod_revision);
+            self.next = last + 1;
+            let marks = [
+                (first < last, StoreMark::WatchCaughtUp),
+                (std::mem::take(&mut watch.is_resumed), StoreMark::WatchResumed),
+                (
+                    std::mem::replace(&mut watch.loads, loads) < loads,
+                    StoreMark::WatchAcrossSnapshot,
+                ),
+            ];
+            for (_, mark) in marks.into_iter().filter(|(is_reached, _)| *is_reached) {
+                env.note_store(mark);
+            }
+            Notice::Events(events)
+        };
+        record.responses.push((env.now_us * 1_000, notice));
+        response.canceled
+    }
+
+    fn end(&mut self, env: &mut Env, common: &mut Common, client: (u64, NodeId)) {
+        if let Some(OpenWatch { since_us, record: Some(record), .. }) = self.watch.take() {
+            common.record(env, client, since_us, Action::Watch(record));
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! An application that runs transactions over several keys.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use lin_check::store::{Keys, Reply, Step, Txn};
+use raft_kv::messages::compare::CompareResult;
+use raft_kv::messages::request_op::Request as Op;
+use raft_kv::messages::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
+use raft_kv::request::{Request, Response, StoreError};
+
+use super::caller::{Ending, Intent, Role};
+use super::{Common, messages};
+use crate::agenda::Env;
+use crate::rng::Rng;
+use crate::sometimes::StoreMark;
+
+/// The number of keys that all writers share.
+pub(super) const KEYS: u64 = 4;
+
+pub(super) struct Writer {
+    number: u64,
+    rng: Rng,
+    think_us: u64,
+    writes: u64,
+    /// The mod revision of each key, as the writer saw it last.
+    seen: BTreeMap<String, i64>,
+}
+
+/// One of the keys of the writers.
+pub(super) fn key(prefix: &str, number: u64) -> String {
+    format!("{prefix}k{}", number % KEYS)
+}
+
+/// All keys of the writers.
+pub(super) fn all_keys(prefix: &str) -> Keys {
+    Keys::Prefix(format!("{prefix}k"))
+}
+
+impl Writer {
+    pub(super) fn new(mut rng: Rng, number: u64) -> Self {
+        let think_us = rng.pick(&[40_000, 150_000]);
+        Self { number, rng, think_us, writes: 0, seen: BTreeMap::new() }
+    }
+
+    /// Draws steps that write different keys, with reads between them.
+    fn draw_writes(&mut self, common: &Common) -> Vec<Step> {
+        if self.rng.chance(50) {
+            return vec![Step::Delete(all_keys(&common.prefix)), self.draw_read(common)];
+        }
+        let (mut steps, first) = (Vec::new(), self.rng.between(1, KEYS));
+        for number in first..first + self.rng.between(1, 3) {
+            let key = key(&common.prefix, number);
+            self.writes += 1;
+            let value = format!("{}-{}", self.number, self.writes);
+            // The latest lease belongs to a holder, and may have ended.
+            let lease = if self.rng.chance(80) { common.lease } else { 0 };
+            steps.push(if self.rng.chance(200) {
+                Step::Delete(Keys::One(key))
+            } else {
+                Step::Put { key, value, lease }
+            });
+            if self.rng.chance(250) {
+                steps.push(self.draw_read(common));
+            }
+        }
+        steps
+    }
+
+    fn draw_read(&mut self, common: &Common) -> Step {
+        let keys = if self.rng.chance(500) {
+            all_keys(&common.prefix)
+        } else {
+            Keys::One(key(&common.prefix, self.rng.draw()))
+        };
+        // The oldest revisions lie beyond the window that all nodes share.
+        let distance = self.rng.pick(&[3, 30, 500]);
+        let old = common.revision - self.rng.between(0, distance).cast_signed();
+        Step::Range { keys, revision: if self.rng.chance(500) { old.max(0) } else { 0 } }
+    }
+
+    fn draw_compare(&mut self, common: &Common) -> Vec<(String, i64)> {
+        let first = self.rng.between(1, KEYS);
+        let keys = (first..first + self.rng.between(0, 2)).map(|it| key(&common.prefix, it));
+        keys.map(|key| (key.clone(), self.seen.get(&key).copied().unwrap_or_default())).collect()
+    }
+
+    /// Remembers the revisions that the answer to a transaction shows.
+    fn learn(&mut self, txn: &Txn, result: &lin_check::store::TxnResult) {
+        for (step, found) in txn.branch(result.succeeded).iter().zip(&result.found) {
+            match step {
+                Step::Put { key, .. } => self.seen.extend([(key.clone(), result.revision)]),
+                Step::Delete(keys) => self.seen.retain(|key, _| !keys.contains(key)),
+                Step::Range { keys, .. } => {
+                    self.seen.retain(|key, _| !keys.contains(key));
+                    self.seen.extend(found.iter().map(|it| (it.key.clone(), it.mod_revision)));
+                }
+            }
+        }
+    }
+}
+
+impl Role for Writer {
+    fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
+        if self.rng.chance(40) {
+            return Intent::Write(failing(&key(&common.prefix, self.rng.draw())));
+        }
+        let compare = self.draw_compare(common);
+        let (success, failure) = match self.rng.between(0, 9) {
+            0..=2 => (vec![self.draw_read(common), self.draw_read(common)], Vec::new()),
+            3..=4 => (self.draw_writes(common), self.draw_writes(common)),
+            _ => (self.draw_writes(common), vec![self.draw_read(common)]),
+        };
+        let failure = if compare.is_empty() { Vec::new() } else { failure };
+        Intent::Txn(Txn { compare, success, failure })
+    }
+
+    fn on_end(
+        &mut self,
+        env: &mut Env,
+        common: &mut Common,
+        call: &Intent,
+        ending: &Ending,
+    ) -> u64 {
+        match (call, ending) {
+            (Intent::Txn(txn), Reply::Done(Ok(Response::Txn(response)))) => {
+                if !response.succeeded {
+                    env.note_store(StoreMark::ComparisonFalse);
+                }
+                if old_revisions(txn.branch(response.succeeded)).next().is_some() {
+                    env.note_store(StoreMark::ReadOld);
+                }
+                self.learn(txn, &messages::result(response));
+            }
+            (Intent::Txn(txn), Reply::Done(Err(StoreError::Compacted))) => {
+                let writes = txn.success.iter().any(|step| !matches!(step, Step::Range { .. }));
+                let mut revisions = old_revisions(&txn.success).chain(old_revisions(&txn.failure));
+                // The upgrade and a new cluster also compact, but before the first compaction by a client.
+                if writes && common.compacted > 0 && revisions.all(|it| common.compacted <= it) {
+                    env.note_store(StoreMark::BeyondWindow);
+                }
+            }
+            (Intent::Write(_), Reply::Done(Err(StoreError::KeyNotFound))) => {
+                env.note_store(StoreMark::Undone);
+            }
+            _ => (),
+        }
+        self.rng.between(1, self.think_us)
+    }
+}
+
+fn old_revisions(steps: &[Step]) -> impl Iterator<Item = i64> {
+    steps.iter().filter_map(|step| match *step {
+        Step::Range { revision, .. } if revision > 0 => Some(revision),
+        _ => None,
+    })
+}
+
+/// A transaction that never has an effect. If the key exists, it deletes all keys from this key on,
+/// and then fails because it wants to keep the value of the key.
+fn failing(key: &str) -> Request {
+    let compare = vec![messages::compare(key, CompareResult::Greater, 0)];
+    let (key, range_end) = (Bytes::from(key.to_owned()), Bytes::from_static(&[0]));
+    let delete = DeleteRangeRequest { key: key.clone(), range_end, prev_kv: false };
+    let put = PutRequest { key, ignore_value: true, ..PutRequest::default() };
+    let success = [Op::RequestDeleteRange(delete), Op::RequestPut(put)];
+    let success = success.map(|op| RequestOp { request: Some(op) }).into();
+    Request::Txn(TxnRequest { compare, success, failure: Vec::new() })
+}

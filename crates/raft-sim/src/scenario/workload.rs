@@ -1,0 +1,61 @@
+//! The settings of runs in which the store has revisions.
+
+use raft_replica::{KvStore, StateMachine as _};
+
+use super::Scenario;
+use crate::rng::Rng;
+
+/// The maximum number of applications of one kind.
+pub(super) const APPLICATIONS_MAX: u64 = 16;
+
+/// The applications of a run. By default there are none, and the store keeps version 1 of its rules.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Workload {
+    /// Whether the store gets version 2 of its rules. Otherwise the other settings have no effect.
+    pub(crate) has_revisions: bool,
+    /// Whether the program of the first leader knows this version, so that no upgrade is necessary.
+    pub(crate) begins_with_revisions: bool,
+    /// Whether the history grows beyond the window that all nodes share.
+    pub(crate) has_long_history: bool,
+    /// The number of applications that run transactions.
+    pub(crate) writers: u64,
+    /// The number of applications that watch keys.
+    pub(crate) watchers: u64,
+    /// The number of applications that hold leases and locks.
+    pub(crate) holders: u64,
+}
+
+impl Scenario {
+    /// Draws the applications. Snapshots contain the history, so these seeds get limits at which
+    /// snapshots stay cheap. The other seeds keep the smallest chunks and the largest values.
+    pub(super) fn draw_workload(&mut self) {
+        let mut rng = Rng::stream(self.seed, "workload");
+        if !rng.chance(400) {
+            return;
+        }
+        self.workload = Workload {
+            has_revisions: true,
+            begins_with_revisions: rng.chance(400),
+            has_long_history: rng.chance(200),
+            writers: rng.between(1, 3),
+            watchers: rng.between(1, 3),
+            holders: rng.pick(&[0, 2, 3, 3]),
+        };
+        let padding = self.padding.min(100);
+        // A quota leaves room for some keys and leases of the applications, of about 300 bytes each.
+        if self.quota != u64::MAX {
+            let overhead = KvStore::default().item_overhead();
+            self.quota = self.keys * (overhead + 8 + padding as u64) + rng.between(500, 5_000);
+        }
+        self.padding = padding;
+        self.think_us = self.think_us.max(10_000);
+        let options = &mut self.template;
+        options.core.snapshot_chunk_bytes = options.core.snapshot_chunk_bytes.max(2_000);
+        if self.workload.has_long_history {
+            options.core.snapshot_chunk_bytes = 256 << 10;
+            options.segment_bytes = 64 << 10;
+            options.snapshot_entries = 200;
+            self.quota = u64::MAX;
+        }
+    }
+}

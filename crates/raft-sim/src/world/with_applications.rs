@@ -1,0 +1,91 @@
+//! Connects the applications to the world, and checks them at the end of a run.
+
+use raft_core::NodeId;
+
+use super::{Asker, World};
+use crate::agenda::{Arrival, Event};
+use crate::applications::{Applications, Dispatch, EXPIRY_US};
+use crate::host::Host;
+use crate::invariants::Violation;
+use crate::scenario::CONVERGENCE_US;
+
+impl World {
+    /// Executes the next event of the applications, and sends their requests.
+    pub(super) fn let_applications_act(&mut self) {
+        let Some(applications) = &mut self.applications else { return };
+        for Dispatch { origin, to, ask, delay_us } in
+            applications.happen(&mut self.env, &self.hosts)
+        {
+            let token = self.next_token();
+            self.tokens.insert(token, Asker::Application(origin));
+            self.note_asked(token, &ask);
+            self.env.after(delay_us, Event::Arrive(to, Arrival::Ask(token, ask)));
+        }
+    }
+
+    /// Shows the applications a machine after its turn.
+    pub(super) fn show_turn(&mut self, at: NodeId) -> Result<(), Violation> {
+        match (&mut self.applications, self.hosts.get(&at)) {
+            (Some(applications), Some(host)) => applications.on_turn(&mut self.env, host),
+            _ => Ok(()),
+        }
+    }
+
+    /// Replaces the applications after this node has founded a new cluster.
+    pub(super) fn replace_applications(&mut self, founder: NodeId) -> Result<(), Violation> {
+        if let Some(applications) = self.applications.take() {
+            self.applications = applications.succeed(&mut self.env, founder)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that the closed applications lose their leases and hear of all changes, and audits
+    /// their calls.
+    pub(super) fn finish_applications(&mut self) -> Result<(), Violation> {
+        if self.applications.is_none() {
+            return Ok(());
+        }
+        self.demand_expiries()?;
+        self.demand_agreement()?;
+        let late = |world: &Self| world.applications.as_ref().and_then(Applications::late_watcher);
+        self.run_until(self.env.now_us + CONVERGENCE_US, |world| late(world).is_none())?;
+        if let Some(what) = late(self) {
+            return Err(Violation::named("watchers catch up after the faults")(what));
+        }
+        self.record_keys();
+        self.applications.take().map_or(Ok(()), |applications| applications.audit(&mut self.env))
+    }
+
+    fn demand_expiries(&mut self) -> Result<(), Violation> {
+        let leases = |world: &Self| {
+            let store = world.hosts.get(&world.leader()?)?.store()?;
+            Some(store.lease_count())
+        };
+        let term = |world: &Self| Some(world.hosts.get(&world.leader()?)?.replica()?.node().term());
+        let (since_us, first_term) = (self.env.now_us, term(self));
+        let is_over = |world: &Self| leases(world) == Some(0);
+        self.run_until(since_us + EXPIRY_US, |world| is_over(world) || term(world) != first_term)?;
+        if first_term.is_some() && term(self) == first_term {
+            self.record_keys();
+            if let Some(applications) = &mut self.applications {
+                applications.record_stable(&mut self.env, since_us);
+            }
+        }
+        if self.run_until(since_us + CONVERGENCE_US, is_over)? {
+            return Ok(());
+        }
+        let (count, seconds) = (leases(self), CONVERGENCE_US / 1_000_000);
+        let what = format!("the leader has {count:?} leases after {seconds} s without a renewal");
+        Err(Violation::named("abandoned leases end")(what))
+    }
+
+    /// Records a read of all keys of the applications at the leader.
+    fn record_keys(&mut self) {
+        let Some(id) = self.leader() else { return };
+        if let (Some(applications), Some(store)) =
+            (&mut self.applications, self.hosts.get(&id).and_then(Host::store))
+        {
+            applications.record_keys(&mut self.env, id, store);
+        }
+    }
+}
