@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::complete_exact::{Completion, STEPS_MAX, complete_exactly};
 use crate::complete_greedy::complete_greedily;
 use crate::history::{History, OpId, Operation, Outcome};
-use crate::replay::{Keys, Store};
+use crate::replay::{KeyNumbers, Store};
 
 /// An order of the operations of a history. It is a proof as soon as it is verified.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,7 +85,7 @@ pub(crate) struct Unproven {
 /// Does the work of [`certify`], with a budget for the search for places of unanswered writes.
 pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certificate, Unproven> {
     let certain = |refusal| Unproven { refusal, is_certain: true };
-    let keys = Keys::of(history.operations());
+    let keys = KeyNumbers::of(history.operations());
     let known = by_index(history).map_err(certain)?;
     let certificate = Certificate { order: complete_greedily(history, &keys, &known) };
     let refusal = match certificate.verify_with(history, &keys) {
@@ -157,10 +157,10 @@ impl Certificate {
 
     /// Checks whether this order proves the history linearizable.
     pub fn verify(&self, history: &History) -> Result<(), Refusal> {
-        self.verify_with(history, &Keys::of(history.operations()))
+        self.verify_with(history, &KeyNumbers::of(history.operations()))
     }
 
-    fn verify_with(&self, history: &History, keys: &Keys<'_>) -> Result<(), Refusal> {
+    fn verify_with(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
         self.verify_complete(history)?;
         self.verify_answers(history, keys)?;
         self.verify_time(history)
@@ -190,7 +190,7 @@ impl Certificate {
     }
 
     /// Replays the order and compares the answers.
-    fn verify_answers(&self, history: &History, keys: &Keys<'_>) -> Result<(), Refusal> {
+    fn verify_answers(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
         let mut store = Store::new(keys);
         for op in &self.order {
             if !store.step(*op, &history.operations()[op.0]) {

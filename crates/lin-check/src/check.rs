@@ -14,7 +14,7 @@ use crate::conflict::{blocked_in_short, conflict};
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::{Input, Output, Register};
 use crate::precondition::Precondition;
-use crate::replay::Keys;
+use crate::replay::KeyNumbers;
 use crate::search::{Answer, Budget, Call, Found, search};
 
 /// The verdict on a history.
@@ -163,7 +163,7 @@ fn projected(history: &History) -> Vec<(OpId, Operation)> {
     if !operations.iter().any(is_range) {
         return reads;
     }
-    let keys = Keys::of(operations);
+    let keys = KeyNumbers::of(operations);
     for (position, operation) in operations.iter().enumerate() {
         if !is_range(operation) {
             continue;

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use crate::complete_greedy::deadlines;
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::{Input, Output, Register};
-use crate::replay::Keys;
+use crate::replay::KeyNumbers;
 use crate::search::{Answer, Budget, Call, Found, search};
 
 /// Budget of the search for each key, in addition to one step for each operation that already has
@@ -34,7 +34,7 @@ pub(crate) enum Completion {
 /// Places the unanswered writes in the order of `known`.
 pub(crate) fn complete_exactly(
     history: &History,
-    keys: &Keys<'_>,
+    keys: &KeyNumbers<'_>,
     known: &[OpId],
     steps_max: u64,
 ) -> Completion {
@@ -90,7 +90,7 @@ type PlacedCall<'h> = (OpId, usize, Call<&'h Input, &'h Output>);
 /// The calls on each key, with positions in the order instead of times.
 fn by_key<'h>(
     operations: &'h [Operation],
-    keys: &Keys<'_>,
+    keys: &KeyNumbers<'_>,
     known: &[OpId],
 ) -> BTreeMap<usize, Vec<PlacedCall<'h>>> {
     let deadlines = deadlines(operations, known);

@@ -18,11 +18,15 @@ use std::collections::{HashMap, HashSet};
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::Input;
 use crate::precondition::Precondition;
-use crate::replay::{Keys, Store};
+use crate::replay::{KeyNumbers, Store};
 
 /// Returns the order of `known`, with unanswered writes inserted where an answer shows their
 /// effect.
-pub(crate) fn complete_greedily(history: &History, keys: &Keys<'_>, known: &[OpId]) -> Vec<OpId> {
+pub(crate) fn complete_greedily(
+    history: &History,
+    keys: &KeyNumbers<'_>,
+    known: &[OpId],
+) -> Vec<OpId> {
     let operations = history.operations();
     let mut pool = Pool::new(operations, keys, known);
     if pool.is_empty() {
@@ -90,7 +94,7 @@ struct Pool<'h> {
 }
 
 impl<'h> Pool<'h> {
-    fn new(operations: &'h [Operation], keys: &Keys<'h>, known: &[OpId]) -> Pool<'h> {
+    fn new(operations: &'h [Operation], keys: &KeyNumbers<'h>, known: &[OpId]) -> Pool<'h> {
         let mut used = vec![true; operations.len()];
         let mut unanswered: Vec<OpId> = (0..operations.len())
             .map(OpId)
@@ -254,7 +258,7 @@ fn prune(list: &mut Vec<OpId>, used: &[bool]) {
 /// values that an unanswered swap to such a value expects.
 fn needed<'h>(
     operations: &'h [Operation],
-    keys: &Keys<'h>,
+    keys: &KeyNumbers<'h>,
     known: &[OpId],
     writers: &HashMap<(usize, Option<&'h str>), Vec<OpId>>,
 ) -> HashSet<(usize, &'h str)> {

@@ -8,7 +8,7 @@ use crate::certificate::{Certificate, Refusal, certify_within};
 use crate::check::{Verdict, examine};
 use crate::complete_exact::STEPS_MAX;
 use crate::history::{History, Outcome};
-use crate::replay::Keys;
+use crate::replay::KeyNumbers;
 use crate::search::Budget;
 
 /// How the checker found the verdict.
@@ -148,7 +148,7 @@ fn count(history: &History, certificate: Option<&Certificate>) -> Counts {
     let operations = history.operations();
     let mut counts = Counts {
         operations: operations.len(),
-        keys: Keys::of(operations).len(),
+        keys: KeyNumbers::of(operations).len(),
         ..Counts::default()
     };
     for operation in operations {

@@ -39,6 +39,8 @@ mod model;
 mod precondition;
 mod replay;
 mod search;
+#[doc(hidden)]
+pub mod store;
 
 pub use certificate::{Certificate, Refusal, certify};
 pub use check::{Verdict, Violation, check};

@@ -46,7 +46,7 @@ pub(crate) fn precondition<'h>(input: &'h Input, output: &'h Output) -> Precondi
         (Output::DiffersFrom(value) | Output::Value(value), _) => {
             Precondition::Exactly(value.as_deref())
         }
-        // A range has a precondition for each of its keys: see `Keys::preconditions`.
+        // A range has a precondition for each of its keys: see `KeyNumbers::preconditions`.
         (Output::Done | Output::Swapped | Output::Differs | Output::Pairs { .. }, _) => {
             Precondition::Anything
         }

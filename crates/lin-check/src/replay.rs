@@ -10,14 +10,14 @@ use crate::precondition::Precondition;
 /// The keys of a history, numbered in ascending order, so that a range of keys is a range of
 /// numbers.
 #[derive(Debug)]
-pub(crate) struct Keys<'h> {
+pub(crate) struct KeyNumbers<'h> {
     names: Vec<&'h str>,
     /// The number of each operation's key.
     numbers: Vec<usize>,
 }
 
-impl<'h> Keys<'h> {
-    pub(crate) fn of(operations: &'h [Operation]) -> Keys<'h> {
+impl<'h> KeyNumbers<'h> {
+    pub(crate) fn of(operations: &'h [Operation]) -> KeyNumbers<'h> {
         let mut known: HashMap<&str, usize> = HashMap::new();
         let mut names: Vec<&str> = Vec::new();
         let mut number = |name: &'h str| {
@@ -44,7 +44,7 @@ impl<'h> Keys<'h> {
             *number = ranks[*number];
         }
         names.sort_unstable();
-        Keys { names, numbers }
+        KeyNumbers { names, numbers }
     }
 
     /// The number of an operation's key.
@@ -109,13 +109,13 @@ fn pairs(operation: &Operation) -> &[(String, String)] {
 /// The values of all keys.
 #[derive(Debug)]
 pub(crate) struct Store<'k, 'h> {
-    keys: &'k Keys<'h>,
+    keys: &'k KeyNumbers<'h>,
     values: Vec<Option<&'h str>>,
 }
 
 impl<'k, 'h> Store<'k, 'h> {
     /// Creates an empty store.
-    pub(crate) fn new(keys: &'k Keys<'h>) -> Store<'k, 'h> {
+    pub(crate) fn new(keys: &'k KeyNumbers<'h>) -> Store<'k, 'h> {
         Store { keys, values: vec![None; keys.len()] }
     }
 

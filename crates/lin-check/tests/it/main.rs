@@ -26,6 +26,8 @@ mod search;
 #[cfg(test)]
 mod standalone;
 #[cfg(test)]
+mod store;
+#[cfg(test)]
 mod support;
 #[cfg(test)]
 mod tampering;

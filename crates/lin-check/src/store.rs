@@ -1,0 +1,97 @@
+//! Checks transactions, watches, leases and locks of a store with revisions. Internal to this
+//! workspace.
+//!
+//! The answers name their revisions, so no search is needed: [`audit`] orders all writes by
+//! revision, replays them on a model, and compares each answer and each event with the model.
+//!
+//! The recorded keys must be absent at first, and only recorded calls may write them. Other clients
+//! may write other keys, so the revisions may have gaps.
+
+mod breach;
+mod leases;
+mod ledger;
+mod locks;
+mod record;
+mod replay;
+mod watches;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::breach::{Breach, Rule, Subject};
+use self::ledger::Ledger;
+pub use self::record::{
+    Action, Event, KeyValue, Keys, Notice, Record, Reply, Step, Txn, TxnResult, Watch, lock_key,
+};
+use self::replay::Replay;
+
+/// How exact the timing of leases must be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tolerance {
+    /// How much faster a node's clock may run than the clock of the history, or the reverse.
+    pub drift_percent: u64,
+    /// How long after its TTL an abandoned lease may still exist in a stable cluster.
+    pub expiry_delay_ms: u64,
+}
+
+/// The result of [`audit`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Audit {
+    /// The violations. Each part of the check stops at its first one.
+    pub breaches: Vec<Breach>,
+    /// How much was checked.
+    pub checked: Checked,
+}
+
+/// How much of a history was checked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Checked {
+    /// Answered transactions that agree with the model.
+    pub transactions: u64,
+    /// Events that agree with the model.
+    pub events: u64,
+    /// Progress notifications.
+    pub progress: u64,
+    /// Watches that continued an earlier watch of their client and received a response.
+    pub resumed: u64,
+    /// Watches that were cancelled as compacted.
+    pub compacted: u64,
+    /// Confirmed renewals.
+    pub renewals: u64,
+    /// Leases that ended without a revocation, and not early.
+    pub expiries: u64,
+    /// Acquisitions of a lock.
+    pub locks: u64,
+    /// Answers and events that differ from the model, but that a write with an unknown outcome may
+    /// explain. That happens only at revisions that no watch of the key has covered.
+    pub undecided: u64,
+}
+
+/// The history does not meet the conditions of the check, so nothing is decided.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the history cannot be checked, because {why}: {call}")]
+pub struct Unfit {
+    why: &'static str,
+    call: String,
+}
+
+/// Checks a complete history. The records may have any order.
+pub fn audit(records: &[Record], tolerance: Tolerance) -> Result<Audit, Unfit> {
+    let mut ledger = Ledger::new(records)?;
+    let mut checked = Checked::default();
+    let mut results = vec![watches::check_order(records, &mut checked)];
+    let mut ends = Vec::new();
+    match ledger.place_writes() {
+        Ok(()) => {
+            let mut replay = Replay::new(&mut ledger, &mut checked);
+            let replayed = replay.run();
+            let changes;
+            (changes, ends) = replay.finish();
+            results.push(watches::check_completeness(&ledger, &changes, &mut checked));
+            results.extend([replayed, ledger.check_real_time()]);
+        }
+        Err(breach) => results.push(Err(breach)),
+    }
+    results.push(leases::check(records, &ends, tolerance, &mut checked));
+    results.push(locks::check(records, &mut checked));
+    Ok(Audit { breaches: results.into_iter().filter_map(Result::err).collect(), checked })
+}

@@ -1,0 +1,109 @@
+//! The rules for transactions, watches, leases and locks, and the report of a violation.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::Record;
+
+/// The feature that a rule protects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "the names say all")]
+pub enum Subject {
+    Transactions,
+    Watches,
+    Leases,
+    Locks,
+}
+
+/// A kind of violation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Rule {
+    /// A transaction did not see the store as it was at its revision.
+    WrongAnswer,
+    /// A call was ordered before a revision that a client had seen before the call.
+    StaleRevision,
+    /// Two writes have the same revision.
+    SharedRevision,
+    /// One transaction took effect at two revisions, or with both branches.
+    SplitTransaction,
+    /// A client saw a value that no client wrote, or whose write had failed.
+    PhantomWrite,
+    /// An event came after an event of a later revision.
+    DisorderedEvent,
+    /// A watch received an event twice, or an event from before its start.
+    RepeatedEvent,
+    /// A watch skipped a change.
+    MissedEvent,
+    /// The events of one revision came in several responses.
+    SplitRevision,
+    /// An event reports a change that did not happen, or a key that the watch does not cover.
+    InventedEvent,
+    /// An event has a wrong version or a wrong previous version.
+    WrongEvent,
+    /// A progress notification came before an event that it covers.
+    EarlyProgress,
+    /// A lease ended within its TTL after a confirmed grant or renewal was sent.
+    EarlyExpiry,
+    /// An abandoned lease did not end in a stable cluster.
+    MissedExpiry,
+    /// A lease or one of its keys existed after the end of the lease.
+    OutlivedLease,
+    /// A client got a lock while the key of an earlier contender still existed.
+    TwoHolders,
+    /// A later holder of a lock got no higher fencing token.
+    FallingToken,
+}
+
+impl Rule {
+    /// The feature that this rule protects.
+    pub fn subject(self) -> Subject {
+        match self {
+            Rule::WrongAnswer
+            | Rule::StaleRevision
+            | Rule::SharedRevision
+            | Rule::SplitTransaction
+            | Rule::PhantomWrite => Subject::Transactions,
+            Rule::DisorderedEvent
+            | Rule::RepeatedEvent
+            | Rule::MissedEvent
+            | Rule::SplitRevision
+            | Rule::InventedEvent
+            | Rule::WrongEvent
+            | Rule::EarlyProgress => Subject::Watches,
+            Rule::EarlyExpiry | Rule::MissedExpiry | Rule::OutlivedLease => Subject::Leases,
+            Rule::TwoHolders | Rule::FallingToken => Subject::Locks,
+        }
+    }
+
+    /// A violation of this rule, which `calls` show.
+    pub(super) fn broken<'a>(
+        self,
+        text: String,
+        calls: impl IntoIterator<Item = &'a Record>,
+    ) -> Breach {
+        let mut calls: Vec<String> = calls.into_iter().map(Record::to_string).collect();
+        calls.dedup();
+        Breach { rule: self, text, calls }
+    }
+}
+
+/// A violation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Breach {
+    /// The broken rule.
+    pub rule: Rule,
+    /// What is wrong, for people.
+    pub text: String,
+    /// The calls that show it, for people.
+    pub calls: Vec<String>,
+}
+
+impl fmt::Display for Breach {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)?;
+        self.calls.iter().try_for_each(|call| write!(f, "\n  {call}"))
+    }
+}

@@ -1,0 +1,155 @@
+//! Checks when leases end.
+//!
+//! A client knows only bounds: a lease that a call found alive existed after the call began, and a
+//! lease that a call found ended had ended before the answer arrived.
+
+use std::collections::BTreeMap;
+
+use super::{Action, Breach, Checked, Record, Reply, Rule, Step, Tolerance};
+
+const NANOS_PER_MILLI: u64 = 1_000_000;
+
+/// Evidence that a lease had ended by a time.
+#[derive(Clone, Copy)]
+pub(super) struct LeaseEnd<'a> {
+    pub(super) lease: i64,
+    pub(super) at_ns: u64,
+    pub(super) witness: &'a Record,
+}
+
+/// All that clients know of one lease.
+#[derive(Default)]
+struct Life<'a> {
+    /// The confirmed grant and the confirmed renewals, each with its TTL in milliseconds.
+    confirmed: Vec<(&'a Record, u64)>,
+    /// The last time at which a client still waited for the grant or a renewal.
+    wanted_until_ns: u64,
+    /// The revocations that may have ended the lease.
+    revocations: Vec<&'a Record>,
+    /// The calls that found the lease or one of its keys.
+    alive: Vec<&'a Record>,
+    /// The calls that were told that the lease does not exist.
+    missing: Vec<&'a Record>,
+    ends: Vec<(u64, &'a Record)>,
+}
+
+/// `ends` are the ends that the deletion of keys has shown.
+pub(super) fn check<'a>(
+    records: &'a [Record],
+    ends: &[LeaseEnd<'a>],
+    tolerance: Tolerance,
+    checked: &mut Checked,
+) -> Result<(), Breach> {
+    let mut lives = lives(records);
+    for end in ends {
+        lives.entry(end.lease).or_default().ends.push((end.at_ns, end.witness));
+    }
+    let stable: Vec<&Record> = records.iter().filter(|it| it.action == Action::Stable).collect();
+    for (lease, mut life) in lives {
+        // Before its grant, a lease is missing without having ended.
+        let granted_ns = life.confirmed.iter().map(|(call, _)| call.returned_ns).min();
+        let missing =
+            life.missing.iter().filter(|it| granted_ns.is_some_and(|at| at < it.called_ns));
+        life.ends.extend(missing.map(|&call| (call.returned_ns, call)));
+        checked.expiries += u64::from(life.check_end(lease, tolerance)?);
+        stable.iter().try_for_each(|period| life.check_expiry(lease, period, tolerance))?;
+        let is_renewal = |(call, _): &&(&Record, u64)| matches!(call.action, Action::Renew { .. });
+        checked.renewals += life.confirmed.iter().filter(is_renewal).count() as u64;
+    }
+    Ok(())
+}
+
+fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
+    let mut lives: BTreeMap<i64, Life<'_>> = BTreeMap::new();
+    for call in records {
+        let attached = call.steps().filter_map(|(step, _)| match step {
+            Step::Put { lease, .. } => Some(*lease),
+            Step::Delete(_) | Step::Range { .. } => None,
+        });
+        for lease in call.found_alive().map(|kv| kv.lease).chain(attached).filter(|&it| it != 0) {
+            lives.entry(lease).or_default().alive.push(call);
+        }
+        let (Action::Grant { lease, .. }
+        | Action::Renew { lease, .. }
+        | Action::Revoke { lease, .. }
+        | Action::Lock { lease, .. }) = call.action
+        else {
+            continue;
+        };
+        let life = lives.entry(lease).or_default();
+        if matches!(call.action, Action::Grant { .. } | Action::Renew { .. }) {
+            life.wanted_until_ns = life.wanted_until_ns.max(call.returned_ns);
+        }
+        match call.action {
+            Action::Grant { reply: Reply::Done(ttl_ms), .. }
+            | Action::Renew { reply: Reply::Done(Some(ttl_ms)), .. } => {
+                life.confirmed.push((call, ttl_ms));
+                life.alive.push(call);
+            }
+            Action::Renew { reply: Reply::Done(None), .. }
+            | Action::Revoke { reply: Reply::Done(false), .. } => life.missing.push(call),
+            Action::Revoke { reply: Reply::Done(true), .. } => {
+                life.revocations.push(call);
+                life.alive.push(call);
+                life.ends.push((call.returned_ns, call));
+            }
+            Action::Revoke { reply: Reply::Unknown, .. } => life.revocations.push(call),
+            Action::Lock { reply: Reply::Done(_), .. } => life.alive.push(call),
+            _ => {}
+        }
+    }
+    lives
+}
+
+impl Life<'_> {
+    /// Checks that the lease did not end early, and stayed ended. Returns whether it expired.
+    fn check_end(&self, lease: i64, tolerance: Tolerance) -> Result<bool, Breach> {
+        let Some(&(ended_ns, witness)) = self.ends.iter().min_by_key(|(at_ns, _)| at_ns) else {
+            return Ok(false);
+        };
+        let is_revoked = self.revocations.iter().any(|call| call.called_ns <= ended_ns);
+        for &(call, ttl_ms) in self.confirmed.iter().filter(|_| !is_revoked) {
+            let ttl_ns = ttl_ms.saturating_mul(NANOS_PER_MILLI);
+            let shortest_ns = ttl_ns / (100 + tolerance.drift_percent) * 100;
+            if let Some(lasted_ns) = ended_ns.checked_sub(call.called_ns)
+                && lasted_ns < shortest_ns
+            {
+                let text = format!(
+                    "lease {lease:x} ended within {} ms after a client sent a request that \
+                     confirmed it for {ttl_ms} ms",
+                    lasted_ns.div_ceil(NANOS_PER_MILLI)
+                );
+                return Err(Rule::EarlyExpiry.broken(text, [call, witness]));
+            }
+        }
+        if let Some(later) = self.alive.iter().find(|call| call.called_ns > ended_ns) {
+            let text = format!("lease {lease:x} or one of its keys existed after the lease ended");
+            return Err(Rule::OutlivedLease.broken(text, [witness, later]));
+        }
+        Ok(!is_revoked && !self.confirmed.is_empty())
+    }
+
+    /// Checks that no call found the lease when it was overdue in a stable period.
+    fn check_expiry(
+        &self,
+        lease: i64,
+        period: &Record,
+        tolerance: Tolerance,
+    ) -> Result<(), Breach> {
+        let last = self.confirmed.iter().max_by_key(|&&(call, ttl_ms)| (ttl_ms, call.called_ns));
+        let Some(&(confirmed, ttl_ms)) = last else { return Ok(()) };
+        let longest_ms = (ttl_ms.saturating_mul(100 + tolerance.drift_percent) / 100)
+            .saturating_add(tolerance.expiry_delay_ms);
+        let since_ns = self.wanted_until_ns.max(period.called_ns);
+        let due_ns = since_ns.saturating_add(longest_ms.saturating_mul(NANOS_PER_MILLI));
+        let is_late =
+            |call: &&&Record| due_ns < call.called_ns && call.called_ns <= period.returned_ns;
+        let Some(late) = self.alive.iter().find(is_late) else { return Ok(()) };
+        let text = format!(
+            "lease {lease:x} with a TTL of {ttl_ms} ms still existed after {} ms without a renewal \
+             in a stable cluster",
+            (late.called_ns - since_ns) / NANOS_PER_MILLI
+        );
+        Err(Rule::MissedExpiry.broken(text, [confirmed, period, late]))
+    }
+}

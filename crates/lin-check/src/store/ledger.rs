@@ -1,0 +1,314 @@
+//! Finds the call that wrote each revision, and the revisions at which a write may be hidden.
+//!
+//! An answered write names its revision. A write with an unknown outcome is placed if any client
+//! saw one of its values, because each value is written once and carries its revision.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{
+    Action, Breach, Event, KeyValue, Keys, Notice, Record, Reply, Rule, Step, Txn, TxnResult,
+    Unfit, Watch, lock_key,
+};
+
+/// A transaction with one of its branches, or a call for a lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Author {
+    /// Position in the history.
+    pub(super) record: usize,
+    pub(super) succeeded: bool,
+}
+
+/// Indexes of a history.
+pub(super) struct Ledger<'a> {
+    pub(super) records: &'a [Record],
+    /// The writer of each revision, as far as it is known.
+    pub(super) authors: BTreeMap<i64, Author>,
+    /// Transactions with an unknown outcome and an unknown revision.
+    pub(super) unplaced: BTreeMap<usize, &'a Txn>,
+    /// The writer of each key and value.
+    puts: BTreeMap<(&'a str, &'a str), Author>,
+    /// The calls for locks, by their key.
+    locks: BTreeMap<String, Vec<usize>>,
+    /// Each time at which a client saw a higher revision than all before, with this revision.
+    reached: Vec<(u64, i64, &'a Record)>,
+    /// The first and the last revision that each watch has covered, in ascending order.
+    covered: Vec<(i64, i64, &'a Keys)>,
+}
+
+impl Record {
+    /// The transaction and its answer, if it has one.
+    pub(super) fn answered(&self) -> Option<(&Txn, &TxnResult)> {
+        match &self.action {
+            Action::Txn { txn, reply: Reply::Done(result) } => Some((txn, result)),
+            _ => None,
+        }
+    }
+
+    /// The steps that an answered transaction ran, each with the keys that it found.
+    pub(super) fn steps(&self) -> impl Iterator<Item = (&Step, &Vec<KeyValue>)> {
+        let answered = self.answered().into_iter();
+        answered.flat_map(|(txn, result)| txn.branch(result.succeeded).iter().zip(&result.found))
+    }
+
+    /// The versions that existed at some time after the call began.
+    pub(super) fn found_alive(&self) -> impl Iterator<Item = &KeyValue> {
+        let present = |step: &Step| !matches!(step, Step::Range { revision: 1.., .. });
+        self.steps().filter(move |(step, _)| present(step)).flat_map(|(_, found)| found)
+    }
+
+    /// Whether the answer shows that the transaction changed a key.
+    pub(super) fn has_written(&self) -> bool {
+        self.steps().any(|(step, found)| match step {
+            Step::Put { .. } => true,
+            Step::Delete(_) => !found.is_empty(),
+            Step::Range { .. } => false,
+        })
+    }
+
+    /// All versions in the answer or in the events.
+    fn versions(&self) -> Vec<&KeyValue> {
+        let Action::Watch(watch) = &self.action else {
+            return self.steps().flat_map(|(_, found)| found).collect();
+        };
+        let events = watch.events().map(|(_, event)| event);
+        events.flat_map(|it| it.prev_kv.iter().chain((!it.deleted).then_some(&it.kv))).collect()
+    }
+}
+
+impl Watch {
+    /// All events, each with the time of its arrival.
+    pub(super) fn events(&self) -> impl Iterator<Item = (u64, &Event)> {
+        self.responses
+            .iter()
+            .flat_map(|(at_ns, it)| it.events().iter().map(|event| (*at_ns, event)))
+    }
+}
+
+impl Notice {
+    pub(super) fn events(&self) -> &[Event] {
+        if let Notice::Events(events) = self { events } else { &[] }
+    }
+
+    /// The revision up to which the watch has all events after this response.
+    pub fn revision(&self) -> Option<i64> {
+        match self {
+            Notice::Events(events) => events.iter().map(|event| event.kv.mod_revision).max(),
+            Notice::Progress(revision) => Some(*revision),
+            Notice::Compacted(_) => None,
+        }
+    }
+}
+
+impl<'a> Ledger<'a> {
+    pub(super) fn new(records: &'a [Record]) -> Result<Ledger<'a>, Unfit> {
+        let mut ledger = Ledger {
+            records,
+            authors: BTreeMap::new(),
+            unplaced: BTreeMap::new(),
+            puts: BTreeMap::new(),
+            locks: BTreeMap::new(),
+            reached: Vec::new(),
+            covered: Vec::new(),
+        };
+        let mut granted = BTreeSet::new();
+        for (position, record) in records.iter().enumerate() {
+            let unfit = |why| Unfit { why, call: record.to_string() };
+            if record.returned_ns < record.called_ns {
+                return Err(unfit("a call returned before it began"));
+            }
+            match &record.action {
+                Action::Txn { txn, reply } => {
+                    ledger.add_puts(position, txn).map_err(unfit)?;
+                    match reply {
+                        Reply::Done(it) => {
+                            ledger.reached.push((record.returned_ns, it.revision, record));
+                        }
+                        Reply::Unknown => ledger.unplaced.extend([(position, txn)]),
+                        Reply::Failed => {}
+                    }
+                }
+                Action::Watch(watch) if watch.start_revision < 1 => {
+                    return Err(unfit("a watch has no first revision"));
+                }
+                Action::Watch(watch) => {
+                    let responses = watch.responses.iter();
+                    let seen = responses.filter_map(|(at, it)| Some((*at, it.revision()?, record)));
+                    let last = seen.clone().map(|(_, revision, _)| revision).max();
+                    ledger.covered.extend(last.map(|it| (watch.start_revision, it, &watch.keys)));
+                    ledger.reached.extend(seen);
+                }
+                Action::Lock { name, lease, .. } => {
+                    ledger.locks.entry(lock_key(name, *lease)).or_default().push(position);
+                }
+                Action::Grant { lease, reply } if *reply != Reply::Failed => {
+                    if !granted.insert(*lease) {
+                        return Err(unfit("two grants have the same id"));
+                    }
+                }
+                Action::Grant { .. }
+                | Action::Renew { .. }
+                | Action::Revoke { .. }
+                | Action::Stable => {}
+            }
+        }
+        ledger.covered.sort_by_key(|&(first, ..)| first);
+        ledger.reached.sort_by_key(|&(at, ..)| at);
+        ledger.reached.dedup_by(|later, earlier| later.1 <= earlier.1);
+        Ok(ledger)
+    }
+
+    fn add_puts(&mut self, record: usize, txn: &'a Txn) -> Result<(), &'static str> {
+        for succeeded in [true, false] {
+            let steps = txn.branch(succeeded);
+            for step in steps {
+                let Step::Put { key, value, .. } = step else { continue };
+                if steps.iter().filter(|other| other.writes(key)).count() > 1 {
+                    return Err("a transaction changes a key twice");
+                }
+                if self.puts.insert((key, value), Author { record, succeeded }).is_some() {
+                    return Err("two puts write the same value to a key");
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Fills `authors`.
+    pub(super) fn place_writes(&mut self) -> Result<(), Breach> {
+        let mut placed = BTreeMap::new();
+        for (position, record) in self.records.iter().enumerate() {
+            if let Some((txn, result)) = record.answered() {
+                if txn.branch(result.succeeded).len() != result.found.len() {
+                    let text = "a transaction has not one result for each step".to_owned();
+                    return Err(Rule::WrongAnswer.broken(text, [record]));
+                }
+                placed.insert(position, (result.revision, result.succeeded));
+                if record.has_written() {
+                    let author = Author { record: position, succeeded: result.succeeded };
+                    self.place(result.revision, author)?;
+                }
+            } else if let Action::Lock { name, lease, reply: Reply::Done(token) } = &record.action {
+                let author = self.lock_author(&lock_key(name, *lease));
+                self.place(*token, author.expect("this call has the key"))?;
+            }
+        }
+        for witness in self.records {
+            for kv in witness.versions() {
+                let author = self.author_of(kv, witness)?;
+                let writer = &self.records[author.record];
+                let here = (kv.mod_revision, author.succeeded);
+                // A lock's key can be created again, by a later call with the same lease.
+                let is_txn = matches!(writer.action, Action::Txn { .. });
+                let (revision, succeeded) = *placed.entry(author.record).or_insert(here);
+                if is_txn && (revision, succeeded) != here {
+                    let text = format!(
+                        "a client saw {kv}, but the transaction that writes this value took \
+                         effect {}at revision {revision}",
+                        if succeeded == author.succeeded { "" } else { "with its other branch " }
+                    );
+                    return Err(Rule::SplitTransaction.broken(text, [writer, witness]));
+                }
+                self.place(kv.mod_revision, author)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn author_of(&self, kv: &KeyValue, witness: &Record) -> Result<Author, Breach> {
+        let put = self.puts.get(&(kv.key.as_str(), kv.value.as_str())).copied();
+        let Some(author) =
+            put.or_else(|| self.lock_author(&kv.key).filter(|_| kv.value.is_empty()))
+        else {
+            let text = format!("a client saw {kv}, which no client wrote");
+            return Err(Rule::PhantomWrite.broken(text, [witness]));
+        };
+        let writer = &self.records[author.record];
+        if matches!(writer.action, Action::Txn { reply: Reply::Failed, .. }) {
+            let text = format!("a client saw {kv}, although its write failed");
+            return Err(Rule::PhantomWrite.broken(text, [writer, witness]));
+        }
+        Ok(author)
+    }
+
+    /// The first call for a lock with this key. It stands for all of them.
+    fn lock_author(&self, key: &str) -> Option<Author> {
+        let calls = self.locks.get(key)?.iter().copied();
+        let record = calls.min_by_key(|&record| self.records[record].called_ns)?;
+        Some(Author { record, succeeded: true })
+    }
+
+    pub(super) fn place(&mut self, revision: i64, author: Author) -> Result<(), Breach> {
+        self.unplaced.remove(&author.record);
+        let first = *self.authors.entry(revision).or_insert(author);
+        if first == author {
+            return Ok(());
+        }
+        let text = format!("two writes have revision {revision}");
+        let calls = [first, author].map(|it| &self.records[it.record]);
+        Err(Rule::SharedRevision.broken(text, calls))
+    }
+
+    /// The highest revision that a client had seen before the call began, and the call that saw it.
+    fn reached_before(&self, call: &Record) -> Option<(i64, &'a Record)> {
+        let earlier = self.reached.partition_point(|&(at, ..)| at < call.called_ns);
+        self.reached[..earlier].last().map(|&(_, revision, witness)| (revision, witness))
+    }
+
+    /// A revision that all writes of this call must exceed.
+    pub(super) fn floor(&self, call: &Record) -> i64 {
+        self.reached_before(call).map_or(0, |(revision, _)| revision)
+    }
+
+    /// Checks that the order of the revisions agrees with the times of the calls.
+    pub(super) fn check_real_time(&self) -> Result<(), Breach> {
+        let writes = self.authors.iter().map(|(&at, it)| (&self.records[it.record], at, true));
+        let reads =
+            self.records.iter().filter_map(|it| Some((it, it.answered()?.1.revision, false)));
+        for (call, revision, is_write) in writes.chain(reads) {
+            if let Some((seen, witness)) = self.reached_before(call)
+                && (revision < seen || is_write && revision == seen)
+            {
+                let text = format!(
+                    "a call {} revision {revision}, although a client had seen revision {seen} \
+                     before the call began",
+                    if is_write { "wrote" } else { "read" }
+                );
+                return Err(Rule::StaleRevision.broken(text, [witness, call]));
+            }
+        }
+        Ok(())
+    }
+
+    /// The calls for a lock with this key that may have created or deleted it unnoticed.
+    pub(super) fn unfinished_locks(&self, key: &str) -> impl Iterator<Item = &'a Record> {
+        let calls = self.locks.get(key).into_iter().flatten().map(|&it| &self.records[it]);
+        calls.filter(|it| !matches!(it.action, Action::Lock { reply: Reply::Done(_), .. }))
+    }
+
+    /// Whether a revision above `after`, up to `last`, has no known writer and no watch of `key`.
+    pub(super) fn has_unwatched(&self, key: &str, mut after: i64, last: i64) -> bool {
+        let has_free = |after: i64, last: i64| {
+            after < last
+                && (self.authors.range(after + 1..=last).count() as u64) < last.abs_diff(after)
+        };
+        for &(first, end, keys) in &self.covered {
+            if end > after && after < last && keys.contains(key) {
+                if has_free(after, last.min(first - 1)) {
+                    return true;
+                }
+                after = end;
+            }
+        }
+        has_free(after, last)
+    }
+
+    /// Whether a call that began by `by_ns` may have changed `key` unnoticed, at a revision above
+    /// `after`, up to `last`.
+    pub(super) fn may_hide_write(&self, key: &str, after: i64, last: i64, by_ns: u64) -> bool {
+        let writes = |txn: &Txn| txn.success.iter().chain(&txn.failure).any(|it| it.writes(key));
+        let txns = self.unplaced.iter().filter(|(_, txn)| writes(txn));
+        let calls = txns.map(|(&it, _)| &self.records[it]).chain(self.unfinished_locks(key));
+        let floor = calls.filter(|it| it.called_ns <= by_ns).map(|it| self.floor(it)).min();
+        floor.is_some_and(|floor| self.has_unwatched(key, after.max(floor), last))
+    }
+}

@@ -1,0 +1,445 @@
+//! Replays the writes in the order of their revisions, and compares each answer and each event
+//! with the model.
+//!
+//! The model lacks the changes that no client saw: unplaced writes, and ends of leases. Such a
+//! change can lie only at a revision that no watch of its key has covered. If one could explain a
+//! difference, the model adopts what the client saw. Any other difference is a violation.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::leases::LeaseEnd;
+use super::ledger::{Author, Ledger};
+use super::{Action, Breach, Checked, Event, KeyValue, Keys, Record, Rule, Step, Txn, lock_key};
+
+/// A change of a key in the model.
+pub(super) struct Change<'a> {
+    pub(super) key: String,
+    /// Whether the change certainly happened. A deletion changes nothing if the key was gone.
+    pub(super) is_certain: bool,
+    /// The call that made the change or showed it.
+    pub(super) source: &'a Record,
+}
+
+/// The changes of each revision.
+pub(super) type Changes<'a> = BTreeMap<i64, Vec<Change<'a>>>;
+
+/// A key in the model.
+#[derive(Clone, Default)]
+struct KeyState<'a> {
+    kv: Option<KeyValue>,
+    /// The last revision at which a client confirmed this state.
+    sure_at: i64,
+    /// Whether the key has had a lease since `sure_at`.
+    was_leased: bool,
+    /// The call that made the last change or showed it.
+    source: Option<&'a Record>,
+}
+
+/// A call, and the time at which it saw something.
+#[derive(Clone, Copy)]
+struct Witness<'a> {
+    call: &'a Record,
+    at_ns: u64,
+}
+
+/// What clients saw of one revision.
+#[derive(Default)]
+struct Sightings<'a> {
+    /// Each event, and whether its watch asked for the previous version.
+    events: Vec<(Witness<'a>, &'a Event, bool)>,
+    /// Transactions that changed nothing.
+    reads: Vec<&'a Record>,
+    /// Ranges that named this revision.
+    ranges: Vec<(&'a Record, &'a Keys, &'a [KeyValue])>,
+}
+
+pub(super) struct Replay<'a, 'b> {
+    ledger: &'b mut Ledger<'a>,
+    checked: &'b mut Checked,
+    keys: BTreeMap<String, KeyState<'a>>,
+    /// The keys of `keys` that exist. A range need not visit the others.
+    present: BTreeSet<String>,
+    changes: Changes<'a>,
+    ends: BTreeMap<i64, LeaseEnd<'a>>,
+}
+
+impl<'a> Witness<'a> {
+    fn of(call: &'a Record) -> Witness<'a> {
+        Witness { call, at_ns: call.returned_ns }
+    }
+}
+
+impl<'a, 'b> Replay<'a, 'b> {
+    pub(super) fn new(ledger: &'b mut Ledger<'a>, checked: &'b mut Checked) -> Replay<'a, 'b> {
+        let (keys, present, changes, ends) = Default::default();
+        Replay { ledger, checked, keys, present, changes, ends }
+    }
+
+    /// The changes and the ends of leases that the replay has found.
+    pub(super) fn finish(self) -> (Changes<'a>, Vec<LeaseEnd<'a>>) {
+        (self.changes, self.ends.into_values().collect())
+    }
+
+    pub(super) fn run(&mut self) -> Result<(), Breach> {
+        for (revision, seen) in self.sightings() {
+            for &(witness, event, _) in seen.events.iter().filter(|(.., prev_kv)| *prev_kv) {
+                let before = revision.saturating_sub(1);
+                self.compare_key(&event.kv.key, event.prev_kv.as_ref(), before, witness)?;
+            }
+            if !self.ledger.authors.contains_key(&revision) {
+                self.explain_deletions(revision, &seen)?;
+            }
+            if let Some(&author) = self.ledger.authors.get(&revision) {
+                self.execute(&self.ledger.records[author.record], author.succeeded, revision)?;
+            }
+            for &(witness, event, _) in &seen.events {
+                self.compare_event(event, revision, witness)?;
+            }
+            for call in seen.reads {
+                let (_, result) = call.answered().expect("`sightings` takes only answered reads");
+                self.execute(call, result.succeeded, revision)?;
+            }
+            for (call, keys, found) in seen.ranges {
+                self.compare_range(keys, found, revision, call)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn sightings(&self) -> BTreeMap<i64, Sightings<'a>> {
+        let mut all: BTreeMap<i64, Sightings<'a>> =
+            self.ledger.authors.keys().map(|&revision| (revision, Sightings::default())).collect();
+        for call in self.ledger.records {
+            if let Action::Watch(watch) = &call.action {
+                for (at_ns, event) in watch.events() {
+                    let seen = (Witness { call, at_ns }, event, watch.prev_kv);
+                    all.entry(event.kv.mod_revision).or_default().events.push(seen);
+                }
+            }
+            if let Some((_, result)) = call.answered().filter(|_| !call.has_written()) {
+                all.entry(result.revision).or_default().reads.push(call);
+            }
+            for (step, found) in call.steps() {
+                if let Step::Range { keys, revision: revision @ 1.. } = step {
+                    all.entry(*revision).or_default().ranges.push((call, keys, found));
+                }
+            }
+        }
+        all
+    }
+
+    fn state(&self, key: &str) -> KeyState<'a> {
+        self.keys.get(key).cloned().unwrap_or_default()
+    }
+
+    fn existing(&self, keys: &Keys) -> Vec<String> {
+        let from = self.present.range(keys.first().to_owned()..);
+        from.take_while(|key| keys.contains(key)).cloned().collect()
+    }
+
+    fn set(&mut self, key: &str, kv: Option<KeyValue>) -> &mut KeyState<'a> {
+        if kv.is_some() {
+            self.present.insert(key.to_owned());
+        } else {
+            self.present.remove(key);
+        }
+        let state = self.keys.entry(key.to_owned()).or_default();
+        state.was_leased |= kv.as_ref().is_some_and(|kv| kv.lease != 0);
+        state.kv = kv;
+        state
+    }
+
+    /// Whether the model may lack a change of `key` up to revision `last`.
+    fn is_doubtful(&self, key: &str, last: i64, by_ns: u64) -> bool {
+        let KeyState { sure_at, was_leased, .. } = self.state(key);
+        sure_at < last
+            && (self.ledger.may_hide_write(key, sure_at, last, by_ns)
+                || was_leased && self.ledger.has_unwatched(key, sure_at, last))
+    }
+
+    fn change(&mut self, key: &str, kv: Option<KeyValue>, revision: i64, source: &'a Record) {
+        let is_certain = kv.is_some() || !self.is_doubtful(key, revision - 1, u64::MAX);
+        self.set(key, kv).source = Some(source);
+        let change = Change { key: key.to_owned(), is_certain, source };
+        self.changes.entry(revision).or_default().push(change);
+    }
+
+    fn put(
+        &mut self,
+        (key, value, lease): (&str, &str, i64),
+        revision: i64,
+        call: &'a Record,
+    ) -> Result<(), Breach> {
+        if let Some(end) = self.ends.get(&lease) {
+            let text = format!("revision {revision} attached {key} to the ended lease {lease:x}");
+            return Err(Rule::OutlivedLease.broken(text, [end.witness, call]));
+        }
+        let old = self.state(key).kv;
+        let kv = KeyValue {
+            key: key.to_owned(),
+            value: value.to_owned(),
+            create_revision: old.as_ref().map_or(revision, |old| old.create_revision),
+            mod_revision: revision,
+            version: old.map_or(1, |old| old.version.saturating_add(1)),
+            lease,
+        };
+        self.change(key, Some(kv), revision, call);
+        Ok(())
+    }
+
+    /// Whether the comparisons of `txn` can have this result on the state after revision `last`.
+    fn can_branch(&self, txn: &Txn, succeeded: bool, last: i64, by_ns: u64) -> bool {
+        let holds = |(key, expected): &(String, i64)| {
+            self.state(key).kv.map_or(0, |kv| kv.mod_revision) == *expected
+        };
+        let is_doubtful = |(key, _): &(String, i64)| self.is_doubtful(key, last, by_ns);
+        if succeeded {
+            txn.compare.iter().all(|it| holds(it) || is_doubtful(it))
+        } else {
+            txn.compare.iter().any(|it| !holds(it) || is_doubtful(it))
+        }
+    }
+
+    /// Runs a transaction, or the put of a lock, and compares its answer if it has one.
+    fn execute(&mut self, call: &'a Record, succeeded: bool, revision: i64) -> Result<(), Breach> {
+        let txn = match &call.action {
+            Action::Txn { txn, .. } => txn,
+            Action::Lock { name, lease, .. } => {
+                return self.put((&lock_key(name, *lease), "", *lease), revision, call);
+            }
+            _ => unreachable!("only transactions and locks write"),
+        };
+        let answer = call.answered().map(|(_, result)| &result.found);
+        let undecided = self.checked.undecided;
+        let model = |key| self.state(key).kv.map_or(0, |kv| kv.mod_revision);
+        if txn.compare.iter().all(|(key, expected)| model(key) == *expected) != succeeded {
+            let by_ns = answer.map_or(u64::MAX, |_| call.returned_ns);
+            if !self.can_branch(txn, succeeded, revision, by_ns) {
+                let text = format!("at revision {revision}, a transaction took the wrong branch");
+                let sources = txn.compare.iter().filter_map(|(key, _)| self.state(key).source);
+                return Err(Rule::WrongAnswer.broken(text, sources.chain([call])));
+            }
+            self.checked.undecided += 1;
+        }
+        for (position, step) in txn.branch(succeeded).iter().enumerate() {
+            let keys = match step {
+                Step::Range { revision: named @ 1.., .. }
+                    if answer.is_some() && *named > revision =>
+                {
+                    let text = format!("at revision {revision}, a client read revision {named}");
+                    return Err(Rule::WrongAnswer.broken(text, [call]));
+                }
+                Step::Range { revision: 1.., .. } => continue,
+                Step::Put { key, .. } => &Keys::One(key.clone()),
+                Step::Delete(keys) | Step::Range { keys, .. } => keys,
+            };
+            if let Some(found) = answer {
+                self.compare_range(keys, &found[position], revision, call)?;
+            }
+            match step {
+                Step::Put { key, value, lease } => {
+                    self.put((key, value, *lease), revision, call)?;
+                }
+                Step::Delete(_) => {
+                    for key in self.existing(keys) {
+                        self.change(&key, None, revision, call);
+                    }
+                }
+                Step::Range { .. } => {}
+            }
+        }
+        let is_decided = answer.is_some() && self.checked.undecided == undecided;
+        self.checked.transactions += u64::from(is_decided);
+        Ok(())
+    }
+
+    fn compare_range(
+        &mut self,
+        keys: &Keys,
+        found: &[KeyValue],
+        revision: i64,
+        call: &'a Record,
+    ) -> Result<(), Breach> {
+        if !found.is_sorted_by(|a, b| a.key < b.key)
+            || found.iter().any(|it| !keys.contains(&it.key))
+        {
+            let text = format!("the result for {keys} is not sorted, or has a foreign key");
+            return Err(Rule::WrongAnswer.broken(text, [call]));
+        }
+        let mut missing = self.existing(keys);
+        missing.retain(|key| found.binary_search_by(|kv| kv.key.cmp(key)).is_err());
+        if let (Keys::One(key), [], []) = (keys, found, missing.as_slice()) {
+            missing.push(key.clone());
+        }
+        let witness = Witness::of(call);
+        missing.iter().try_for_each(|key| self.compare_key(key, None, revision, witness))?;
+        found.iter().try_for_each(|kv| self.compare_key(&kv.key, Some(kv), revision, witness))
+    }
+
+    /// Compares the model with what a client saw of `key` at `revision`.
+    fn compare_key(
+        &mut self,
+        key: &str,
+        seen: Option<&KeyValue>,
+        revision: i64,
+        witness: Witness<'a>,
+    ) -> Result<(), Breach> {
+        let state = self.state(key);
+        let is_same_put = |a: &KeyValue, b: &KeyValue| {
+            (&a.key, a.mod_revision, &a.value, a.lease)
+                == (&b.key, b.mod_revision, &b.value, b.lease)
+        };
+        let since = state.sure_at.max(state.kv.as_ref().map_or(0, |kv| kv.mod_revision));
+        match (&state.kv, seen) {
+            (model, seen) if model.as_ref() == seen => {}
+            // Hidden changes before the put alter its version and its create revision.
+            (Some(model), Some(seen))
+                if is_same_put(model, seen)
+                    && self.is_doubtful(key, seen.mod_revision, witness.at_ns) =>
+            {
+                self.checked.undecided += 1;
+            }
+            (Some(_), None) if self.ledger.may_hide_write(key, since, revision, witness.at_ns) => {
+                self.checked.undecided += 1;
+            }
+            (Some(model), None)
+                if model.lease != 0 && self.ledger.has_unwatched(key, since, revision) =>
+            {
+                for key in self.end_lease(model.lease, witness) {
+                    self.set(&key, None).source = Some(witness.call);
+                }
+            }
+            _ => return Err(self.difference(key, seen, revision, witness.call)),
+        }
+        let state = self.set(key, seen.cloned());
+        state.sure_at = state.sure_at.max(revision);
+        state.was_leased = seen.is_some_and(|kv| kv.lease != 0);
+        Ok(())
+    }
+
+    fn difference(&self, key: &str, seen: Option<&KeyValue>, at: i64, call: &Record) -> Breach {
+        let state = self.state(key);
+        let show = |kv: Option<&KeyValue>| kv.map_or(format!("no key {key}"), KeyValue::to_string);
+        let has_ended = seen.is_some_and(|kv| self.ends.contains_key(&kv.lease));
+        let rule = match call.action {
+            _ if has_ended && state.kv.is_none() => Rule::OutlivedLease,
+            Action::Watch(_) => Rule::WrongEvent,
+            _ => Rule::WrongAnswer,
+        };
+        let text = format!(
+            "a client saw {} at revision {at}, but the known writes and events leave {}",
+            show(seen),
+            show(state.kv.as_ref())
+        );
+        rule.broken(text, state.source.into_iter().chain([call]))
+    }
+
+    /// Notes that `lease` has ended, and returns its keys.
+    fn end_lease(&mut self, lease: i64, witness: Witness<'a>) -> Vec<String> {
+        let end = LeaseEnd { lease, at_ns: witness.at_ns, witness: witness.call };
+        self.ends.insert(lease, end);
+        let is_attached =
+            |key: &&String| self.keys[*key].kv.as_ref().is_some_and(|kv| kv.lease == lease);
+        self.present.iter().filter(is_attached).cloned().collect()
+    }
+
+    fn compare_event(
+        &mut self,
+        event: &Event,
+        revision: i64,
+        witness: Witness<'a>,
+    ) -> Result<(), Breach> {
+        let (key, undecided) = (&event.kv.key, self.checked.undecided);
+        let changes = self.changes.get(&revision).map_or(&[][..], Vec::as_slice);
+        if !changes.iter().any(|change| change.key == *key) {
+            // The writer may have deleted a key that the model lacks.
+            let author = self.ledger.authors.get(&revision);
+            let writer = author.map(|it| (&self.ledger.records[it.record], it.succeeded));
+            let covers = writer.is_some_and(|(call, succeeded)| {
+                matches!(&call.action, Action::Txn { txn, .. } if call.answered().is_none()
+                    && txn.branch(succeeded).iter().any(|step| step.writes(key)))
+            });
+            if !(event.deleted && covers && self.is_doubtful(key, revision, witness.at_ns)) {
+                let text = format!(
+                    "an event reports {key} at revision {revision}, whose write leaves this key alone"
+                );
+                let calls = writer.map(|(call, _)| call).into_iter().chain([witness.call]);
+                return Err(Rule::InventedEvent.broken(text, calls));
+            }
+            self.checked.undecided += 1;
+            self.change(key, None, revision, witness.call);
+        }
+        self.compare_key(key, (!event.deleted).then_some(&event.kv), revision, witness)?;
+        self.checked.events += u64::from(self.checked.undecided == undecided);
+        Ok(())
+    }
+
+    /// The unplaced transactions that may have deleted `keys` at `revision`.
+    fn deleters(&self, keys: &BTreeSet<&str>, revision: i64, by_ns: u64) -> Vec<Author> {
+        let mut authors = Vec::new();
+        for (&record, txn) in &self.ledger.unplaced {
+            let call = &self.ledger.records[record];
+            if call.called_ns > by_ns || self.ledger.floor(call) >= revision {
+                continue;
+            }
+            for succeeded in [true, false] {
+                let steps = txn.branch(succeeded);
+                let deletes = |key: &&str| {
+                    steps.iter().any(|it| matches!(it, Step::Delete(keys) if keys.contains(key)))
+                };
+                // A watch of the key would have shown the put, which would have placed the write.
+                let is_unseen = |step: &Step| match step {
+                    Step::Put { key, .. } => self.ledger.has_unwatched(key, revision - 1, revision),
+                    Step::Delete(_) | Step::Range { .. } => true,
+                };
+                if keys.iter().all(deletes)
+                    && steps.iter().all(is_unseen)
+                    && self.can_branch(txn, succeeded, revision - 1, by_ns)
+                {
+                    authors.push(Author { record, succeeded });
+                }
+            }
+        }
+        authors
+    }
+
+    /// Finds the cause of the events at a revision without a known writer. They are all deletions,
+    /// because a put places its write.
+    fn explain_deletions(&mut self, revision: i64, seen: &Sightings<'a>) -> Result<(), Breach> {
+        let witnesses = seen.events.iter().map(|&(witness, ..)| witness);
+        let Some(witness) = witnesses.min_by_key(|it| it.at_ns) else { return Ok(()) };
+        let (before, by_ns) = (revision.saturating_sub(1), witness.at_ns);
+        let keys: BTreeSet<&str> = seen.events.iter().map(|(_, it, _)| &*it.kv.key).collect();
+        let may_differ =
+            |key: &str| self.ledger.may_hide_write(key, self.state(key).sure_at, before, by_ns);
+        let is_open = keys.iter().any(|key| may_differ(key));
+        let known = keys.iter().filter(|key| !may_differ(key));
+        let leases: BTreeSet<_> = known.map(|key| self.state(key).kv.map(|kv| kv.lease)).collect();
+        let may_be_lease = leases.len() <= 1 && !leases.contains(&Some(0));
+        let lease = leases.first().copied().flatten().filter(|_| may_be_lease);
+        let gave_up =
+            |key: &&str| self.ledger.unfinished_locks(key).any(|it| it.called_ns <= by_ns);
+        let may_be_lock = keys.len() == 1 && keys.iter().all(gave_up);
+        let deleters = self.deleters(&keys, revision, by_ns);
+        let mut deleted: BTreeSet<String> = keys.iter().map(|&key| key.to_owned()).collect();
+        if leases.contains(&None) || !may_be_lease && !may_be_lock && deleters.is_empty() {
+            let list = Vec::from_iter(deleted).join(", ");
+            let text = format!(
+                "events report the deletion of {list} at revision {revision}, but no call and no \
+                 end of a lease explains it"
+            );
+            return Err(Rule::InventedEvent.broken(text, [witness.call]));
+        }
+        match (deleters.as_slice(), lease) {
+            (&[author], _) if !may_be_lease && !may_be_lock => {
+                return self.ledger.place(revision, author);
+            }
+            ([], Some(lease)) if !may_be_lock => deleted.extend(self.end_lease(lease, witness)),
+            _ => self.checked.undecided += u64::from(is_open),
+        }
+        for key in deleted {
+            self.change(&key, None, revision, witness.call);
+        }
+        Ok(())
+    }
+}

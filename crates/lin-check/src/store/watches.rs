@@ -1,0 +1,109 @@
+//! Checks the order and the completeness of each watch. The replay checks the content of events.
+//!
+//! A watch is resumable if it is complete from its first revision on, so resuming needs no rule.
+
+use std::collections::BTreeSet;
+
+use super::ledger::Ledger;
+use super::replay::Changes;
+use super::{Action, Breach, Checked, Notice, Record, Rule, Watch};
+
+fn watches(records: &[Record]) -> impl Iterator<Item = (&Record, &Watch)> {
+    records.iter().filter_map(|call| match &call.action {
+        Action::Watch(watch) => Some((call, watch)),
+        _ => None,
+    })
+}
+
+/// Checks the rules that each watch shows by itself.
+pub(super) fn check_order(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
+    let last = |watch: &Watch| watch.responses.iter().filter_map(|(_, it)| it.revision()).max();
+    let ends: BTreeSet<_> =
+        watches(records).filter_map(|(call, watch)| Some((call.client, last(watch)?))).collect();
+    for (call, watch) in watches(records) {
+        check_responses(watch, checked).map_err(|(rule, text)| rule.broken(text, [call]))?;
+        let continues = ends.contains(&(call.client, watch.start_revision - 1));
+        checked.resumed += u64::from(continues && last(watch) >= Some(watch.start_revision));
+    }
+    Ok(())
+}
+
+fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, String)> {
+    let mut received = BTreeSet::new();
+    let (mut latest, mut progress) = (0, 0);
+    for (_, notice) in &watch.responses {
+        let finished = latest;
+        for event in notice.events() {
+            let (key, revision) = (&event.kv.key, event.kv.mod_revision);
+            let (rule, fault) = if !watch.keys.contains(key) {
+                (Rule::InventedEvent, "although it does not cover this key".to_owned())
+            } else if revision < watch.start_revision {
+                (Rule::RepeatedEvent, "which is before its start".to_owned())
+            } else if !received.insert((revision, key)) {
+                (Rule::RepeatedEvent, "twice".to_owned())
+            } else if revision <= progress {
+                (Rule::EarlyProgress, format!("after a progress notification for {progress}"))
+            } else if revision < latest {
+                (Rule::DisorderedEvent, format!("after an event of revision {latest}"))
+            } else if revision == finished {
+                (Rule::SplitRevision, "apart from the other events of this revision".to_owned())
+            } else {
+                latest = revision;
+                continue;
+            };
+            return Err((rule, format!("a watch received {key} at revision {revision} {fault}")));
+        }
+        match *notice {
+            Notice::Progress(revision) if revision < latest => {
+                let text = format!("a watch received progress {revision} after revision {latest}");
+                return Err((Rule::DisorderedEvent, text));
+            }
+            Notice::Progress(revision) => {
+                progress = progress.max(revision);
+                checked.progress += 1;
+            }
+            Notice::Compacted(_) => checked.compacted += 1,
+            Notice::Events(_) => {}
+        }
+    }
+    Ok(())
+}
+
+/// Checks that each watch received all changes of its keys, up to its last response.
+pub(super) fn check_completeness(
+    ledger: &Ledger<'_>,
+    changes: &Changes<'_>,
+    checked: &mut Checked,
+) -> Result<(), Breach> {
+    for (call, watch) in watches(ledger.records) {
+        let events = watch.events().map(|(_, event)| event);
+        let received: BTreeSet<_> = events.map(|it| (it.kv.mod_revision, &it.kv.key)).collect();
+        let mut next = watch.start_revision;
+        for (_, notice) in &watch.responses {
+            let Some(last) = notice.revision().filter(|&last| last >= next) else { continue };
+            let due = changes.range(next..=last);
+            for (revision, change) in due.flat_map(|(&at, all)| all.iter().map(move |it| (at, it)))
+            {
+                let key = &change.key;
+                if !watch.keys.contains(key) || received.contains(&(revision, key)) {
+                    continue;
+                }
+                if !change.is_certain {
+                    checked.undecided += 1;
+                    continue;
+                }
+                let (rule, passed) = match notice {
+                    Notice::Progress(_) => (Rule::EarlyProgress, "progress"),
+                    _ => (Rule::MissedEvent, "an event of revision"),
+                };
+                let text = format!(
+                    "a watch received {passed} {last}, but not the change of {key} at revision \
+                     {revision}"
+                );
+                return Err(rule.broken(text, [change.source, call]));
+            }
+            next = last.saturating_add(1);
+        }
+    }
+    Ok(())
+}
