@@ -47,7 +47,7 @@ async fn read(response: ResponseFuture) -> (String, usize) {
 }
 
 /// Returns the maximum memory that the process has used so far, in bytes.
-fn most_memory(cluster: &Cluster, id: u64) -> usize {
+pub(crate) fn most_memory(cluster: &Cluster, id: u64) -> usize {
     let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.pid(id))).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
     1024 * line.trim().strip_suffix(" kB").unwrap().parse::<usize>().unwrap()

@@ -1,0 +1,269 @@
+//! Runs the watchers of a node. [`raft_kv::watchers`] decides all responses.
+//!
+//! One task lets the watchers advance on the store. The streams of clients, in `service`, and the
+//! [`Subscription`]s of other services add requests and take responses.
+
+mod output;
+mod service;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
+
+use futures_util::future::OptionFuture;
+use raft_api::etcd::watch_request::RequestUnion;
+use raft_api::etcd::{Event, WatchCreateRequest, WatchRequest};
+use raft_kv::Store;
+use raft_kv::watchers::{EncodedResponse, StreamId, WORK, WatchLimits, Watchers};
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tonic::{Code, Status};
+
+pub(crate) use self::service::WatchService;
+use crate::errors::known;
+use crate::{Backend, NodeError};
+
+/// How long the watchers may use the driver's thread at a time.
+const SLICE: Duration = Duration::from_millis(1);
+
+/// The time between two calls of [`Watchers::tick`].
+const TICK: Duration = Duration::from_millis(100);
+
+/// The pause after the node has refused to show its store.
+const PAUSE: Duration = Duration::from_millis(5);
+
+/// The limit of the unsent responses on a node with much memory. It keeps each response within what gRPC
+/// can send.
+const UNSENT_BYTES_MAX: usize = 1 << 30;
+
+/// The watchers of a node. It is cheap to clone.
+#[derive(Clone, Debug)]
+pub(crate) struct Watches(Arc<WatchesInner>);
+
+#[derive(Debug)]
+struct WatchesInner {
+    backend: Backend,
+    state: Mutex<WatchState>,
+    /// Wakes the task when the watchers have work.
+    work: Notify,
+}
+
+#[derive(Debug)]
+struct WatchState {
+    watchers: Watchers,
+    readers: BTreeMap<StreamId, StreamReader>,
+}
+
+/// The receiver of a stream's responses.
+#[derive(Debug, Default)]
+struct StreamReader {
+    waker: Option<Waker>,
+    /// The rest of a response that is partly sent. It is kept here, so that the task can drop it with a
+    /// stalled stream.
+    sending: Option<EncodedResponse>,
+    /// Whether the client's next request waits until responses have been sent.
+    is_throttled: bool,
+}
+
+/// An open stream. It is closed when this value is dropped.
+#[derive(Debug)]
+struct OpenStream {
+    watches: Watches,
+    id: StreamId,
+}
+
+/// A watcher inside the server.
+#[derive(Debug)]
+pub(crate) struct Subscription(OpenStream);
+
+/// Why a [`Subscription`] has ended.
+#[derive(Debug)]
+pub(crate) enum SubscriptionEnd {
+    /// The history no longer has the next events. The caller can read the keys and subscribe again.
+    Compacted,
+    /// The watchers have exceeded a limit.
+    Failed(Status),
+}
+
+impl Watches {
+    /// Creates the watchers of a node. They work only while [`Watches::run`] runs.
+    pub(crate) fn new(backend: &Backend) -> Self {
+        let settings = backend.settings();
+        let watchers = Watchers::new(WatchLimits {
+            watchers_bytes_max: settings.stream_bytes_max / 2,
+            unsent_bytes_max: UNSENT_BYTES_MAX.min(settings.stream_bytes_max / 2),
+            fragment_bytes: settings.request_bytes_max,
+            progress_interval: settings.progress_interval,
+            ..WatchLimits::default()
+        });
+        let state = Mutex::new(WatchState { watchers, readers: BTreeMap::new() });
+        Self(Arc::new(WatchesInner { backend: backend.clone(), state, work: Notify::new() }))
+    }
+
+    /// Creates a watcher. The caller must have checked the rights.
+    pub(crate) fn subscribe(&self, request: WatchCreateRequest) -> Result<Subscription, Status> {
+        let stream = self.open()?;
+        let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(request)) };
+        self.change(|state| state.watchers.request(stream.id, request));
+        Ok(Subscription(stream))
+    }
+
+    /// Drives the watchers until the node stops. Without watchers, a write costs this task nothing.
+    pub(crate) async fn run(self) {
+        let (backend, start) = (&self.0.backend, Instant::now());
+        let (mut ticks, mut ticked) = (interval(TICK), start);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut applied: Option<watch::Receiver<u64>> = None;
+        loop {
+            if ticked.elapsed() >= TICK / 2 {
+                ticked = Instant::now();
+                self.state().tick(ticked - start);
+            }
+            if self.state().needs_store() {
+                applied.get_or_insert_with(|| backend.node().applied()).mark_unchanged();
+                let watches = self.clone();
+                match backend.peek(move |store| watches.advance(store)).await {
+                    Ok(false) => (),
+                    Ok(true) => continue,
+                    Err(NodeError::Stopped) => return,
+                    Err(_busy) => {
+                        sleep(PAUSE).await;
+                        continue;
+                    }
+                }
+            }
+            applied.take_if(|_| !self.state().needs_store());
+            let has_streams = self.state().watchers.streams() > 0;
+            let changed = OptionFuture::from(applied.as_mut().map(watch::Receiver::changed));
+            tokio::select! {
+                biased;
+                Some(changed) = changed => if changed.is_err() {
+                    return;
+                },
+                () = self.0.work.notified() => (),
+                _ = ticks.tick(), if has_streams => (),
+            }
+        }
+    }
+
+    /// Works for one slice of time. Returns whether work remains.
+    fn advance(&self, store: &Store) -> bool {
+        let (mut state, start) = (self.state(), std::time::Instant::now());
+        let mut has_work = true;
+        while has_work && start.elapsed() < SLICE {
+            has_work = state.watchers.advance(store, WORK);
+        }
+        state.wake_readers();
+        self.0.backend.watchers().store(state.watchers.watchers() as u64, Ordering::Relaxed);
+        has_work
+    }
+
+    fn open(&self) -> Result<OpenStream, NodeError> {
+        let mut state = self.state();
+        let id = state.watchers.open().ok_or(NodeError::Overloaded)?;
+        state.readers.insert(id, StreamReader::default());
+        Ok(OpenStream { watches: self.clone(), id })
+    }
+
+    fn state(&self) -> MutexGuard<'_, WatchState> {
+        self.0.state.lock().expect("a panic ends the node")
+    }
+
+    /// Changes the state, and wakes the task if it has work then.
+    fn change<R>(&self, change: impl FnOnce(&mut WatchState) -> R) -> R {
+        let mut state = self.state();
+        let result = change(&mut state);
+        if state.watchers.has_work() {
+            self.0.work.notify_one();
+        }
+        result
+    }
+}
+
+impl WatchState {
+    fn needs_store(&self) -> bool {
+        self.watchers.watchers() > 0 || self.watchers.has_work()
+    }
+
+    fn tick(&mut self, now: Duration) {
+        self.watchers.tick(now);
+        self.wake_readers();
+    }
+
+    fn wake_readers(&mut self) {
+        for id in self.watchers.take_ready() {
+            if let Some(waker) = self.readers.get_mut(&id).and_then(|it| it.waker.take()) {
+                waker.wake();
+            }
+            if !self.watchers.is_open(id) {
+                self.close(id);
+            }
+        }
+    }
+
+    /// Wakes this task when the stream has a response, or has ended.
+    fn register(&mut self, id: StreamId, context: &Context<'_>) -> Result<(), Status> {
+        let reader = self.readers.get_mut(&id).ok_or_else(stalled)?;
+        reader.waker = Some(context.waker().clone());
+        Ok(())
+    }
+
+    fn close(&mut self, id: StreamId) {
+        self.watchers.close(id);
+        if let Some(response) = self.readers.remove(&id).and_then(|reader| reader.sending) {
+            self.watchers.sent(id, response.cost());
+        }
+    }
+
+    fn poll_response(
+        &mut self,
+        id: StreamId,
+        context: &Context<'_>,
+    ) -> Poll<Result<EncodedResponse, Status>> {
+        let Some(response) = self.watchers.pop(id) else {
+            self.register(id, context)?;
+            return Poll::Pending;
+        };
+        self.watchers.sent(id, response.cost());
+        Poll::Ready(Ok(response))
+    }
+}
+
+impl Drop for OpenStream {
+    fn drop(&mut self) {
+        self.watches.change(|state| state.close(self.id));
+    }
+}
+
+impl Subscription {
+    /// Returns the events of the next revisions, at least one. If the future is dropped, no event is lost.
+    pub(crate) async fn next(&mut self) -> Result<Vec<Event>, SubscriptionEnd> {
+        let OpenStream { watches, id } = &self.0;
+        poll_fn(|context| {
+            loop {
+                let response = ready!(watches.change(|state| state.poll_response(*id, context)));
+                let response = response.map_err(SubscriptionEnd::Failed)?.decode();
+                return Poll::Ready(if response.compact_revision > 0 {
+                    Err(SubscriptionEnd::Compacted)
+                } else if response.canceled {
+                    Err(SubscriptionEnd::Failed(Status::resource_exhausted(response.cancel_reason)))
+                } else if response.events.is_empty() {
+                    continue;
+                } else {
+                    Ok(response.events)
+                });
+            }
+        })
+        .await
+    }
+}
+
+/// The end of a stream that [`Watchers::tick`] has closed. After this code, clients resume their watches.
+fn stalled() -> Status {
+    known(Code::Unavailable, "the client reads no watch responses, and memory is short")
+}

@@ -1,0 +1,117 @@
+//! Cuts the responses of a stream into chunks for HTTP/2.
+//!
+//! A chunk has many small responses, or a part of a large one. A response counts as unsent until the
+//! connection drops its last chunk, so the limits of the watchers also cover the buffers of HTTP/2.
+
+use std::task::{Context, Poll};
+
+use bytes::{Buf as _, BufMut as _, Bytes};
+use prost::Message as _;
+use raft_api::etcd::ResponseHeader;
+use raft_kv::watchers::{EncodedResponse, StreamId};
+use tonic::Status;
+
+use super::{OpenStream, WatchState, Watches};
+
+/// The size at which a chunk is full.
+const CHUNK_BYTES: usize = 32 << 10;
+
+struct Chunk {
+    data: Vec<u8>,
+    /// The cost of the responses that end in this chunk.
+    cost: usize,
+    watches: Watches,
+    stream: StreamId,
+}
+
+impl OpenStream {
+    /// Returns the next part of the body. Fails if the stream was ended as stalled.
+    pub(super) fn poll_chunk(&self, context: &Context<'_>) -> Poll<Result<Bytes, Status>> {
+        let header = self.watches.0.backend.header(0);
+        let mut state = self.watches.state();
+        let (data, cost) = state.fill_chunk(self.id, header);
+        if data.is_empty() {
+            state.register(self.id, context)?;
+            return Poll::Pending;
+        }
+        drop(state);
+        let chunk = Chunk { data, cost, watches: self.watches.clone(), stream: self.id };
+        Poll::Ready(Ok(Bytes::from_owner(chunk)))
+    }
+
+    /// Whether the last chunk ended inside a response.
+    pub(super) fn is_inside_response(&self) -> bool {
+        self.watches.state().readers.get(&self.id).is_some_and(|it| it.sending.is_some())
+    }
+}
+
+impl WatchState {
+    /// Returns the data and the cost of a chunk. The rest of a large response gets chunks of its own, so
+    /// that the stream can end after it.
+    fn fill_chunk(&mut self, id: StreamId, header: ResponseHeader) -> (Vec<u8>, usize) {
+        let (mut data, mut cost) = (Vec::new(), 0);
+        let Some(reader) = self.readers.get_mut(&id) else { return (data, cost) };
+        if let Some(response) = &mut reader.sending {
+            data.reserve(CHUNK_BYTES);
+            put_events(response, &mut data);
+            cost = reader.sending.take_if(|it| it.events.is_empty()).map_or(0, |it| it.cost());
+            return (data, cost);
+        }
+        while data.len() < CHUNK_BYTES
+            && let Some(mut response) = self.watchers.pop(id)
+        {
+            put_head(&mut response, header, &mut data);
+            put_events(&mut response, &mut data);
+            if response.events.is_empty() {
+                cost += response.cost();
+            } else {
+                reader.sending = Some(response);
+            }
+        }
+        (data, cost)
+    }
+}
+
+/// Appends gRPC's prefix and the fields before the events.
+fn put_head(response: &mut EncodedResponse, header: ResponseHeader, data: &mut Vec<u8>) {
+    const PREFIX_BYTES: usize = 5;
+    let head = &mut response.head;
+    head.header = head.header.map(|it| ResponseHeader { revision: it.revision, ..header });
+    let len = head.encoded_len() + response.events.iter().map(Bytes::len).sum::<usize>();
+    data.reserve(PREFIX_BYTES + len.min(CHUNK_BYTES));
+    data.put_u8(0);
+    data.put_u32(u32::try_from(len).expect("a response has at most half of the watchers' memory"));
+    head.encode(data).expect("a vector grows");
+}
+
+/// Moves bytes from the events to the chunk, until it is full.
+fn put_events(response: &mut EncodedResponse, data: &mut Vec<u8>) {
+    while data.len() < CHUNK_BYTES
+        && let Some(event) = response.events.front_mut()
+    {
+        let len = event.len().min(CHUNK_BYTES - data.len());
+        data.extend_from_slice(&event[..len]);
+        event.advance(len);
+        if event.is_empty() {
+            response.events.pop_front();
+        }
+    }
+}
+
+impl AsRef<[u8]> for Chunk {
+    fn as_ref(&self) -> &[u8] {
+        &self.data
+    }
+}
+
+impl Drop for Chunk {
+    fn drop(&mut self) {
+        self.watches.change(|state| {
+            state.watchers.sent(self.stream, self.cost);
+            let reader = state.readers.get_mut(&self.stream).filter(|it| it.is_throttled);
+            if let Some(waker) = reader.and_then(|reader| reader.waker.take()) {
+                waker.wake();
+            }
+        });
+    }
+}

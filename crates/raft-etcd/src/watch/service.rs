@@ -1,0 +1,237 @@
+//! The service `Watch`. It has its own response body instead of tonic's, which would encode each event
+//! again for each watcher, and keep a buffer as large as the largest response.
+
+use std::convert::Infallible;
+use std::future::{pending, poll_fn};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use futures_util::stream::Fuse;
+use futures_util::{FutureExt as _, StreamExt as _};
+use http_body::{Body, Frame};
+use prost::Message as _;
+use raft_api::etcd::watch_request::RequestUnion;
+use raft_api::etcd::{WatchRequest, WatchResponse, watch_server};
+use raft_kv::KeyRange;
+use raft_kv::request::KeyUse;
+use raft_rpc::ResponseBudget;
+use tokio::time::{Instant, sleep};
+use tonic::codec::{BufferSettings, CompressionEncoding};
+use tonic::codegen::Service;
+use tonic::codegen::http::header::CONTENT_TYPE;
+use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::metadata::GRPC_CONTENT_TYPE;
+use tonic::server::NamedService;
+use tonic::{Status, Streaming};
+use tonic_prost::ProstCodec;
+
+use super::{OpenStream, PAUSE, Watches};
+use crate::caller::{Caller, TIME_LIMIT};
+use crate::{Freshness, NodeError, Rights};
+
+const PATH: &str = "/etcdserverpb.Watch/Watch";
+
+/// The maximum size of a request. A valid request has two keys and a few numbers.
+const REQUEST_BYTES_MAX: usize = 16 << 10;
+
+/// The first size of a stream's buffer for requests.
+const BUFFER_BYTES: usize = 256;
+
+/// The size up to which requests wait together for a fresh store.
+const BATCH_BYTES: usize = 8 << 10;
+
+/// etcd's reason for refusing a watcher without the right to read.
+const DENIED: &str = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+
+/// Serves the watch streams of clients.
+#[derive(Clone, Debug)]
+pub(crate) struct WatchService(pub(crate) Watches);
+
+/// The responses of a stream, and its status.
+struct WatchBody {
+    stream: Arc<OpenStream>,
+    state: BodyState,
+}
+
+enum BodyState {
+    /// The future passes on the requests, and returns the error that ends the stream.
+    Open(BoxFuture<'static, Status>),
+    /// The stream ends after the response that is partly sent.
+    Ending(Status),
+    Ended,
+}
+
+impl NamedService for WatchService {
+    const NAME: &'static str = watch_server::SERVICE_NAME;
+}
+
+impl Service<Request<tonic::body::Body>> for WatchService {
+    type Response = Response<tonic::body::Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+
+    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<tonic::body::Body>) -> Self::Future {
+        let response = begin(self.0.clone(), request);
+        Box::pin(response.map(|response| Ok(response.unwrap_or_else(Status::into_http))))
+    }
+}
+
+async fn begin(
+    watches: Watches,
+    request: Request<tonic::body::Body>,
+) -> Result<Response<tonic::body::Body>, Status> {
+    if request.uri().path() != PATH {
+        return Err(Status::unimplemented("the service has only the method Watch"));
+    }
+    let encoding = match request.headers().get("grpc-encoding").map(AsRef::<[u8]>::as_ref) {
+        None | Some(b"identity") => None,
+        Some(b"gzip") => Some(CompressionEncoding::Gzip),
+        Some(_) => return Err(Status::unimplemented("the only supported compression is gzip")),
+    };
+    // The watchers limit their responses themselves. With a reservation, even an empty one, the connection
+    // does not end the stream when its own budget is used up.
+    let reservation = request.extensions().get::<ResponseBudget>().and_then(|it| it.try_take(0));
+    let (head, body) = request.into_parts();
+    let request = tonic::Request::from_http(Request::from_parts(head, ()));
+    let caller = watches.0.backend.admit(&request).await?;
+    let stream = Arc::new(watches.open()?);
+
+    let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);
+    let decoder = ProstCodec::<WatchResponse, WatchRequest>::raw_decoder(buffer);
+    let requests = Streaming::new_request(decoder, body, encoding, Some(REQUEST_BYTES_MAX));
+    let state = BodyState::Open(Box::pin(Arc::clone(&stream).serve(caller, requests)));
+    let mut response = Response::new(tonic::body::Body::new(WatchBody { stream, state }));
+    response.headers_mut().insert(CONTENT_TYPE, GRPC_CONTENT_TYPE);
+    if let Some(reservation) = reservation {
+        response.extensions_mut().insert(reservation);
+    }
+    Ok(response)
+}
+
+impl OpenStream {
+    /// Passes on the requests until the stream must end. It stays open after the last request.
+    async fn serve(self: Arc<Self>, caller: Caller, requests: Streaming<WatchRequest>) -> Status {
+        let reading = async {
+            match self.read(&caller.rights, requests.fuse()).await {
+                Ok(()) => pending().await,
+                Err(status) => status,
+            }
+        };
+        tokio::select! {
+            biased;
+            error = self.watches.0.backend.interrupted(&caller) => error.into(),
+            status = reading => status,
+        }
+    }
+
+    async fn read(
+        &self,
+        rights: &Rights,
+        mut requests: Fuse<Streaming<WatchRequest>>,
+    ) -> Result<(), Status> {
+        while let Some(batch) = next_batch(&mut requests).await? {
+            // The box keeps the memory of an idle stream small.
+            Box::pin(self.await_fresh_store()).await?;
+            for request in batch {
+                poll_fn(|context| self.poll_space(context)).await?;
+                self.pass_on(rights, request);
+            }
+        }
+        Ok(())
+    }
+
+    fn pass_on(&self, rights: &Rights, request: WatchRequest) {
+        if let Some(RequestUnion::CreateRequest(create)) = &request.request_union
+            && rights.check(KeyRange::new(&create.key, &create.range_end), KeyUse::Read).is_err()
+        {
+            return self.watches.change(|state| state.watchers.refuse(self.id, DENIED));
+        }
+        self.watches.change(|state| state.watchers.request(self.id, request));
+    }
+
+    /// Waits until the store has the writes that this node has answered. Otherwise a new watcher could get
+    /// the event of an earlier write, and a progress answer could lie before this write.
+    async fn await_fresh_store(&self) -> Result<(), NodeError> {
+        let until = Instant::now() + TIME_LIMIT;
+        loop {
+            match self.watches.0.backend.inspect(Freshness::Serializable, until, |_| ()).await {
+                // After this error, clients would give up all watchers of the stream.
+                Err(NodeError::Overloaded) if Instant::now() < until => sleep(PAUSE).await,
+                Err(NodeError::Overloaded) => return Err(NodeError::TimedOut),
+                result => return result,
+            }
+        }
+    }
+
+    /// Ready when the stream accepts a request.
+    fn poll_space(&self, context: &Context<'_>) -> Poll<Result<(), Status>> {
+        let mut state = self.watches.state();
+        let is_throttled = !state.watchers.accepts_requests(self.id);
+        if let Some(reader) = state.readers.get_mut(&self.id) {
+            reader.is_throttled = is_throttled;
+        }
+        if is_throttled {
+            state.register(self.id, context)?;
+            return Poll::Pending;
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+/// Waits for a request, and adds those that have arrived with it.
+async fn next_batch(
+    requests: &mut Fuse<Streaming<WatchRequest>>,
+) -> Result<Option<Vec<WatchRequest>>, Status> {
+    let (mut batch, mut bytes) = (Vec::new(), 0);
+    poll_fn(|context| {
+        while bytes < BATCH_BYTES {
+            match requests.poll_next_unpin(context)? {
+                Poll::Ready(Some(request)) => {
+                    bytes += size_of::<WatchRequest>() + request.encoded_len();
+                    batch.push(request);
+                }
+                Poll::Pending if batch.is_empty() => return Poll::Pending,
+                Poll::Ready(None) | Poll::Pending => break,
+            }
+        }
+        Poll::Ready(Ok::<_, Status>(()))
+    })
+    .await?;
+    Ok(Some(batch).filter(|batch| !batch.is_empty()))
+}
+
+impl Body for WatchBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        if let BodyState::Open(serving) = &mut self.state
+            && let Poll::Ready(status) = serving.poll_unpin(context)
+        {
+            self.state = BodyState::Ending(status);
+        }
+        let status = match &self.state {
+            BodyState::Ended => return Poll::Ready(None),
+            BodyState::Ending(status) if !self.stream.is_inside_response() => status.clone(),
+            BodyState::Open(_) | BodyState::Ending(_) => {
+                match ready!(self.stream.poll_chunk(context)) {
+                    Ok(chunk) => return Poll::Ready(Some(Ok(Frame::data(chunk)))),
+                    Err(status) => status,
+                }
+            }
+        };
+        self.state = BodyState::Ended;
+        let mut trailers = HeaderMap::new();
+        Poll::Ready(Some(status.add_header(&mut trailers).map(|()| Frame::trailers(trailers))))
+    }
+}

@@ -1,0 +1,164 @@
+//! etcd's service `Watch` on real nodes.
+
+use futures_util::stream;
+use nix::sys::signal::Signal;
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::watch_client::WatchClient;
+use raft_api::etcd::watch_request::RequestUnion;
+use raft_api::etcd::{PutRequest, WatchCreateRequest, WatchRequest, WatchResponse};
+use tokio::time::timeout;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Status, Streaming};
+
+use crate::rights::{dial, edit, started};
+use crate::scrape::Scrape;
+use crate::support::{Cluster, TIME_LIMIT, connect, until};
+use crate::tls;
+use crate::unread::most_memory;
+
+/// A stream with one watcher.
+struct Watcher(Streaming<WatchResponse>);
+
+impl Watcher {
+    /// Asks for a watcher of a prefix, with `hasleader`, and returns the first response.
+    async fn ask(
+        channel: Channel,
+        prefix: &'static str,
+        start_revision: i64,
+    ) -> (Self, WatchResponse) {
+        let (key, range_end) = (prefix.into(), raft_kv::prefix_end(prefix.as_bytes()));
+        let create = WatchCreateRequest { key, range_end, start_revision, ..Default::default() };
+        let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
+        let mut request = Request::new(stream::iter([request]));
+        request.metadata_mut().insert("hasleader", "true".parse().unwrap());
+        let mut client = WatchClient::new(channel).max_decoding_message_size(usize::MAX);
+        let mut watcher = Self(client.watch(request).await.unwrap().into_inner());
+        let response = watcher.next().await.unwrap();
+        (watcher, response)
+    }
+
+    /// Creates a watcher on a connection of its own.
+    async fn at(cluster: &Cluster, id: u64, start_revision: i64) -> Self {
+        let channel = connect(&cluster.client_address(id)).await;
+        let (watcher, response) = Self::ask(channel, "key", start_revision).await;
+        assert!(response.created && !response.canceled, "{response:?}");
+        watcher
+    }
+
+    async fn next(&mut self) -> Result<WatchResponse, Status> {
+        Ok(timeout(TIME_LIMIT, self.0.message()).await.unwrap()?.expect("only errors end a stream"))
+    }
+
+    /// Checks that the next events have exactly these revisions.
+    async fn expect(&mut self, wanted: &[i64]) {
+        let mut found = Vec::new();
+        while found.len() < wanted.len() {
+            let response = self.next().await.unwrap();
+            assert!(!response.canceled, "{response:?}");
+            found.extend(revisions(&response));
+        }
+        assert_eq!(found, wanted);
+    }
+}
+
+fn revisions(response: &WatchResponse) -> Vec<i64> {
+    response.events.iter().map(|event| event.kv.as_ref().unwrap().mod_revision).collect()
+}
+
+/// Puts a key several times, and returns the revisions.
+async fn put(channel: &Channel, key: &'static str, len: usize, count: usize) -> Vec<i64> {
+    let (mut client, mut revisions) = (KvClient::new(channel.clone()), Vec::new());
+    for _ in 0..count {
+        let put = PutRequest { key: key.into(), value: vec![7; len].into(), ..Default::default() };
+        let mut request = Request::new(put);
+        request.set_timeout(TIME_LIMIT);
+        revisions.push(client.put(request).await.unwrap().into_inner().header.unwrap().revision);
+    }
+    revisions
+}
+
+#[tokio::test]
+async fn watch_at_a_follower_survives_the_leader_and_resumes_at_another_node() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    let followers: Vec<_> = cluster.ids().filter(|&id| id != leader).collect();
+    let writer = connect(&cluster.client_address(followers[1])).await;
+    let mut watcher = Watcher::at(&cluster, followers[0], 0).await;
+    let mut written = put(&writer, "key", 10, 10).await;
+    cluster.kill(leader);
+    written.extend(put(&writer, "key", 10, 10).await);
+    watcher.expect(&written).await;
+
+    // A node that stops ends its streams with the code after which clients resume.
+    cluster.signal(followers[0], Signal::SIGTERM);
+    let end = watcher.next().await.unwrap_err();
+    assert_eq!((end.code(), end.message()), (Code::Unavailable, "etcdserver: server stopped"));
+    assert!(cluster.ended(followers[0]).await.success());
+
+    // The former leader has never had the revision at which the watch resumes.
+    cluster.start(leader);
+    let mut watcher = Watcher::at(&cluster, leader, written[15]).await;
+    written.extend(put(&writer, "key", 10, 10).await);
+    watcher.expect(&written[15..]).await;
+}
+
+/// The events have 80 MiB, which the node must not keep for the slow watchers.
+#[tokio::test]
+async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
+    const VALUE_BYTES: usize = 128 << 10;
+    let mut cluster = Cluster::with(1, "  memory: 256MiB\n  history: 4MiB\n");
+    cluster.start(1);
+    let writer = connect(&cluster.client_address(1)).await;
+    let mut slow = Vec::new();
+    for _ in 0..8 {
+        slow.push(Watcher::at(&cluster, 1, 0).await);
+    }
+    let mut fast = Watcher::at(&cluster, 1, 0).await;
+    let before = most_memory(&cluster, 1);
+    let mut written = Vec::new();
+    for _ in 0..640 {
+        let revisions = put(&writer, "key", VALUE_BYTES, 1).await;
+        fast.expect(&revisions).await;
+        written.extend(revisions);
+    }
+    // The log alone needs 80 MiB.
+    let needed = most_memory(&cluster, 1) - before;
+    assert!(needed < 140 << 20, "{} MiB", needed >> 20);
+
+    // A slow watcher gets its events without a gap, and then learns that the others are gone.
+    let mut received = Vec::new();
+    let last = loop {
+        let response = slow[0].next().await.unwrap();
+        if response.canceled {
+            break response;
+        }
+        received.extend(revisions(&response));
+    };
+    assert!(!received.is_empty() && written.starts_with(&received), "{received:?}");
+    assert!(last.compact_revision > written[received.len()], "{last:?}");
+
+    drop(slow);
+    until("only the fast watcher remains", || async {
+        Scrape::of(&cluster, 1).await.count("raft_watchers", &[]) == 1
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn watch_needs_the_right_to_read_and_ends_with_it() {
+    let cluster = started().await;
+    let admin = tls::channel(dial(&cluster, "admin").await).await;
+    let web = tls::channel(dial(&cluster, "web").await).await;
+    let (_, refusal) = Watcher::ask(web.clone(), "secret", 1).await;
+    assert!(refusal.canceled && refusal.cancel_reason.ends_with("permission denied"));
+
+    let (mut watcher, _) = Watcher::ask(web, "web/", 1).await;
+    put(&admin, "secret", 1, 1).await;
+    watcher.expect(&put(&admin, "web/a", 1, 1).await).await;
+
+    edit(&cluster, |text| text.replace("read: [web/]", "read: [other/]"));
+    assert_eq!(watcher.next().await.unwrap_err().code(), Code::Unavailable);
+    let web = tls::channel(dial(&cluster, "web").await).await;
+    assert!(Watcher::ask(web, "web/", 1).await.1.canceled);
+}
