@@ -1,0 +1,285 @@
+//! Measures the watches of any cluster with etcd's API, without TLS, and prints the result as JSON.
+//!
+//! Puts go to the leader at a fixed rate, to each key in turn. The watchers are at the followers. The
+//! program fails if a put fails, if a watcher misses or repeats an event, or if the term changes.
+
+use std::error::Error;
+use std::pin::pin;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use bytes::{Buf as _, Bytes};
+use clap::Parser;
+use futures_util::future::join_all;
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
+use hdrhistogram::Histogram;
+use prost::Message;
+use raft_api::etcd::watch_request::RequestUnion;
+use raft_api::etcd::{
+    DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, StatusRequest,
+    StatusResponse, WatchCreateRequest, WatchRequest, WatchResponse,
+};
+use raft_kv::prefix_end;
+use raft_rpc::client::{Channel, Options};
+use raft_rpc::{BidiStream, KeepAlive};
+use serde_json::{Value, json};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use tonic::codegen::http::uri::PathAndQuery;
+
+type Failure = Box<dyn Error>;
+
+/// The time limit for each call, and for the last events after the last put.
+const TIME_LIMIT: Duration = Duration::from_secs(30);
+
+/// With more puts in progress, the rate falls.
+const PUTS_MAX: usize = 1_000;
+
+const MESSAGE_BYTES_MAX: usize = 1 << 30;
+
+/// Measures the time from a put to its events, and checks that no event is lost.
+#[derive(Debug, Parser)]
+struct Arguments {
+    /// The client addresses of all members, as HOST:PORT or http://HOST:PORT.
+    #[arg(required = true, value_delimiter = ',')]
+    endpoints: Vec<String>,
+    /// The number of watchers. Each watches one key.
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
+    watchers: u32,
+    /// The number of keys.
+    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
+    keys: u32,
+    /// The number of streams for the watchers. Each has its own connection.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
+    streams: u32,
+    /// Puts per second.
+    #[arg(long, default_value_t = 5_000, value_parser = clap::value_parser!(u32).range(1..))]
+    rate: u32,
+    /// The duration of the puts at this rate.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
+    seconds: u32,
+    /// The size of a value in bytes. It begins with the time of its put.
+    #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(8..))]
+    value_size: u32,
+}
+
+/// What all parts of a run share.
+struct Run {
+    arguments: Arguments,
+    /// The keys are new, so the version of a key counts its puts.
+    prefix: String,
+    origin: Instant,
+}
+
+/// A stream whose watchers have been created.
+struct Reader {
+    stream: BidiStream,
+    /// The version of the last event, for each watch id.
+    versions: Vec<i64>,
+    missing: u64,
+    /// The microseconds from a put to its event.
+    latency: Histogram<u64>,
+}
+
+async fn connect(endpoint: &str) -> Result<Channel, Failure> {
+    let address = endpoint.trim_start_matches("http://");
+    let socket =
+        TcpStream::connect(address).await.map_err(|error| format!("{address}: {error}"))?;
+    socket.set_nodelay(true)?;
+    let options = Options {
+        stream_window: 8 << 20,
+        connection_window: 16 << 20,
+        frame_bytes_max: 1 << 20,
+        keepalive: KeepAlive { interval: TIME_LIMIT, patience: TIME_LIMIT },
+    };
+    Ok(Channel::open(socket, address.parse()?, options).await?)
+}
+
+async fn call<A: Message + Default>(
+    channel: &Channel,
+    path: &'static str,
+    request: impl Message,
+) -> Result<A, Failure> {
+    let path = PathAndQuery::from_static(path);
+    Ok(timeout(TIME_LIMIT, channel.unary(path, &request, MESSAGE_BYTES_MAX)).await??)
+}
+
+/// The status of each member.
+async fn statuses(endpoints: &[String]) -> Result<Vec<StatusResponse>, Failure> {
+    let mut all = Vec::new();
+    for endpoint in endpoints {
+        let channel = connect(endpoint).await?;
+        all.push(call(&channel, "/etcdserverpb.Maintenance/Status", StatusRequest {}).await?);
+    }
+    Ok(all)
+}
+
+fn histogram() -> Histogram<u64> {
+    Histogram::new(3).expect("three digits are allowed")
+}
+
+fn percentiles(latency: &Histogram<u64>) -> Value {
+    let at = |quantile| latency.value_at_quantile(quantile);
+    json!({ "p50": at(0.5), "p99": at(0.99), "p999": at(0.999), "max": latency.max() })
+}
+
+impl Run {
+    fn key(&self, number: u64) -> Bytes {
+        format!("{}{}", self.prefix, number % u64::from(self.arguments.keys)).into()
+    }
+
+    fn puts(&self) -> u64 {
+        u64::from(self.arguments.rate) * u64::from(self.arguments.seconds)
+    }
+
+    fn micros(&self) -> u64 {
+        u64::try_from(self.origin.elapsed().as_micros()).expect("a run is short")
+    }
+
+    /// Opens a stream with its share of the watchers. The watchers of a key are in different streams.
+    async fn open(&self, endpoint: &str, number: u32) -> Result<Reader, Failure> {
+        let Arguments { watchers, keys, streams, .. } = self.arguments;
+        let path = "/etcdserverpb.Watch/Watch".parse()?;
+        let mut stream = connect(endpoint).await?.open_stream(path, MESSAGE_BYTES_MAX).await?;
+        let first = |number: u32| u64::from(watchers) * u64::from(number) / u64::from(streams);
+        let (mut versions, mut missing, keys) = (Vec::new(), 0, u64::from(keys));
+        for watcher in first(number)..first(number + 1) {
+            let create = WatchCreateRequest { key: self.key(watcher), ..Default::default() };
+            stream.put(&WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) });
+            stream.flush().await.or(Err("the stream has ended"))?;
+            let response = timeout(TIME_LIMIT, receive(&mut stream)).await??;
+            if !response.created || usize::try_from(response.watch_id) != Ok(versions.len()) {
+                return Err(format!("unexpected answer to a create request: {response:?}").into());
+            }
+            versions.push(0);
+            missing += self.puts() / keys + u64::from(watcher % keys < self.puts() % keys);
+        }
+        Ok(Reader { stream, versions, missing, latency: histogram() })
+    }
+
+    /// Sends all puts. Returns the microseconds until their answers, and the time for all of them.
+    async fn write(&self, leader: &Channel) -> Result<(Histogram<u64>, Duration), Failure> {
+        let (mut open, mut latency, start) = (FuturesUnordered::new(), histogram(), Instant::now());
+        let mut next = 0;
+        while next < self.puts() || !open.is_empty() {
+            let due = start + Duration::from_secs(next) / self.arguments.rate;
+            let may_send = next < self.puts() && open.len() < PUTS_MAX;
+            if may_send && due <= Instant::now() {
+                open.push(self.put(leader, next));
+                next += 1;
+                continue;
+            }
+            tokio::select! {
+                Some(micros) = open.next() => latency.record(micros?)?,
+                () = sleep_until(due), if may_send => (),
+            }
+        }
+        Ok((latency, start.elapsed()))
+    }
+
+    async fn put(&self, leader: &Channel, number: u64) -> Result<u64, Failure> {
+        let sent = self.micros();
+        let mut value = sent.to_be_bytes().to_vec();
+        value.resize(self.arguments.value_size as usize, b'x');
+        let put = PutRequest { key: self.key(number), value: value.into(), ..Default::default() };
+        call::<PutResponse>(leader, "/etcdserverpb.KV/Put", put).await?;
+        Ok(self.micros() - sent)
+    }
+
+    /// Receives events until none is missing.
+    async fn read(&self, reader: &mut Reader) -> Result<(), Failure> {
+        while reader.missing > 0 {
+            let response = receive(&mut reader.stream).await?;
+            let at = usize::try_from(response.watch_id)?;
+            let version = reader.versions.get_mut(at).ok_or("a response for an unknown watcher")?;
+            for mut kv in response.events.into_iter().filter_map(|event| event.kv) {
+                if kv.version != *version + 1 {
+                    return Err(format!("version {} follows version {version}", kv.version).into());
+                }
+                (*version, reader.missing) = (kv.version, reader.missing.saturating_sub(1));
+                reader.latency.record(self.micros().saturating_sub(kv.value.try_get_u64()?))?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn measure(&self) -> Result<Value, Failure> {
+        let Arguments { endpoints, watchers, keys, streams, .. } = &self.arguments;
+        let before = statuses(endpoints).await?;
+        let leads = |it: &StatusResponse| it.header.is_some_and(|head| head.member_id == it.leader);
+        let leader =
+            &endpoints[before.iter().position(leads).ok_or("no endpoint is the leader")?];
+        let followers = endpoints.iter().filter(|&it| it != leader || endpoints.len() == 1);
+        let opening = followers.cycle().zip(0..*streams).map(|(it, number)| self.open(it, number));
+        let mut readers = join_all(opening).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+
+        let leader = connect(leader).await?;
+        let (put_latency, duration, ends) = self.exchange(&leader, &mut readers).await?;
+        let after = statuses(endpoints).await?;
+        let (key, range_end) = (self.prefix.clone().into(), prefix_end(self.prefix.as_bytes()));
+        let clean = DeleteRangeRequest { key, range_end, prev_kv: false };
+        let (mut latency, mut missing) = (histogram(), 0);
+        for reader in readers {
+            latency.add(reader.latency)?;
+            missing += reader.missing;
+        }
+        call::<DeleteRangeResponse>(&leader, "/etcdserverpb.KV/DeleteRange", clean).await?;
+
+        let term = |all: &[StatusResponse]| all.iter().map(|status| status.raft_term).max();
+        let errors: Vec<_> = ends.iter().map(Failure::to_string).collect();
+        Ok(json!({
+            "passed": missing == 0 && errors.is_empty() && term(&before) == term(&after),
+            "watchers": watchers, "keys": keys, "streams": streams, "puts": self.puts(),
+            "puts_per_second": u128::from(self.puts()) * 1_000_000 / duration.as_micros().max(1),
+            "events": latency.len(), "missing_events": missing, "errors": errors,
+            "term_before": term(&before), "term_after": term(&after),
+            "put_latency_us": percentiles(&put_latency), "event_latency_us": percentiles(&latency),
+        }))
+    }
+
+    /// Writes and reads at the same time. Returns the result of [`Run::write`], and the errors of streams.
+    async fn exchange(
+        &self,
+        leader: &Channel,
+        readers: &mut [Reader],
+    ) -> Result<(Histogram<u64>, Duration, Vec<Failure>), Failure> {
+        let mut errors = Vec::new();
+        let mut streams: FuturesUnordered<_> = readers.iter_mut().map(|it| self.read(it)).collect();
+        let mut writing = pin!(self.write(leader));
+        let (latency, duration) = loop {
+            tokio::select! {
+                written = &mut writing => break written?,
+                Some(end) = streams.next() => errors.extend(end.err()),
+            }
+        };
+        let until = Instant::now() + TIME_LIMIT;
+        while let Ok(Some(end)) = timeout_at(until, streams.next()).await {
+            errors.extend(end.err());
+        }
+        Ok((latency, duration, errors))
+    }
+}
+
+async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
+    let response = WatchResponse::decode(stream.message().await.ok_or("the stream has ended")??)?;
+    if response.canceled {
+        return Err(format!("a watcher was cancelled: {response:?}").into());
+    }
+    Ok(response)
+}
+
+#[tokio::main(flavor = "current_thread")]
+#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line")]
+async fn main() -> ExitCode {
+    let prefix = format!("bench-watches/{:016x}/", rand::random::<u64>());
+    match (Run { arguments: Arguments::parse(), prefix, origin: Instant::now() }).measure().await {
+        Ok(result) => {
+            println!("{result}");
+            ExitCode::from(u8::from(result["passed"] != true))
+        }
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
