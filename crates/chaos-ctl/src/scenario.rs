@@ -6,6 +6,7 @@ mod clients;
 mod elections;
 mod engine;
 mod opening;
+mod store_load;
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -42,6 +43,7 @@ use crate::verdict::fault_text;
 use crate::verdict::findings::{ClientResults, Findings, RunDescription};
 use crate::verdict::logs;
 use crate::verdict::results::{write, write_results};
+use crate::verdict::store;
 use crate::verdict::text::results_text;
 
 /// The options of a run.
@@ -165,7 +167,7 @@ impl Run {
         self.announce(supervisor, took);
         let states = supervisor.record_states(&dir.join("states.jsonl"));
         states.context("could not write the states of the nodes")?;
-        let clients = match setup_clients.start(supervisor).await {
+        let clients = match setup_clients.start(supervisor, &dir).await {
             Ok(clients) => clients,
             Err(failure) => {
                 supervisor.stop("the load could not be run").await?;
@@ -227,7 +229,7 @@ impl Run {
         };
         let debug_build =
             engine.faults.supervisor.observe().await.answers().any(|(_, it)| it.debug_build);
-        let (clients, unreported) = end_clients(&mut engine).await;
+        let (clients, unreported) = end_clients(&mut engine, recovery).await;
         let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
         let ours = engine.faults.capabilities.system.as_etcd().is_none();
         let contents = if ours {
@@ -333,7 +335,9 @@ impl Run {
     fn write_scenario(&self, dir: &Path) -> Result<(), Failure> {
         let scenario = Scenario { seed: Some(self.seed), ..self.scenario.clone() };
         write(&dir.join("scenario.yaml"), &scenario.to_yaml())?;
-        for stale in ["results.json", "certificate.json", "history.jsonl", "report.html"] {
+        for stale in
+            ["results.json", "certificate.json", "history.jsonl", store::FILE_NAME, "report.html"]
+        {
             let path = dir.join(stale);
             match std::fs::remove_file(&path) {
                 Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -428,8 +432,12 @@ fn begin_events(supervisor: &mut Supervisor, dir: &Path) -> Result<(), Failure> 
 
 /// Lets the clients read all keys back, and takes their reports. If this takes too long, the
 /// clients are killed. Reports that are already complete are still used.
-async fn end_clients(engine: &mut Engine) -> (ClientResults, Option<Failure>) {
+async fn end_clients(engine: &mut Engine, recovery: Recovery) -> (ClientResults, Option<Failure>) {
     let Engine { faults, clients, .. } = engine;
+    clients.store.set_members(&faults.supervisor.members());
+    if recovery != Recovery::Healthy {
+        clients.store.abort();
+    }
     clients.finish();
     let ended = tokio::time::timeout(READING_MAX, faults.drive(clients.ended())).await;
     let failure = match ended {

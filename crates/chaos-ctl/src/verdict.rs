@@ -18,4 +18,5 @@ pub(crate) mod narrator;
 mod partial_history;
 pub(crate) mod recheck;
 pub(crate) mod results;
+pub(crate) mod store;
 pub(crate) mod text;

@@ -19,6 +19,10 @@ named_enum! {
         FaultsTookEffect = "the faults bit",
         EnoughLoad = "there was load before the faults",
         ShortOutages = "gaps as short as expected",
+        Transactions = "atomic transactions",
+        Watches = "complete watches",
+        Leases = "leases end on time",
+        Locks = "one holder per lock",
         /// It stands for all checks of the calm run that a run was compared with.
         Calm = "the calm run passed",
     }

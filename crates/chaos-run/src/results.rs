@@ -88,6 +88,9 @@ pub struct Results {
     pub later_gaps: Option<Spread>,
     /// The result of the linearizability checker.
     pub judgement: Option<HistoryResult>,
+    /// The result of checking transactions, watches, leases and locks, if they were checked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub store: Option<StoreResult>,
     /// The result of checking the Raft logs. `None` if they are not in the directory of the run.
     pub logs: Option<LogSummary>,
     /// The report of the client of the shared keys.
@@ -177,6 +180,36 @@ impl HistoryResult {
             }
             _ => self.words.clone(),
         }
+    }
+}
+
+/// The result of checking transactions, watches, leases and locks.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StoreResult {
+    /// The numbers of checked transactions, events and so on.
+    pub checked: BTreeMap<String, u64>,
+    /// The violations.
+    pub violations: Vec<StoreViolation>,
+}
+
+/// A violation of a rule for transactions, watches, leases or locks.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StoreViolation {
+    /// The name of the rule, such as `missed_event`.
+    pub rule: String,
+    /// What is wrong, for readers.
+    pub text: String,
+    /// The calls that show it, for readers.
+    pub calls: Vec<String>,
+}
+
+impl StoreResult {
+    /// The calls of each violation, one on each line, followed by the conclusion.
+    pub fn account(&self) -> Vec<&str> {
+        let lines = self.violations.iter().flat_map(|it| it.calls.iter().chain([&it.text]));
+        lines.map(String::as_str).collect()
     }
 }
 

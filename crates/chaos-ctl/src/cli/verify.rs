@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_report::{CALM_DIR, found, in_short};
 use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::results::{self, Results, SCHEMA, SystemKind};
+use chaos_run::results::{self, Results, SCHEMA, StoreResult, SystemKind};
 use clap::Args;
 
 use super::report::refuse_bench;
@@ -14,7 +14,8 @@ use crate::verdict::check_text::{NOT_EXERCISED, ResultDetail, ShownCheck, check_
 use crate::verdict::file_lengths::missing_lines;
 use crate::verdict::history::{RecheckedHistory, recheck_history, recheck_run_history};
 use crate::verdict::recheck::recheck;
-use crate::verdict::text::violation_lines;
+use crate::verdict::store::{self, StoreVerdict, is_store_history};
+use crate::verdict::text::{store_violations, violation_lines};
 
 /// Check the files of a run again, offline
 ///
@@ -25,7 +26,7 @@ use crate::verdict::text::violation_lines;
 /// `run`.
 #[derive(Debug, Args)]
 pub(super) struct VerifyArgs {
-    /// The directory of a run, or a single history.jsonl
+    /// The directory of a run, or a single history.jsonl or store.jsonl
     #[arg(value_name = "RUN_DIR")]
     run: PathBuf,
     /// Print the evidence of all checks
@@ -84,14 +85,22 @@ impl CheckedPart {
 impl VerifyArgs {
     pub(super) fn run(&self) -> Result<Verdict, Failure> {
         let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
+        if self.run.is_file() && is_store_history(&self.run) {
+            let store = StoreVerdict::of_file(&self.run);
+            let parts: Vec<_> = store.checks.iter().map(CheckedPart::repeated).collect();
+            output.line(&shown(&parts, None, store.result.as_ref(), ResultDetail::Full, width));
+            return Ok(Verdict::gravest(parts.iter().map(|it| (it.code, String::new())))
+                .unwrap_or_default()
+                .0);
+        }
         if self.run.is_file() {
             let judged = recheck_history(&self.run);
-            output.line(&shown(&history(&judged), &judged, ResultDetail::Full, width));
+            output.line(&shown(&history(&judged), Some(&judged), None, ResultDetail::Full, width));
             return Ok(judged.history);
         }
         let results = read(&self.run)?;
         output.line(&opening(&results, width));
-        let (mut parts, judged) = check(&results, &self.run);
+        let (mut parts, judged, store) = check(&results, &self.run);
         // If the calm run did not pass, its recorded result stays.
         for part in
             parts.iter_mut().filter(|it| it.id == Some(CheckId::Calm) && it.code == Verdict::Done)
@@ -99,7 +108,7 @@ impl VerifyArgs {
             *part = check_calm(&self.run.join(CALM_DIR), results.calm.as_deref());
         }
         let detail = if self.details { ResultDetail::Full } else { ResultDetail::Short };
-        output.line(&shown(&parts, &judged, detail, width));
+        output.line(&shown(&parts, Some(&judged), store.as_ref(), detail, width));
         let (code, why) = gravest(&results, &parts).unwrap_or_default();
         let last = format!("{}  {}  {why}", headline(code), self.run.display());
         output.line(&format!("\n{}", width.fold(last.trim_end(), 2)));
@@ -152,7 +161,10 @@ fn read(run: &Path) -> Result<Results, Failure> {
 }
 
 /// Repeats the checks of the run in this directory.
-fn check(results: &Results, run: &Path) -> (Vec<CheckedPart>, RecheckedHistory) {
+fn check(
+    results: &Results,
+    run: &Path,
+) -> (Vec<CheckedPart>, RecheckedHistory, Option<StoreResult>) {
     let mut parts = Vec::new();
     if let Some(missing) = missing_lines(run, &results.lines) {
         parts.push(CheckedPart::new(Verdict::Damaged, "the files are complete", missing));
@@ -166,8 +178,22 @@ fn check(results: &Results, run: &Path) -> (Vec<CheckedPart>, RecheckedHistory) 
         let why = "the run did not check its history";
         parts.push(CheckedPart::new(Verdict::Inconclusive, "the history is intact", why));
     }
-    parts.extend(other_checks(results, run));
-    (parts, judged)
+    let (store_checks, store) =
+        recheck_store(results, run).map(|it| (it.checks, it.result)).unzip();
+    parts.extend(other_checks(results, run, store_checks.unwrap_or_default()));
+    (parts, judged, store.flatten())
+}
+
+/// Checks `store.jsonl` again, if the run has checked it.
+fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
+    results.store.as_ref()?;
+    let mut lengths = results.lines.clone();
+    lengths.retain(|name, _| name == store::FILE_NAME);
+    // Without the line of a write, its value would look like a violation.
+    Some(match missing_lines(run, &lengths) {
+        Some(missing) => StoreVerdict::unknown(&missing),
+        None => StoreVerdict::of_file(&run.join(store::FILE_NAME)),
+    })
 }
 
 /// The most serious finding. If the run found an error, it counts even if the remaining files do
@@ -198,13 +224,11 @@ fn opening(results: &Results, width: TextWidth) -> String {
 }
 
 /// The results of all checks except linearizability. The checks are repeated where the files
-/// allow it.
-fn other_checks(results: &Results, run: &Path) -> Vec<CheckedPart> {
-    let again = if results.system == SystemKind::Etcd {
-        Vec::new()
-    } else {
-        recheck(run, results.logs.as_ref())
-    };
+/// allow it. `again` has those that are already repeated.
+fn other_checks(results: &Results, run: &Path, mut again: Vec<Check>) -> Vec<CheckedPart> {
+    if results.system != SystemKind::Etcd {
+        again.extend(recheck(run, results.logs.as_ref()));
+    }
     let others = results.checks.iter().filter(|check| check.id != CheckId::Linearizable);
     let parts = others.map(|then| {
         let now = again.iter().find(|now| now.id == then.id);
@@ -238,7 +262,8 @@ fn history(judged: &RecheckedHistory) -> Vec<CheckedPart> {
 /// The failed checks, then the others. If there is a violation, its operations follow at the end.
 fn shown(
     parts: &[CheckedPart],
-    judged: &RecheckedHistory,
+    judged: Option<&RecheckedHistory>,
+    store: Option<&StoreResult>,
     detail: ResultDetail,
     width: TextWidth,
 ) -> String {
@@ -249,8 +274,12 @@ fn shown(
         is_problem: it.code != Verdict::Done,
     });
     let mut lines = vec![check_lines(&checks.collect::<Vec<_>>(), detail, width)];
-    if judged.history == Verdict::Unsafe {
+    if let Some(judged) = judged.filter(|it| it.history == Verdict::Unsafe) {
         lines.push(format!("\nviolations\n{}", violation_lines(&judged.words, width)));
+    }
+    let violations = store_violations(store, width);
+    if !violations.is_empty() {
+        lines.push(format!("\n{violations}"));
     }
     lines.join("\n")
 }
@@ -290,7 +319,7 @@ mod tests {
             format!(
                 "{}\n{}",
                 opening(&results, width),
-                shown(&parts, &judged, ResultDetail::Short, width)
+                shown(&parts, Some(&judged), None, ResultDetail::Short, width)
             )
         });
     }

@@ -3,12 +3,13 @@
 //! The first client works on keys that all its workers share, and records every operation for the
 //! linearizability check. The second client appends to lists, which keep a trace of every write,
 //! and reads them back at the end. So it finds writes that were lost or took effect twice, whatever
-//! was written later.
+//! was written later. Beside them, this process runs a [`StoreLoad`].
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::store_load::StoreLoad;
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load};
@@ -20,6 +21,7 @@ use crate::verdict::findings::ClientResults;
 pub(crate) struct Clients {
     /// The client of the shared keys, and then the client of the lists.
     benches: [(Bench, PathBuf); 2],
+    pub(crate) store: StoreLoad,
 }
 
 /// The options of the clients.
@@ -42,12 +44,18 @@ pub(crate) struct ClientSetup {
 pub(crate) const GAPS_FROM: Duration = Duration::from_millis(2);
 
 impl ClientSetup {
-    /// Starts both clients.
-    pub(crate) async fn start(&self, supervisor: &Supervisor) -> Result<Clients, Failure> {
+    /// Starts all clients. `run_dir` is the directory of the run.
+    pub(crate) async fn start(
+        &self,
+        supervisor: &Supervisor,
+        run_dir: &Path,
+    ) -> Result<Clients, Failure> {
         let dir = &self.dir;
         std::fs::create_dir_all(dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
+        let config = supervisor.cluster().config();
+        let store = StoreLoad::start(config, &supervisor.members(), self.seed, run_dir)?;
         let half = (self.plan.concurrency / 2).max(1);
         let others = self.plan.concurrency.saturating_sub(half).max(1);
         let spawner = supervisor.cluster().spawner();
@@ -72,7 +80,7 @@ impl ClientSetup {
                 return Err(failure);
             }
         };
-        Ok(Clients { benches: [(first, registers), (second, lists)] })
+        Ok(Clients { benches: [(first, registers), (second, lists)], store })
     }
 
     fn registers(&self) -> Vec<OsString> {
@@ -144,35 +152,40 @@ impl Clients {
         ended.unwrap_or_else(|| "a load client exited early".to_owned())
     }
 
-    /// Asks both clients to start no more operations, and to report.
+    /// Asks all clients to start no more operations, and to report.
     pub(crate) fn finish(&mut self) {
         for (bench, _) in &mut self.benches {
             bench.finish();
         }
+        self.store.finish();
     }
 
-    /// Waits until both clients have exited.
+    /// Waits until all clients have ended.
     pub(crate) async fn ended(&mut self) {
         for (bench, _) in &mut self.benches {
             if !bench.has_ended() {
                 bench.ended().await;
             }
         }
+        self.store.ended().await;
     }
 
-    /// Kills both clients. They write no report.
+    /// Kills all clients. The processes write no report.
     pub(crate) async fn kill(&mut self) {
         for (bench, _) in &mut self.benches {
             bench.kill().await;
         }
+        self.store.abort();
+        self.store.ended().await;
     }
 
-    /// The reports of the clients. If a report is missing, also the reason.
+    /// The reports of the clients. If a report is missing, also the reason. Writes the history of
+    /// the store's load.
     pub(crate) fn results(&self) -> (ClientResults, Option<Failure>) {
         let [registers, lists] = self.benches.each_ref().map(|(bench, files)| bench.result(files));
         let (registers, no_registers) = split(registers);
         let (lists, no_lists) = split(lists);
-        (ClientResults { registers, lists }, no_registers.or(no_lists))
+        (ClientResults { registers, lists, store: self.store.save() }, no_registers.or(no_lists))
     }
 }
 

@@ -93,6 +93,7 @@ impl Engine {
         self.zero = Instant::now();
         loop {
             self.faults.check_removed_nodes().await?;
+            self.clients.store.set_members(&self.faults.supervisor.members());
             self.note_what_followed().await;
             self.tell_faults();
             self.begin_what_is_due().await?;
@@ -117,10 +118,12 @@ impl Engine {
         Ok(())
     }
 
-    /// The highest commit index that a node reports.
+    /// The highest commit index that a node reports, less the calls of the load for etcd's API, which
+    /// the checks for enough load do not count.
     async fn committed(&mut self) -> u64 {
         let view = self.faults.supervisor.observe().await;
-        view.answers().map(|(_, status)| status.commit_index).max().unwrap_or(0)
+        let committed = view.answers().map(|(_, status)| status.commit_index).max().unwrap_or(0);
+        committed.saturating_sub(self.clients.store.calls())
     }
 
     /// Runs the cluster for this long.

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::findings::{Evidence, Findings, RunDescription};
 use super::history::{self, CheckedHistory};
+use super::store::StoreVerdict;
 use super::{checks, coverage, fault_results};
 use crate::events::counted;
 use crate::exit::{Failure, Verdict};
@@ -26,18 +27,19 @@ impl Findings {
         let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
         let lines = fault_results::of(&self.records, write_pauses.as_ref());
         let effective: Vec<&FaultResult> = lines.iter().filter(|line| line.took_effect()).collect();
+        let on_leader = || effective.iter().copied().filter(|line| line.leader_hit);
         let gaps = fault_results::outages(effective.iter().copied());
-        let on_leader = effective.iter().copied().filter(|line| line.leader_hit);
-        let leader_gaps = fault_results::outages(on_leader);
+        let leader_gaps = fault_results::outages(on_leader());
         let later_gaps = Spread::of(effective.iter().filter_map(|line| line.later_gap_us));
         let evidence = Evidence { findings: &self, judged: &judged, lines: &lines, dir };
-        let on_leader = effective.iter().copied().filter(|line| line.leader_hit);
         let pauses = [
             fault_results::pauses(effective.iter().copied()),
-            fault_results::pauses(on_leader),
+            fault_results::pauses(on_leader()),
             Spread::of(effective.iter().filter_map(|line| line.later_pause_us)),
         ];
         let mut checks = checks::all(&evidence, pauses);
+        let store = StoreVerdict::of_run(&self.clients.store, dir);
+        checks.extend(store.checks);
         let (writes_lost, busy) = (checks::writes_lost(&evidence), self.busy());
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
@@ -68,6 +70,7 @@ impl Findings {
             leader_gaps,
             later_gaps,
             judgement: judged.shown(),
+            store: store.result,
             logs,
             registers: self.clients.registers,
             lists: self.clients.lists,

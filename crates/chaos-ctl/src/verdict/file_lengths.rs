@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-const FILES: [&str; 2] = ["states.jsonl", "events.jsonl"];
+const FILES: [&str; 3] = ["states.jsonl", "events.jsonl", super::store::FILE_NAME];
 
 /// Counts the lines of the files. A file that cannot be read is missing in the result.
 pub(super) fn count(dir: &Path) -> BTreeMap<String, u64> {

@@ -9,6 +9,7 @@ use raft_api::cluster::ClusterSpec;
 
 use super::history::CheckedHistory;
 use super::logs::{LogEntries, Logs};
+use super::store::StoreHistory;
 use crate::NodeId;
 use crate::events::Summary;
 use crate::exit::{Failure, Verdict};
@@ -24,6 +25,7 @@ use crate::system::raft::contents::Contents;
 pub(crate) struct ClientResults {
     pub(crate) registers: Option<LoadReport>,
     pub(crate) lists: Option<LoadReport>,
+    pub(crate) store: StoreHistory,
 }
 
 impl ClientResults {

@@ -7,11 +7,11 @@ use chaos_run::check::CheckResult;
 use chaos_run::fault::FaultResult;
 use chaos_run::load_report::LoadReport;
 use chaos_run::outage::Spread;
-use chaos_run::results::{HistoryVerdict, Results};
+use chaos_run::results::{HistoryVerdict, Results, StoreResult};
 
 use super::check_text::{NOT_EXERCISED, ResultDetail, ShownCheck, check_lines};
-use super::fault_text;
 use super::figure_table::figure_lines;
+use super::{fault_text, store};
 use crate::events::{Shown, counted};
 use crate::exit::{Verdict, headline};
 use crate::output::TextWidth;
@@ -26,6 +26,17 @@ const VALUES: usize = 15;
 pub(crate) fn violation_lines(words: &str, width: TextWidth) -> String {
     let lines = account(words).into_iter().map(|line| width.fold(&format!("  {line}"), 4));
     lines.collect::<Vec<_>>().join("\n")
+}
+
+/// The calls that violate a rule for transactions, watches, leases or locks. Empty if there are none.
+pub(crate) fn store_violations(store: Option<&StoreResult>, width: TextWidth) -> String {
+    let lines = store.map(StoreResult::account).unwrap_or_default();
+    let lines: Vec<String> = lines.iter().map(|line| width.fold(&format!("  {line}"), 4)).collect();
+    if lines.is_empty() {
+        String::new()
+    } else {
+        format!("violations in {}\n{}", store::FILE_NAME, lines.join("\n"))
+    }
 }
 
 /// The results as text. The last line begins with the verdict.
@@ -43,6 +54,7 @@ pub(crate) fn results_text(
         if is_full || table.is_empty() { numbers(results, detail, width) } else { String::new() },
         checks_text(results, detail, width),
         violation(results, width),
+        store_violations(results.store.as_ref(), width),
         not_exercised(results, width),
         files(results, dir, width),
         table,

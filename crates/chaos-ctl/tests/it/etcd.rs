@@ -55,6 +55,10 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
         "recovered",
         "the faults bit",
         "there was load before the faults",
+        "atomic transactions",
+        "complete watches",
+        "leases end on time",
+        "one holder per lock",
     ] {
         assert_eq!(claim(&results, name)["verdict"], "pass", "{results:#}");
     }

@@ -172,8 +172,14 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
 type Change<'a> = &'a dyn Fn(&mut Vec<Value>);
 
 /// The files besides the history that `verify` reads.
-const LOOKED_AT: [&str; 5] =
-    ["results.json", "certificate.json", "states.jsonl", "events.jsonl", "load/lists.json"];
+const LOOKED_AT: [&str; 6] = [
+    "results.json",
+    "store.jsonl",
+    "certificate.json",
+    "states.jsonl",
+    "events.jsonl",
+    "load/lists.json",
+];
 
 /// Copies the files of a run, and changes the lines of the history.
 fn tampered(stage: &Stage, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
@@ -270,6 +276,7 @@ fn verify_detects_changed_files() {
         assert!(said.lines().all(|line| line.len() < 1000), "{what}: {said}");
     }
     expect_other_files_judged(&stage);
+    expect_store_history_judged(&stage);
     expect_missing_parts_found(&stage, &results);
 }
 
@@ -309,6 +316,34 @@ fn expect_other_files_judged(stage: &Stage) {
             .replace("\"code\": 0", "\"code\": 6")
     });
     assert_eq!(code, Some(6), "{said}");
+}
+
+/// Changes the history of transactions, watches, leases and locks.
+fn expect_store_history_judged(stage: &Stage) {
+    let path = tampered(stage, |_| ()).join("store.jsonl");
+    let intact = std::fs::read_to_string(&path).unwrap();
+    let verify = |content: &str, target: &std::path::Path| {
+        std::fs::write(&path, content).unwrap();
+        let output = chaos(&["verify"]).arg(target).output().unwrap();
+        (output.status.code(), text(&output.stdout))
+    };
+    let run = path.parent().unwrap();
+    let (code, said) = verify(&intact, &path);
+    assert_eq!(code, Some(0), "{said}");
+    let (code, said) = verify(intact.split_once('\n').unwrap().1, run);
+    assert_eq!(code, Some(10), "{said}");
+
+    let mut lines: Vec<Value> =
+        intact.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+    let watches = lines.iter_mut().filter_map(|it| it.pointer_mut("/action/watch/responses"));
+    let responses = watches.flat_map(|it| it.as_array_mut().unwrap());
+    let mut events = responses.filter_map(|it| it.pointer_mut("/1/events")?.as_array_mut());
+    events.find(|events| events.len() > 1).unwrap().remove(0);
+    let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
+    let (code, said) = verify(&lines.join("\n"), run);
+    assert_eq!(code, Some(5), "{said}");
+    assert!(said.contains("FAILED   complete watches"), "{said}");
+    assert!(said.contains("violations in store.jsonl"), "{said}");
 }
 
 /// A change to the results of a run, and the expected exit code of `verify`.

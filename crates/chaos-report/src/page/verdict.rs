@@ -120,6 +120,9 @@ pub(super) fn violation(out: &mut String, results: &Results) {
             Escaped(found(check.id.name(), &check.evidence))
         );
     }
+    if let Some(store) = results.store.as_ref().filter(|it| !it.violations.is_empty()) {
+        put!(out, "<pre class=\"account\">{}</pre>\n", Escaped(store.account().join("\n")));
+    }
     for clients in results.clients() {
         let Some(Verification::Done(verified)) = &clients.verify else { continue };
         for finding in verified.findings.iter().take(20) {

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use raft_api::cluster::NodeConfig;
+use raft_api::etcd::cluster_client::ClusterClient;
+use raft_api::etcd::maintenance_client::MaintenanceClient;
+use raft_api::etcd::{HashKvRequest, MemberListRequest, StatusRequest};
 use raft_api::pb;
-use raft_api::pb::etcd::cluster_client::ClusterClient;
-use raft_api::pb::etcd::maintenance_client::MaintenanceClient;
-use raft_api::pb::etcd::{HashKvRequest, MemberListRequest, StatusRequest};
 use tonic::transport::{Channel, Endpoint};
 
 use super::members::Members;
@@ -44,7 +44,7 @@ impl Probe {
         let status = self.maintenance.status(StatusRequest {}).await?.into_inner();
         let member = status.header.as_ref().map_or(0, |header| header.member_id);
         if self.members.node(member).is_none() {
-            let list = self.cluster.member_list(MemberListRequest {}).await?.into_inner();
+            let list = self.cluster.member_list(MemberListRequest::default()).await?.into_inner();
             self.members.learn(list.members.into_iter().map(|it| (it.name, it.id)));
             self.members.note_version(&status.version);
         }

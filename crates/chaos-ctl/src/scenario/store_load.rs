@@ -1,0 +1,178 @@
+//! A light load of transactions, watches, leases and locks, through etcd's API at all members.
+//!
+//! It runs beside the two bench processes, on its own keys, and writes `store.jsonl`. Its last record
+//! is a stable period in which all leases ended. A history without this record is unfinished.
+
+mod calls;
+mod clients;
+mod wire;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use futures_util::future::join_all;
+use lin_check::store::{Action, Keys, Step, Txn};
+use raft_api::cluster::ClusterSpec;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use self::calls::{Caller, LoadPhase, LoadState};
+use crate::NodeId;
+use crate::events::monotonic_ns;
+use crate::exit::Failure;
+use crate::verdict::store::{FILE_NAME, StoreHistory, TOLERANCE};
+
+/// How long the load may take to finish. It needs more than a few seconds only if a lease does not
+/// end, or the cluster does not answer.
+const ENDING_MAX: Duration = Duration::from_mins(1);
+/// The interval of the last reads and writes.
+const POLL: Duration = Duration::from_millis(100);
+
+/// The running load.
+#[derive(Debug)]
+pub(crate) struct StoreLoad {
+    state: Arc<LoadState>,
+    /// At most one task. It returns whether the cluster offers the API.
+    task: JoinSet<bool>,
+    is_offered: bool,
+    path: PathBuf,
+}
+
+impl StoreLoad {
+    /// Starts the load. `dir` is the directory of the run.
+    pub(crate) fn start(
+        config: &ClusterSpec,
+        members: &[NodeId],
+        seed: u64,
+        dir: &Path,
+    ) -> Result<Self, Failure> {
+        let state = Arc::new(LoadState::new(config, seed)?);
+        state.set_members(members);
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let runtime = runtime.context("could not start the load for etcd's API")?;
+        let (shared, mut task) = (Arc::clone(&state), JoinSet::new());
+        // On its own thread, the load does not delay the faults and the proxies.
+        task.spawn_blocking(move || runtime.block_on(run_until_aborted(&shared)));
+        Ok(Self { state, task, is_offered: true, path: dir.join(FILE_NAME) })
+    }
+
+    /// Directs later calls to these nodes.
+    pub(crate) fn set_members(&self, members: &[NodeId]) {
+        self.state.set_members(members);
+    }
+
+    /// The number of calls so far, without watches.
+    pub(crate) fn calls(&self) -> u64 {
+        self.state.calls()
+    }
+
+    /// Asks the load to finish. All faults must be over.
+    pub(crate) fn finish(&self) {
+        self.state.enter(LoadPhase::Finishing);
+    }
+
+    /// Ends the load at once. Its calls in flight keep an unknown outcome.
+    pub(crate) fn abort(&self) {
+        self.state.enter(LoadPhase::Aborted);
+    }
+
+    /// Waits until the load has ended.
+    pub(crate) async fn ended(&mut self) {
+        match self.task.join_next().await {
+            Some(Ok(is_offered)) => self.is_offered = is_offered,
+            Some(Err(error)) => std::panic::resume_unwind(error.into_panic()),
+            None => (),
+        }
+    }
+
+    /// Writes the history. The load must have ended.
+    pub(crate) fn save(&self) -> StoreHistory {
+        if !self.is_offered {
+            return StoreHistory::NotOffered;
+        }
+        match raft_console::files::write_whole(&self.path, &self.state.lines()) {
+            Ok(()) => StoreHistory::Saved,
+            Err(error) => StoreHistory::Lost(format!("{}: {error}", self.path.display())),
+        }
+    }
+}
+
+impl Drop for StoreLoad {
+    fn drop(&mut self) {
+        self.abort();
+    }
+}
+
+/// Returns whether the cluster may offer the API.
+async fn run_until_aborted(state: &LoadState) -> bool {
+    let time_is_over = async {
+        state.reached(LoadPhase::Finishing).await;
+        sleep(ENDING_MAX).await;
+    };
+    tokio::select! {
+        is_offered = Box::pin(run(state)) => is_offered,
+        () = state.reached(LoadPhase::Aborted) => true,
+        () = time_is_over => true,
+    }
+}
+
+/// Runs all clients. Returns false at once if the cluster does not offer the API.
+async fn run(state: &LoadState) -> bool {
+    let mut main = Caller::new(state, 0);
+    let Some((revision, has_progress)) = main.probe().await else { return false };
+    let caller = |number| Caller::new(state, number);
+    let watched = [(1, "", true), (2, "data/", false)].map(|(number, prefix, prev_kv)| {
+        let keys = Keys::Prefix(state.key(prefix));
+        clients::watch(caller(number), keys, revision + 1, prev_kv, has_progress)
+    });
+    let writing = async {
+        tokio::join!(
+            join_all([3, 4].map(|number| clients::transact(caller(number), revision))),
+            join_all([5, 6].map(|number| clients::hold_leases(caller(number)))),
+            join_all([7, 8].map(|number| clients::contend(caller(number)))),
+        );
+        await_expiries(&mut main).await
+    };
+    let (mut watching, mut writing) = (Box::pin(join_all(watched)), Box::pin(writing));
+    let (from_ns, to_ns) = tokio::select! {
+        stable = &mut writing => stable,
+        _ = &mut watching => unreachable!("the watchers end after the writers"),
+    };
+    drop(writing);
+    // A watcher shows that it has missed nothing by receiving a later write.
+    loop {
+        let put = main.put(state.key("data/last"), 0);
+        if let Some(result) = main.txn(Txn::of(vec![put])).await {
+            state.end_watches_after(result.revision);
+        }
+        if timeout(POLL, &mut watching).await.is_ok() {
+            break;
+        }
+    }
+    state.note(from_ns, to_ns, Action::Stable);
+    true
+}
+
+/// Reads all keys until none has a lease, or a lease is overdue. Returns the period at the end in
+/// which all reads succeeded in one term.
+async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
+    let all = Txn::of(vec![Step::Range { keys: Keys::Prefix(main.state.key("")), revision: 0 }]);
+    let mut stable = None;
+    loop {
+        let called_ns = monotonic_ns();
+        let result = main.txn(all.clone()).await;
+        let now_ns = monotonic_ns();
+        stable = stable.filter(|(term, _)| *term == main.term && result.is_some());
+        if let Some(result) = result {
+            let (_, since_ns) = *stable.get_or_insert((main.term, now_ns));
+            let overdue_ms = 2 * main.state.longest_ttl_ms() + TOLERANCE.expiry_delay_ms;
+            let is_overdue = called_ns.saturating_sub(since_ns) / 1_000_000 > overdue_ms;
+            if is_overdue || result.found.iter().flatten().all(|kv| kv.lease == 0) {
+                return (since_ns, now_ns);
+            }
+        }
+        sleep(POLL).await;
+    }
+}

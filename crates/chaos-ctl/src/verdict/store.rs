@@ -1,0 +1,220 @@
+//! The checks of transactions, watches, leases and locks, from the history in `store.jsonl`.
+
+use std::fs::File;
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
+
+use chaos_run::check::{Check, CheckId, CheckResult};
+use chaos_run::results::{StoreResult, StoreViolation};
+use lin_check::store::{Action, Audit, Checked, Record, Subject, Tolerance, audit};
+use serde_json::json;
+
+use crate::events::{counted, grouped};
+
+/// The name of the history in the directory of a run.
+pub(crate) const FILE_NAME: &str = "store.jsonl";
+
+/// All processes share one monotonic clock, which faults do not change. A new leader may extend a
+/// lease by ten seconds.
+pub(crate) const TOLERANCE: Tolerance = Tolerance { drift_percent: 1, expiry_delay_ms: 15_000 };
+
+/// With fewer checked transactions or events than this, their check cannot pass.
+pub(crate) const OPERATIONS_MIN: u64 = 20;
+
+/// Each check, with its method.
+const CHECKS: [(Subject, CheckId, &str); 4] = [
+    (
+        Subject::Transactions,
+        CheckId::Transactions,
+        "replays transactions on several keys in the order of their revisions, which must explain \
+         every answer and its time",
+    ),
+    (
+        Subject::Watches,
+        CheckId::Watches,
+        "watchers move between the nodes and resume: each must get every change once, in order, \
+         and before a progress notification that covers it",
+    ),
+    (
+        Subject::Leases,
+        CheckId::Leases,
+        "no lease may end within its TTL after a confirmed renewal, each abandoned lease must end, \
+         and its keys must end with it",
+    ),
+    (
+        Subject::Locks,
+        CheckId::Locks,
+        "when a client gets the lock, the keys of all earlier contenders must be gone, and its \
+         fencing token must be the highest",
+    ),
+];
+
+/// What became of the history of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) enum StoreHistory {
+    /// The cluster lacks etcd's API.
+    #[default]
+    NotOffered,
+    /// The directory of the run has the history.
+    Saved,
+    /// The history could not be written, for this reason.
+    Lost(String),
+}
+
+/// The result of checking a history.
+#[derive(Debug)]
+pub(crate) struct StoreVerdict {
+    pub(crate) checks: Vec<Check>,
+    /// `None` if no history was checked.
+    pub(crate) result: Option<StoreResult>,
+}
+
+impl StoreVerdict {
+    pub(super) fn of_run(history: &StoreHistory, dir: &Path) -> Self {
+        match history {
+            StoreHistory::NotOffered => Self::unchecked(
+                CheckResult::NotExercised,
+                "not exercised: the cluster does not offer etcd's API",
+            ),
+            StoreHistory::Saved => Self::of_file(&dir.join(FILE_NAME)),
+            StoreHistory::Lost(why) => Self::unknown(why),
+        }
+    }
+
+    pub(crate) fn of_file(path: &Path) -> Self {
+        match read(path).and_then(|records| Self::of(&records)) {
+            Ok(verdict) => verdict,
+            Err(why) => Self::unknown(&format!("{}: {why}", path.display())),
+        }
+    }
+
+    pub(crate) fn unknown(why: &str) -> Self {
+        Self::unchecked(CheckResult::Unknown, why)
+    }
+
+    fn unchecked(result: CheckResult, why: &str) -> Self {
+        let checks = CHECKS.map(|(_, id, how)| Check::new(id, result, how, why.to_owned()));
+        Self { checks: checks.into(), result: None }
+    }
+
+    fn of(records: &[Record]) -> Result<Self, String> {
+        let audit = audit(records, TOLERANCE).map_err(|unfit| unfit.to_string())?;
+        let is_finished = records.last().is_some_and(|last| last.action == Action::Stable);
+        let checks = CHECKS.map(|(subject, id, how)| {
+            let (result, evidence) = judge(subject, &audit, is_finished);
+            Check::new(id, result, how, evidence)
+        });
+        let violations = audit.breaches.into_iter().map(|breach| StoreViolation {
+            rule: json!(breach.rule).as_str().unwrap_or_default().to_owned(),
+            text: breach.text,
+            calls: breach.calls,
+        });
+        let checked = serde_json::from_value(json!(audit.checked)).expect("all fields are counts");
+        let result = StoreResult { checked, violations: violations.collect() };
+        Ok(Self { checks: checks.into(), result: Some(result) })
+    }
+}
+
+/// Whether a file begins like such a history.
+pub(crate) fn is_store_history(path: &Path) -> bool {
+    let first = File::open(path).ok().and_then(|file| BufReader::new(file).lines().next()?.ok());
+    first.is_some_and(|line| serde_json::from_str::<Record>(&line).is_ok())
+}
+
+fn read(path: &Path) -> Result<Vec<Record>, String> {
+    let file = File::open(path).map_err(|error| error.to_string())?;
+    let records = (1..).zip(BufReader::new(file).lines()).map(|(number, line)| {
+        let line = line.map_err(|error| error.to_string())?;
+        serde_json::from_str(&line).map_err(|error| format!("line {number} is damaged ({error})"))
+    });
+    records.collect()
+}
+
+fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, String) {
+    if let Some(breach) = audit.breaches.iter().find(|it| it.rule.subject() == subject) {
+        return (CheckResult::Fail, breach.text.clone());
+    }
+    let Checked { transactions, events, resumed, renewals, expiries, locks, undecided, .. } =
+        audit.checked;
+    let (is_enough, mut words) = match subject {
+        Subject::Transactions => (
+            transactions >= OPERATIONS_MIN && undecided * 10 <= transactions,
+            format!("{}, {} undecided", counted(transactions, "transaction"), grouped(undecided)),
+        ),
+        Subject::Watches => (
+            events >= OPERATIONS_MIN && resumed > 0,
+            format!(
+                "{}, {}, {}, {} as compacted",
+                counted(events, "event"),
+                counted(audit.checked.progress, "progress notification"),
+                counted(resumed, "resumption"),
+                counted(audit.checked.compacted, "cancellation"),
+            ),
+        ),
+        Subject::Leases => (
+            renewals > 0 && expiries > 0,
+            format!("{}, {}", counted(renewals, "renewal"), counted(expiries, "expiry")),
+        ),
+        Subject::Locks => (locks > 1, counted(locks, "acquisition")),
+    };
+    let doubt = if !audit.breaches.is_empty() {
+        "the check stopped at another violation"
+    } else if !is_finished {
+        "the load did not finish"
+    } else if !is_enough {
+        "too little was checked"
+    } else {
+        return (CheckResult::Pass, words);
+    };
+    words.extend(["; but ", doubt]);
+    (CheckResult::Unknown, words)
+}
+
+#[cfg(test)]
+mod tests {
+    use lin_check::store::{Breach, Rule};
+
+    use super::*;
+
+    const ENOUGH: Checked = Checked {
+        transactions: 20,
+        events: 20,
+        progress: 0,
+        resumed: 1,
+        compacted: 0,
+        renewals: 1,
+        expiries: 1,
+        locks: 2,
+        undecided: 2,
+    };
+
+    fn results(checked: Checked, breaches: &[Breach], is_finished: bool) -> [CheckResult; 4] {
+        let audit = Audit { breaches: breaches.to_vec(), checked };
+        CHECKS.map(|(subject, ..)| judge(subject, &audit, is_finished).0)
+    }
+
+    #[test]
+    fn check_passes_only_with_enough_operations_of_a_finished_load() {
+        use CheckResult::{Pass, Unknown};
+        assert_eq!(results(ENOUGH, &[], true), [Pass; 4]);
+        assert_eq!(results(ENOUGH, &[], false), [Unknown; 4]);
+        assert_eq!(results(Checked::default(), &[], true), [Unknown; 4]);
+        let doubtful = Checked { undecided: 3, expiries: 0, ..ENOUGH };
+        assert_eq!(results(doubtful, &[], true), [Unknown, Pass, Unknown, Pass]);
+    }
+
+    #[test]
+    fn violation_fails_its_check_even_if_the_load_did_not_finish() {
+        use CheckResult::{Fail, Unknown};
+        let breach = Breach { rule: Rule::MissedEvent, text: String::new(), calls: Vec::new() };
+        assert_eq!(results(ENOUGH, &[breach], false), [Unknown, Fail, Unknown, Unknown]);
+    }
+
+    #[test]
+    fn missing_history_is_unknown_and_missing_api_is_not_exercised() {
+        let dir = tempfile::tempdir().unwrap();
+        let first = |history| StoreVerdict::of_run(&history, dir.path()).checks[0].verdict;
+        assert_eq!(first(StoreHistory::Saved), CheckResult::Unknown);
+        assert_eq!(first(StoreHistory::NotOffered), CheckResult::NotExercised);
+    }
+}
