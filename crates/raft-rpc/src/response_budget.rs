@@ -59,6 +59,13 @@ impl ResponseBudgets {
 }
 
 impl ResponseBudget {
+    /// Creates a limit of `bytes` without parts for connections. It is internal to the project.
+    #[doc(hidden)]
+    pub fn shared(bytes: usize) -> Self {
+        let own = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
+        Self { own, ..ResponseBudgets::new(bytes).connection() }
+    }
+
     /// Reserves memory for a response of this size, if there is enough now.
     pub fn try_take(&self, bytes: usize) -> Option<Reservation> {
         let [own, all] = self.costs(bytes);
@@ -97,13 +104,16 @@ impl Reservation {
         bytes <= self.0.bytes
     }
 
-    /// Whether a response of this size needs to reserve memory.
-    pub(crate) fn is_needed(bytes: usize) -> bool {
+    /// Whether a response of this size needs to reserve memory. It is internal to the project.
+    #[doc(hidden)]
+    pub fn is_needed(bytes: usize) -> bool {
         bytes > SMALL_MAX
     }
 
-    /// Returns the same bytes, which keep the memory reserved until their last part is dropped.
-    pub(crate) fn hold(self, bytes: Bytes) -> Bytes {
+    /// Returns the same bytes, which keep the memory reserved until their last part is dropped. It is
+    /// internal to the project.
+    #[doc(hidden)]
+    pub fn hold(self, bytes: Bytes) -> Bytes {
         Bytes::from_owner(Held { bytes, _reservation: self })
     }
 }

@@ -7,6 +7,7 @@ mod frame_filter;
 mod message_check;
 mod read_limit;
 mod unary;
+mod unary_handler;
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -31,6 +32,8 @@ pub use self::completion_queue::Responder as Teller;
 use self::connection::{Connection, until_revoked};
 #[doc(hidden)]
 pub use self::message_check::MessageCheck;
+#[doc(hidden)]
+pub use self::unary_handler::UnaryHandler;
 use crate::KeepAlive;
 use crate::budget::Budget;
 use crate::response_budget::ResponseBudgets;
@@ -85,6 +88,13 @@ pub trait Handler: Send + Unpin + 'static {
     /// Returns the handler for a bidirectional stream with this path, or `None` if this handler
     /// does not serve it.
     fn talker(&self, path: &str) -> Option<StreamHandler>;
+
+    /// Returns the handler for a unary call that a future serves, or `None` if the call is served in
+    /// another way. This method is internal to the project.
+    #[doc(hidden)]
+    fn unary_handler(&self, _path: &str, _headers: &http::HeaderMap) -> Option<UnaryHandler> {
+        None
+    }
 
     /// Begins a call. The owner of `responder` must report the result.
     fn take_up(

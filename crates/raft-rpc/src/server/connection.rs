@@ -51,6 +51,8 @@ pub(super) struct Connection<T, D: Handler> {
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
     slow: FuturesUnordered<Slow<D::Method>>,
+    /// The calls of [`super::UnaryHandler`]s.
+    answering: FuturesUnordered<BoxFuture<'static, ()>>,
     pinger: Option<Pinger>,
     /// When the server announced the end of the connection to the client.
     leaving: Option<Instant>,
@@ -154,6 +156,7 @@ where
             queue,
             calls: Slab::new(),
             slow: FuturesUnordered::new(),
+            answering: FuturesUnordered::new(),
             pinger,
             leaving: None,
             out: BytesMut::new(),
@@ -170,6 +173,7 @@ where
             self.http.graceful_shutdown();
         }
         self.answer_results();
+        let has_more_answers = self.poll_answering(context);
         // This call also reads the available data, up to a limit, and writes the answers.
         self.read_limit.begin();
         let mut accepted = 0;
@@ -181,7 +185,10 @@ where
             }
             accepted += 1;
         }
-        if accepted == ACCEPTED_MAX || self.read_limit.is_used_up() || !self.results.is_empty() {
+        // The new calls begin.
+        let has_more_answers = has_more_answers || self.poll_answering(context);
+        let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_used_up();
+        if has_more_calls || has_more_answers || !self.results.is_empty() {
             step_back(context);
         }
         self.note_cancelled();
@@ -194,6 +201,13 @@ where
             Some(pinger) => pinger.poll_silence(context),
             None => Poll::Pending,
         }
+    }
+
+    /// Lets the calls of unary handlers continue. Returns whether more of them may be ready.
+    fn poll_answering(&mut self, context: &mut Context<'_>) -> bool {
+        !self.answering.is_empty()
+            && (0..ANSWERED_MAX)
+                .all(|_| matches!(self.answering.poll_next_unpin(context), Poll::Ready(Some(()))))
     }
 
     /// Answers some of the calls whose results have been reported.
@@ -277,7 +291,7 @@ where
         }
     }
 
-    /// Begins a call, even if its message is still incomplete. Each of the three ways to serve a call
+    /// Begins a call, even if its message is still incomplete. Each of the four ways to serve a call
     /// gets its messages only through the handler's check.
     fn accept(
         &mut self,
@@ -314,6 +328,16 @@ where
                 Caller { is_gzip, is_ours, check },
                 until,
             );
+        }
+        if let Some(handler) = self.handler.unary_handler(request.uri().path(), headers) {
+            if encoding == Encoding::Other {
+                return refuse(respond, unknown_encoding());
+            }
+            let (head, body) = request.into_parts();
+            let bytes_max = handler.message_bytes_max;
+            let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
+            let serving = handler.serve(unary, respond, self.response_budget.clone(), until);
+            return self.answering.push(Box::pin(serving));
         }
         let method = self.handler.method(request.uri().path());
         let method = method.filter(|_| !self.handler.leaves_to_routes(headers));
@@ -457,14 +481,14 @@ async fn read_again<M>(
 }
 
 /// A large answer that has not been sent.
-struct Rest {
-    stream: h2::SendStream<Bytes>,
-    message: Bytes,
+pub(super) struct Rest {
+    pub(super) stream: h2::SendStream<Bytes>,
+    pub(super) message: Bytes,
 }
 
 /// Sends the headers and a small message. Returns a larger message, which must be sent as fast as
 /// the client accepts it.
-fn respond_with(mut respond: SendResponse<Bytes>, message: Bytes) -> Option<Rest> {
+pub(super) fn respond_with(mut respond: SendResponse<Bytes>, message: Bytes) -> Option<Rest> {
     // Errors are ignored: the client has cancelled the call.
     let mut stream = respond.send_response(head(), false).ok()?;
     if message.len() > AT_ONCE {

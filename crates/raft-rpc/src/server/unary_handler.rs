@@ -1,0 +1,97 @@
+//! Serves a unary call with a future in the task of its connection. Unlike a [`super::Handler`]'s own
+//! methods, such a call can wait and try again, and it still needs none of tonic's layers.
+
+use std::fmt;
+use std::future::poll_fn;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use h2::Reason;
+use h2::server::SendResponse;
+use tonic::Status;
+
+use super::connection::{Rest, respond_with};
+use super::fallback::{expired, out_of_time, refuse};
+use super::unary::Unary;
+use crate::body::send;
+use crate::{ResponseBudget, frame};
+
+type Answering = BoxFuture<'static, Result<Bytes, Status>>;
+
+/// The code for one unary call. It is internal to the project.
+#[doc(hidden)]
+pub struct UnaryHandler {
+    pub(super) message_bytes_max: usize,
+    begin: Box<dyn FnOnce(Bytes, ResponseBudget) -> Answering + Send>,
+}
+
+/// A client has this time to read an answer, and a second for each MiB. The memory of the answer may be
+/// missing for other clients meanwhile.
+const READING_MAX: Duration = Duration::from_mins(1);
+
+impl UnaryHandler {
+    /// Creates the handler of a call whose message may have `message_bytes_max` bytes. `answer` gets the
+    /// message and the memory for the connection's responses. Its future returns the bytes of
+    /// [`crate::put`], and must end by the caller's deadline. It is dropped if the caller cancels the call.
+    pub fn new<F>(
+        message_bytes_max: usize,
+        answer: impl FnOnce(Bytes, ResponseBudget) -> F + Send + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Result<Bytes, Status>> + Send + 'static,
+    {
+        let begin = Box::new(|message, budget| Box::pin(answer(message, budget)) as Answering);
+        Self { message_bytes_max, begin }
+    }
+
+    pub(super) async fn serve(
+        self,
+        mut unary: Unary,
+        mut respond: SendResponse<Bytes>,
+        budget: ResponseBudget,
+        until: Option<Instant>,
+    ) {
+        let answering = async move {
+            let message = poll_fn(|context| unary.poll_message(context)).await?;
+            drop(unary);
+            if until.is_some_and(|until| until <= Instant::now()) {
+                return Err(out_of_time());
+            }
+            (self.begin)(message, budget).await
+        };
+        let answer = tokio::select! {
+            biased;
+            answer = answering => answer,
+            _reset = poll_fn(|context| respond.poll_reset(context)) => return,
+        };
+        match answer {
+            Ok(message) => {
+                if let Some(rest) = respond_with(respond, message) {
+                    send_rest(rest, until).await;
+                }
+            }
+            Err(status) => refuse(respond, status),
+        }
+    }
+}
+
+impl fmt::Debug for UnaryHandler {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("UnaryHandler")
+    }
+}
+
+async fn send_rest(Rest { mut stream, message }: Rest, until: Option<Instant>) {
+    let latest = Instant::now() + READING_MAX + Duration::from_secs(message.len() as u64 >> 20);
+    tokio::select! {
+        biased;
+        sent = send(message, &mut stream) => if sent.is_ok() {
+            // An error is ignored: the client has cancelled the call.
+            drop(stream.send_trailers(frame::end(Ok(()))));
+        },
+        () = expired(Some(until.map_or(latest, |until| until.min(latest)))) => {
+            stream.send_reset(Reason::CANCEL);
+        }
+    }
+}
