@@ -7,7 +7,7 @@ use super::tidy::{root, sources};
 
 /// The crates in which every type has its own name. In raft-rpc, `client::Options` and
 /// `server::Options` are public.
-const UNIQUE: [&str; 15] = [
+const UNIQUE: [&str; 16] = [
     "chaos-ctl",
     "chaos-net",
     "chaos-report",
@@ -18,6 +18,7 @@ const UNIQUE: [&str; 15] = [
     "raft-client",
     "raft-console",
     "raft-core",
+    "raft-etcd",
     "raft-kv",
     "raft-replica",
     "raft-sdk",

@@ -7,7 +7,7 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 17] = [
+const IMPORTS: [(&str, &[&str]); 18] = [
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),
@@ -19,8 +19,9 @@ const IMPORTS: [(&str, &[&str]); 17] = [
     ("raft-replica", &["raft-core", "raft-kv"]),
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
     ("raft-features", &["raft-api", "raft-console", "raft-kv"]),
+    ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),
     ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc"]),
-    ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-features", "raft-kv", "raft-replica", "raft-rpc"]),
+    ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-etcd", "raft-features", "raft-kv", "raft-replica", "raft-rpc"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-client", &["chaos-run", "raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),

@@ -1,0 +1,260 @@
+//! The operations from which all services are built.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use raft_kv::messages::ResponseHeader;
+use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
+use raft_kv::{ReadBudget, Store};
+use raft_rpc::ResponseBudget;
+use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use crate::caller::{Caller, TIME_LIMIT};
+use crate::errors::CallError;
+use crate::kv::{CALL_BYTES, OPERATION_BYTES};
+use crate::reads::LongReads;
+use crate::services::MESSAGE_SLACK;
+use crate::{Freshness, Node, NodeError, Rights, Settings, View};
+
+/// A node counts as without a leader, for `hasleader`, after this number of election timeouts. So a
+/// short election ends no call.
+const LEADERLESS_TIMEOUTS: u32 = 3;
+
+/// A node with the state that its services share. It is cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Backend(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    node: Arc<dyn Node>,
+    settings: Settings,
+    reads: LongReads,
+    /// The memory for the calls of `KV`.
+    calls: Semaphore,
+    large_responses: ResponseBudget,
+    /// Whether the store is known to follow version 2 of the rules.
+    is_upgraded: AtomicBool,
+    watchers: AtomicU64,
+}
+
+impl Backend {
+    /// Creates the backend, and starts its thread for long reads.
+    pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
+        let reads = LongReads::start()?;
+        let (is_upgraded, watchers) = Default::default();
+        // A single call must always fit.
+        let message_max = settings.request_bytes_max + MESSAGE_SLACK;
+        let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
+        let calls = Semaphore::new(settings.call_bytes_max.max(call_max));
+        let large_responses =
+            ResponseBudget::shared(settings.response_bytes_max.try_into().unwrap_or(usize::MAX));
+        let shared =
+            Shared { node, settings, reads, calls, large_responses, is_upgraded, watchers };
+        Ok(Self(Arc::new(shared)))
+    }
+
+    /// The number of watchers on this node.
+    pub fn watchers(&self) -> &AtomicU64 {
+        &self.0.watchers
+    }
+
+    /// Runs a short function on the store as it is now, under any version of the rules. This is for the
+    /// tasks of the node. It waits only while the node loads a snapshot.
+    pub async fn peek<R: Send + 'static>(
+        &self,
+        function: impl FnOnce(&Store) -> R + Send + 'static,
+    ) -> Result<R, NodeError> {
+        self.run(Freshness::Applied, Instant::now() + TIME_LIMIT, function).await
+    }
+
+    pub(crate) fn node(&self) -> &dyn Node {
+        &*self.0.node
+    }
+
+    pub(crate) fn settings(&self) -> &Settings {
+        &self.0.settings
+    }
+
+    pub(crate) fn view(&self) -> View {
+        *self.node().view().borrow()
+    }
+
+    /// Reserves memory for a call, if there is enough.
+    pub(crate) fn take_memory(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
+        let bytes = u32::try_from(bytes).or(Err(NodeError::Overloaded))?;
+        self.0.calls.try_acquire_many(bytes).or(Err(NodeError::Overloaded))
+    }
+
+    /// The memory for the responses that are too large for the limit of a connection.
+    pub(crate) fn large_responses(&self) -> &ResponseBudget {
+        &self.0.large_responses
+    }
+
+    /// The complete header of a response. Clients take an id or a term of 0 for a missing one.
+    pub(crate) fn header(&self, revision: i64) -> ResponseHeader {
+        ResponseHeader {
+            cluster_id: self.node().cluster_id().max(1),
+            member_id: self.settings().member_id,
+            revision,
+            raft_term: self.view().term.max(1),
+        }
+    }
+
+    /// Completes a header from the store, and keeps its revision.
+    pub(crate) fn fill(&self, header: &mut Option<ResponseHeader>) {
+        *header = Some(self.header(header.as_ref().map_or(0, |header| header.revision)));
+    }
+
+    /// Begins a call that tonic serves. A call with `hasleader` waits for the end of a short election.
+    pub(crate) fn admit<T>(
+        &self,
+        request: &tonic::Request<T>,
+    ) -> impl Future<Output = Result<Caller, NodeError>> + Send + use<'_, T> {
+        let caller = Caller::of(request);
+        async move {
+            if caller.requires_leader {
+                self.require_leader(caller.until).await?;
+            }
+            Ok(caller)
+        }
+    }
+
+    /// Fails if the node has no leader, and gets none soon.
+    pub(crate) async fn require_leader(&self, until: Instant) -> Result<(), NodeError> {
+        let Err(since) = self.view().leader else { return Ok(()) };
+        let mut view = self.node().view().clone();
+        let elected = view.wait_for(|view| view.leader.is_ok());
+        match timeout_at(until.min(self.leaderless_at(since)), elected).await {
+            Ok(Ok(_)) => Ok(()),
+            Ok(Err(_closed)) => Err(NodeError::Stopped),
+            Err(_elapsed) => Err(NodeError::NoLeader),
+        }
+    }
+
+    /// Waits until a stream or a waiting call of this caller must end, and returns its error.
+    pub(crate) async fn interrupted(&self, caller: &Caller) -> NodeError {
+        tokio::select! {
+            biased;
+            () = caller.stop.cancelled() => NodeError::Stopped,
+            error = self.leader_lost(), if caller.requires_leader => error,
+        }
+    }
+
+    /// Checks a request and the rights for it, and appends it to the log. The header of the response has
+    /// only the revision of this write.
+    pub(crate) async fn write(
+        &self,
+        rights: &Rights,
+        request: &Request,
+        until: Instant,
+    ) -> Result<Response, CallError> {
+        request.check(self.settings().operations_max)?;
+        rights.check_request(request)?;
+        let command = request.encode();
+        // The tag of the command is no part of the client's message.
+        if command.len() - 1 > self.settings().request_bytes_max {
+            return Err(NodeError::TooLarge.into());
+        }
+        self.upgraded(until).await?;
+        let result = self.node().write(command, until).await?;
+        Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
+    }
+
+    /// Runs a short function on the store for a client. Fails under version 1 of the rules.
+    pub(crate) async fn inspect<R: Send + 'static>(
+        &self,
+        freshness: Freshness,
+        until: Instant,
+        function: impl FnOnce(&Store) -> R + Send + 'static,
+    ) -> Result<R, NodeError> {
+        self.upgraded(until).await?;
+        self.run(freshness, until, function).await
+    }
+
+    /// Runs a read of any length. If it fails with [`StoreError::ReadsTooMuch`] for a short budget, it
+    /// runs again on another thread, with a clone of the store and the budget for a response.
+    pub(crate) async fn read<R: Send + 'static>(
+        &self,
+        freshness: Freshness,
+        until: Instant,
+        read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
+    ) -> Result<R, CallError> {
+        let short = move |store: &Store| match read(store, ReadBudget::SHORT) {
+            Err(StoreError::ReadsTooMuch) => Err(read),
+            result => Ok(result),
+        };
+        let read = match self.inspect(freshness, until, short).await? {
+            Ok(result) => return Ok(result?),
+            Err(read) => read,
+        };
+        let permit = self.0.reads.permit(until).await?;
+        // This state is at least as new as the state that the short read saw.
+        let store = self.run(Freshness::Applied, until, Store::clone).await?;
+        let budget = ReadBudget { steps: u64::MAX, bytes: self.settings().response_bytes_max };
+        Ok(self.0.reads.run(permit, move || read(&store, budget)).await??)
+    }
+
+    /// Like [`Backend::inspect`], under any version of the rules.
+    pub(crate) async fn run<R: Send + 'static>(
+        &self,
+        freshness: Freshness,
+        until: Instant,
+        function: impl FnOnce(&Store) -> R + Send + 'static,
+    ) -> Result<R, NodeError> {
+        let (sender, mut result) = oneshot::channel();
+        let inspection = Box::new(move |store: &Store| drop(sender.send(function(store))));
+        self.node().inspect(freshness, until, inspection).await?;
+        result.try_recv().or(Err(NodeError::Stopped))
+    }
+
+    /// Waits until the store follows version 2 of the rules.
+    pub(crate) async fn upgraded(&self, until: Instant) -> Result<(), NodeError> {
+        if !self.0.is_upgraded.load(Ordering::Relaxed) {
+            // The box keeps the futures of all later calls small.
+            Box::pin(self.await_upgrade(until)).await?;
+            self.0.is_upgraded.store(true, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
+    /// Fails if the cluster follows version 1 of the rules, and will not leave it by itself.
+    async fn await_upgrade(&self, until: Instant) -> Result<(), NodeError> {
+        let is_upgraded = |store: &Store| store.check_upgraded().is_ok();
+        if self.run(Freshness::Applied, until, is_upgraded).await? {
+            return Ok(());
+        }
+        let mut applied = self.node().applied();
+        loop {
+            if self.run(Freshness::Linearizable, until, is_upgraded).await? {
+                return Ok(());
+            }
+            if !self.node().is_founding() {
+                // The node may have applied the upgrade just now.
+                let is_upgraded = self.run(Freshness::Applied, until, is_upgraded).await?;
+                return if is_upgraded { Ok(()) } else { Err(NodeError::NotUpgraded) };
+            }
+            let changed = timeout_at(until, applied.changed()).await;
+            changed.or(Err(NodeError::TimedOut))?.or(Err(NodeError::Stopped))?;
+        }
+    }
+
+    async fn leader_lost(&self) -> NodeError {
+        let mut view = self.node().view().clone();
+        loop {
+            let since = view.borrow_and_update().leader.err();
+            let at = since.map_or_else(Instant::now, |since| self.leaderless_at(since));
+            tokio::select! {
+                biased;
+                changed = view.changed() => if changed.is_err() {
+                    return NodeError::Stopped;
+                },
+                () = sleep_until(at), if since.is_some() => return NodeError::NoLeader,
+            }
+        }
+    }
+
+    fn leaderless_at(&self, since: Instant) -> Instant {
+        since + LEADERLESS_TIMEOUTS * self.settings().election_timeout
+    }
+}

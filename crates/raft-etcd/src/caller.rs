@@ -1,0 +1,72 @@
+//! What the services know about a call besides its message.
+
+use std::time::Duration;
+
+use raft_rpc::{Received, timeout_of};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tonic::codegen::http::HeaderMap;
+
+use crate::Rights;
+
+/// How long a node tries a request without a timeout.
+pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(10);
+
+/// The maximum time for a request with a longer timeout.
+const TIMEOUT_MAX: Duration = Duration::from_hours(1);
+
+/// A node gives up a request this time before its timeout, or a tenth of the timeout before it, so that
+/// the caller still learns the reason.
+const MARGIN_MAX: Duration = Duration::from_millis(100);
+
+/// The client of a connection. The node adds it to the extensions of each call.
+#[derive(Clone, Debug)]
+pub struct Client {
+    /// The rights of the client when it connected.
+    pub rights: Rights,
+    /// Ends streams and waiting calls when the node stops, and when certificates or rights change.
+    pub stop: CancellationToken,
+}
+
+/// The properties of a call.
+#[derive(Clone, Debug)]
+pub(crate) struct Caller {
+    pub(crate) rights: Rights,
+    /// See [`Client::stop`].
+    pub(crate) stop: CancellationToken,
+    /// When the node gives up a unary call. The requests of a stream need deadlines of their own.
+    pub(crate) until: Instant,
+    /// Whether the call has the metadata `hasleader`.
+    pub(crate) requires_leader: bool,
+}
+
+impl Caller {
+    /// The caller of a call that tonic serves. An unknown client has no rights.
+    pub(crate) fn of<T>(request: &tonic::Request<T>) -> Self {
+        let none: &[&[u8]] = &[];
+        let Client { rights, stop } = request.extensions().get().cloned().unwrap_or_else(|| {
+            Client { rights: Rights::limited(none, none), stop: CancellationToken::new() }
+        });
+        let headers = request.metadata().as_ref();
+        Self { rights, stop, until: until_of(request), requires_leader: requires_leader(headers) }
+    }
+}
+
+/// The time at which a node gives up a call that tonic serves.
+pub fn until_of<T>(request: &tonic::Request<T>) -> Instant {
+    let received = request.extensions().get::<Received>();
+    let received = received.map_or_else(Instant::now, |received| received.0.into());
+    received + time_limit(request.metadata().as_ref())
+}
+
+/// How long a node tries a call with these headers.
+pub(crate) fn time_limit(headers: &HeaderMap) -> Duration {
+    timeout_of(headers).map_or(TIME_LIMIT, |timeout| {
+        let timeout = timeout.min(TIMEOUT_MAX);
+        timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
+    })
+}
+
+pub(crate) fn requires_leader(headers: &HeaderMap) -> bool {
+    headers.get("hasleader").is_some_and(|value| value == "true")
+}

@@ -1,0 +1,106 @@
+//! Lets the leader compact the history by its age or by the number of its revisions.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use raft_api::etcd::CompactionRequest;
+use raft_kv::Store;
+use raft_kv::request::Request;
+use tokio::time::{Instant, sleep};
+
+use crate::{Backend, NodeError, Retention};
+
+/// The time between two compactions by the number of revisions, as in etcd.
+const REVISIONS_INTERVAL: Duration = Duration::from_mins(5);
+
+/// A compaction by age happens this often in each period, but not more often than the minimum allows.
+const STEPS_IN_PERIOD: u32 = 10;
+const INTERVAL_MIN: Duration = Duration::from_millis(100);
+
+/// Chooses the revisions of the compactions.
+#[derive(Debug)]
+struct Schedule {
+    retention: Retention,
+    /// The revisions that the node has seen during the last period, oldest first.
+    seen: VecDeque<(Instant, i64)>,
+}
+
+impl Schedule {
+    fn interval(&self) -> Duration {
+        match self.retention {
+            Retention::Period(period) => INTERVAL_MIN.max(period / STEPS_IN_PERIOD),
+            Retention::Revisions(_) => REVISIONS_INTERVAL,
+        }
+    }
+
+    /// Notes that the store had this revision before `now`. Returns the oldest revision to keep, or 0.
+    fn oldest_kept(&mut self, now: Instant, revision: i64) -> i64 {
+        match self.retention {
+            Retention::Revisions(count) => revision.saturating_sub(count).max(0),
+            Retention::Period(period) => {
+                self.seen.push_back((now, revision));
+                let old = self.seen.partition_point(|(at, _)| now - *at >= period);
+                self.seen.drain(..old).next_back().map_or(0, |(_, revision)| revision)
+            }
+        }
+    }
+}
+
+/// Runs until the node stops. Followers also note the revisions, so an election delays no compaction.
+pub(crate) async fn run(backend: Backend, retention: Retention) {
+    let mut schedule = Schedule { retention, seen: VecDeque::new() };
+    loop {
+        let read = |store: &Store| (store.check_upgraded(), store.revision(), store.compacted());
+        match backend.peek(read).await {
+            Ok((Ok(()), revision, compacted)) => {
+                let oldest = schedule.oldest_kept(Instant::now(), revision);
+                let leads = backend.view().leader == Ok(backend.settings().member_id);
+                // No history lies before revision 1.
+                if leads && compacted.max(1) < oldest {
+                    compact(&backend, oldest).await;
+                }
+            }
+            Err(NodeError::Stopped) => return,
+            Ok((Err(_), ..)) | Err(_) => (),
+        }
+        sleep(schedule.interval()).await;
+    }
+}
+
+/// The next compaction makes up for a failed compaction.
+async fn compact(backend: &Backend, revision: i64) {
+    let request = Request::Compact(CompactionRequest { revision, physical: false });
+    let outcome = backend.node().propose(request.encode()).await;
+    tracing::debug!(revision, ?outcome, "proposed an automatic compaction");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::Fixture;
+
+    #[test]
+    fn compaction_keeps_the_revisions_of_its_retention() {
+        let start = Instant::now();
+        let kept = |retention, step: u32| {
+            let mut schedule = Schedule { retention, seen: VecDeque::new() };
+            let interval = schedule.interval();
+            let steps = (0..=step).map(|at| schedule.oldest_kept(start + interval * at, at.into()));
+            (steps.max().unwrap(), schedule.seen.len())
+        };
+        let hour = Retention::Period(Duration::from_hours(1));
+        assert_eq!([9, 11, 500].map(|step| kept(hour, step)), [(0, 10), (1, 10), (490, 10)]);
+        assert_eq!([3, 500].map(|step| kept(Retention::Revisions(7), step)), [(0, 0), (493, 0)]);
+    }
+
+    #[tokio::test]
+    async fn leader_compacts_revisions_when_they_are_old() {
+        let period = Duration::from_millis(200);
+        let fixture = Fixture::with(|it| it.auto_compaction = Some(Retention::Period(period)));
+        let (start, mut applied) = (Instant::now(), fixture.backend.node().applied());
+        let revision = fixture.node.put("key", "value");
+        let compacted = applied.wait_for(|_| fixture.node.store().compacted() == revision);
+        tokio::time::timeout(Duration::from_mins(1), compacted).await.unwrap().unwrap();
+        assert!(start.elapsed() >= period);
+    }
+}

@@ -1,0 +1,176 @@
+//! The service `Election`. The leader of an election is the holder of the lock with the same name.
+
+use bytes::Bytes;
+use raft_api::etcd::election_server::Election;
+use raft_api::etcd::event::EventType;
+use raft_api::etcd::{
+    CampaignRequest, CampaignResponse, KeyValue, LeaderKey, LeaderRequest, LeaderResponse,
+    LockRequest, ProclaimRequest, ProclaimResponse, RangeRequest, ResignRequest, ResignResponse,
+    WatchCreateRequest,
+};
+use raft_kv::locks::{self, Claim};
+use raft_kv::request::{KeyUse, StoreError};
+use raft_kv::{KEY_BYTES_MAX, KeyRange, Store};
+use tonic::{Request, Response, Status};
+
+use crate::errors::CallError;
+use crate::lock::{Acquired, LockService, read_patiently, write_txn};
+use crate::responses::{ResponseSender, Responses};
+use crate::watch::{SubscriptionEnd, Watches};
+use crate::{Backend, Freshness, NodeError, Rights};
+
+#[tonic::async_trait]
+impl Election for LockService {
+    type ObserveStream = Responses<LeaderResponse>;
+
+    async fn campaign(
+        &self,
+        request: Request<CampaignRequest>,
+    ) -> Result<Response<CampaignResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let CampaignRequest { name: shared, lease, value } = request.into_inner();
+        let name = Bytes::copy_from_slice(&shared);
+        let Acquired { header, claim, lease } =
+            self.acquire(caller, LockRequest { name: shared, lease }, value).await?;
+        let leader = LeaderKey { name, key: claim.key, rev: claim.revision, lease };
+        Ok(Response::new(CampaignResponse { header, leader: Some(leader) }))
+    }
+
+    async fn proclaim(
+        &self,
+        request: Request<ProclaimRequest>,
+    ) -> Result<Response<ProclaimResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let ProclaimRequest { leader, value } = request.into_inner();
+        let (claim, lease) = claim_of(leader)?;
+        // The comparison with revision 0 would hold for a missing key.
+        let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
+        let response = write_txn(&self.backend, &caller.rights, txn, caller.until).await?;
+        if !response.succeeded {
+            return Err(Status::unknown("election: not leader"));
+        }
+        Ok(Response::new(ProclaimResponse { header: response.header }))
+    }
+
+    async fn leader(
+        &self,
+        request: Request<LeaderRequest>,
+    ) -> Result<Response<LeaderResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let holder = checked_holder(&caller.rights, &request.get_ref().name)?;
+        let read = move |store: &Store, budget| store.range(&holder, budget);
+        let mut found = self.backend.read(Freshness::Linearizable, caller.until, read).await?;
+        let kv = found.kvs.pop().ok_or_else(|| Status::unknown("election: no leader"))?;
+        self.backend.fill(&mut found.header);
+        Ok(Response::new(LeaderResponse { header: found.header, kv: Some(kv) }))
+    }
+
+    async fn observe(
+        &self,
+        request: Request<LeaderRequest>,
+    ) -> Result<Response<Self::ObserveStream>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let holder = checked_holder(&caller.rights, &request.get_ref().name)?;
+        let (backend, watches) = (self.backend.clone(), self.watches.clone());
+        let produce =
+            |responses| Observer { backend, watches, holder, responses, last: None }.run();
+        Ok(Response::new(Responses::spawn(self.backend.clone(), caller, 1, produce)))
+    }
+
+    async fn resign(
+        &self,
+        request: Request<ResignRequest>,
+    ) -> Result<Response<ResignResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let (claim, _lease) = claim_of(request.into_inner().leader)?;
+        let response =
+            write_txn(&self.backend, &caller.rights, claim.release(), caller.until).await?;
+        Ok(Response::new(ResignResponse { header: response.header }))
+    }
+}
+
+/// Sends the leaders of an election and their values, in order. As in etcd, it may leave out a leader
+/// that has already resigned.
+struct Observer {
+    backend: Backend,
+    watches: Watches,
+    holder: RangeRequest,
+    responses: ResponseSender<LeaderResponse>,
+    /// The key and the mod revision of the last response.
+    last: Option<(Bytes, i64)>,
+}
+
+impl Observer {
+    async fn run(mut self) -> Result<(), Status> {
+        loop {
+            let holder = self.holder.clone();
+            let read = move |store: &Store, budget| store.range(&holder, budget);
+            let mut found = read_patiently(&self.backend, read).await?;
+            let revision = found.header.map_or(0, |header| header.revision);
+            let (key, range_end) = match found.kvs.pop() {
+                Some(leader) => {
+                    let key = leader.key.clone();
+                    self.send(revision, leader).await?;
+                    (key, Bytes::new())
+                }
+                None => (self.holder.key.clone(), self.holder.range_end.clone()),
+            };
+            let start_revision = revision + 1;
+            self.follow(WatchCreateRequest {
+                key,
+                range_end,
+                start_revision,
+                ..Default::default()
+            })
+            .await?;
+        }
+    }
+
+    /// Sends the values of the first key that has an event, until that key is deleted or the history is
+    /// compacted. In an election without candidates, this key is the next leader.
+    async fn follow(&mut self, request: WatchCreateRequest) -> Result<(), Status> {
+        let (mut subscription, mut leader) = (self.watches.subscribe(request)?, None);
+        loop {
+            let events = match subscription.next().await {
+                Ok(events) => events,
+                Err(SubscriptionEnd::Compacted) => return Ok(()),
+                Err(SubscriptionEnd::Failed(status)) => return Err(status),
+            };
+            for event in events {
+                let (kind, kv) = (event.r#type(), event.kv.unwrap_or_default());
+                if *leader.get_or_insert_with(|| kv.key.clone()) != kv.key {
+                    continue;
+                }
+                if kind == EventType::Delete {
+                    return Ok(());
+                }
+                self.send(kv.mod_revision, kv).await?;
+            }
+        }
+    }
+
+    async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), NodeError> {
+        let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
+        if std::mem::replace(&mut self.last, version) == self.last {
+            return Ok(());
+        }
+        let response = LeaderResponse { header: Some(self.backend.header(revision)), kv: Some(kv) };
+        self.responses.send(Ok(response)).await.or(Err(NodeError::Stopped))
+    }
+}
+
+/// The read of an election's leader, if the client may read all keys of the election.
+fn checked_holder(rights: &Rights, name: &[u8]) -> Result<RangeRequest, CallError> {
+    if name.len() > KEY_BYTES_MAX {
+        return Err(StoreError::KeyTooLong.into());
+    }
+    let holder = locks::holder(name);
+    rights.check(KeyRange::new(&holder.key, &holder.range_end), KeyUse::Read)?;
+    Ok(holder)
+}
+
+/// The claim and the lease of a leader.
+fn claim_of(leader: Option<LeaderKey>) -> Result<(Claim, i64), Status> {
+    let leader = leader.ok_or_else(|| Status::unknown("\"leader\" field must be provided"))?;
+    Ok((Claim { key: leader.key, revision: leader.rev }, leader.lease))
+}

@@ -1,0 +1,251 @@
+//! The service `KV`. Its calls are the most frequent, so raft-rpc serves them without tonic.
+
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use bytes::{Bytes, BytesMut};
+use prost::Message;
+use raft_kv::messages::request_op::Request as Op;
+use raft_kv::messages::{
+    CompactionResponse, DeleteRangeResponse, PutResponse, RangeRequest, RangeResponse,
+    ResponseHeader, TxnRequest, TxnResponse,
+};
+use raft_kv::request::{
+    KeyUse, Request, Response, StoreError, check_range, check_txn, decode_txn, is_read_only,
+    keys_of_txn,
+};
+use raft_kv::{KeyRange, ReadBudget, Store};
+use raft_rpc::server::UnaryHandler;
+use raft_rpc::{Reservation, ResponseBudget};
+use tokio::time::{Instant, timeout_at};
+use tonic::codegen::http::HeaderMap;
+
+use crate::caller::{requires_leader, time_limit};
+use crate::errors::CallError;
+use crate::services::MESSAGE_SLACK;
+use crate::{Backend, Freshness, NodeError, Rights};
+
+/// The memory that a call needs besides its message.
+pub(crate) const CALL_BYTES: usize = 4 << 10;
+
+/// The memory for a decoded comparison or operation, besides its keys and values.
+pub(crate) const OPERATION_BYTES: usize = 256;
+
+/// A larger response does not count for its connection, whose other calls would have to wait for it.
+const CONNECTION_RESPONSE_MAX: usize = 2 << 20;
+
+#[derive(Clone, Copy, Debug)]
+enum KvMethod {
+    Range,
+    Put,
+    DeleteRange,
+    Txn,
+    Compact,
+}
+
+/// A call of `KV`, without its message.
+#[derive(Debug)]
+struct KvCall {
+    encoder: Encoder,
+    rights: Rights,
+    until: Instant,
+    requires_leader: bool,
+}
+
+/// Encodes responses within the limits for their memory.
+#[derive(Clone, Debug)]
+struct Encoder {
+    backend: Backend,
+    connection: ResponseBudget,
+}
+
+trait KvResponse: Message + 'static {
+    fn header(&mut self) -> &mut Option<ResponseHeader>;
+}
+
+macro_rules! kv_responses {
+    ($($response:ty),*) => {$(
+        impl KvResponse for $response {
+            fn header(&mut self) -> &mut Option<ResponseHeader> {
+                &mut self.header
+            }
+        }
+    )*};
+}
+
+kv_responses!(RangeResponse, PutResponse, DeleteRangeResponse, TxnResponse, CompactionResponse);
+
+impl Backend {
+    /// Returns the handler for a call with this path, if it is a call of `KV`.
+    pub fn kv_handler(
+        &self,
+        path: &str,
+        headers: &HeaderMap,
+        rights: &Rights,
+    ) -> Option<UnaryHandler> {
+        let method = match path.strip_prefix("/etcdserverpb.KV/")? {
+            "Range" => KvMethod::Range,
+            "Put" => KvMethod::Put,
+            "DeleteRange" => KvMethod::DeleteRange,
+            "Txn" => KvMethod::Txn,
+            "Compact" => KvMethod::Compact,
+            _ => return None,
+        };
+        let (backend, rights) = (self.clone(), rights.clone());
+        let until = Instant::now() + time_limit(headers);
+        let requires_leader = requires_leader(headers);
+        let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
+        Some(UnaryHandler::new(message_max, move |message, connection| async move {
+            let encoder = Encoder { backend, connection };
+            let call = KvCall { encoder, rights, until, requires_leader };
+            Ok(call.serve(method, message).await?)
+        }))
+    }
+}
+
+impl KvCall {
+    async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Bytes, CallError> {
+        let backend = &self.encoder.backend;
+        let mut memory = backend.take_memory(CALL_BYTES + message.len())?;
+        if self.requires_leader {
+            backend.require_leader(self.until).await?;
+        }
+        let request = match method {
+            KvMethod::Range => return self.range(decode(message)?).await,
+            KvMethod::Put => Request::Put(decode(message)?),
+            KvMethod::DeleteRange => Request::DeleteRange(decode(message)?),
+            KvMethod::Compact => Request::Compact(decode(message)?),
+            KvMethod::Txn => {
+                let txn = decode_txn(message)?;
+                memory.merge(backend.take_memory(OPERATION_BYTES * operation_count(&txn))?);
+                if is_read_only(&txn) {
+                    return self.read_txn(txn).await;
+                }
+                Request::Txn(txn)
+            }
+        };
+        match backend.write(&self.rights, &request, self.until).await? {
+            Response::Put(it) => self.written(it).await,
+            Response::DeleteRange(it) => self.written(it).await,
+            Response::Txn(it) => self.written(it).await,
+            Response::Compact(it) => self.written(it).await,
+            // The result belongs to no request of this service, so the outcome is unknown.
+            Response::Grant(_) | Response::Renew(_) | Response::Revoke(_) => {
+                Err(NodeError::TimedOut.into())
+            }
+        }
+    }
+
+    async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
+        check_range(&range)?;
+        self.rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
+        let is_serializable = range.serializable;
+        let read = move |store: &Store, budget| store.range(&range, budget);
+        self.read(is_serializable, read).await
+    }
+
+    async fn read_txn(&self, txn: TxnRequest) -> Result<Bytes, CallError> {
+        check_txn(&txn, self.encoder.backend.settings().operations_max)?;
+        for (range, key_use) in keys_of_txn(&txn) {
+            self.rights.check(range, key_use)?;
+        }
+        let is_serializable = is_serializable(&txn);
+        let read = move |store: &Store, budget| store.read_txn(&txn, budget);
+        self.read(is_serializable, read).await
+    }
+
+    /// Runs a read, and encodes its response on the same thread. If there is no memory for the response,
+    /// the read waits for memory and runs again.
+    async fn read<M: KvResponse>(
+        &self,
+        is_serializable: bool,
+        read: impl Fn(&Store, ReadBudget) -> Result<M, StoreError> + Send + Sync + 'static,
+    ) -> Result<Bytes, CallError> {
+        let freshness =
+            if is_serializable { Freshness::Serializable } else { Freshness::Linearizable };
+        let (read, mut reserved) = (Arc::new(read), None);
+        loop {
+            let (read, encoder) = (Arc::clone(&read), self.encoder.clone());
+            let attempt = move |store: &Store, budget| {
+                let mut response = read(store, budget)?;
+                encoder.backend.fill(response.header());
+                Ok(encoder.encode(&response, reserved.clone()))
+            };
+            reserved = match self.encoder.backend.read(freshness, self.until, attempt).await? {
+                Ok(message) => return Ok(message),
+                // The response may grow until the next attempt.
+                Err(bytes) => Some(self.reserve(bytes, bytes / 8).await?),
+            };
+        }
+    }
+
+    /// Encodes the response to a write. A write cannot run again, so its result waits for memory.
+    async fn written<M: KvResponse>(&self, mut response: M) -> Result<Bytes, CallError> {
+        self.encoder.backend.fill(response.header());
+        let bytes = match self.encoder.encode(&response, None) {
+            Ok(encoded) => return Ok(encoded),
+            Err(bytes) => bytes,
+        };
+        // The write is done, so the only correct error is the one for an unknown outcome.
+        let _memory = self.encoder.backend.take_memory(bytes).or(Err(NodeError::TimedOut))?;
+        let reserved = self.reserve(bytes, 0).await?;
+        Ok(self.encoder.encode(&response, Some(reserved)).expect("the reservation has this size"))
+    }
+
+    /// Waits for the memory for a response of this size, and for some more.
+    async fn reserve(&self, bytes: usize, more: usize) -> Result<Reservation, NodeError> {
+        let reserving = self.encoder.budget_for(bytes).take(bytes + more);
+        timeout_at(self.until, reserving).await.or(Err(NodeError::TimedOut))
+    }
+}
+
+impl Encoder {
+    /// Returns the encoded response, which keeps its memory reserved until it is sent. The error is the
+    /// size of a response for which there is no memory now.
+    fn encode(
+        &self,
+        response: &impl Message,
+        reserved: Option<Reservation>,
+    ) -> Result<Bytes, usize> {
+        let bytes = response.encoded_len();
+        let mut reserved = reserved.filter(|reserved| reserved.fits(bytes));
+        if reserved.is_none() && Reservation::is_needed(bytes) {
+            reserved = Some(self.budget_for(bytes).try_take(bytes).ok_or(bytes)?);
+        }
+        let mut out = BytesMut::new();
+        raft_rpc::put(response, &mut out);
+        Ok(match reserved {
+            Some(reserved) => reserved.hold(out.freeze()),
+            None => out.freeze(),
+        })
+    }
+
+    fn budget_for(&self, bytes: usize) -> &ResponseBudget {
+        if bytes > CONNECTION_RESPONSE_MAX {
+            self.backend.large_responses()
+        } else {
+            &self.connection
+        }
+    }
+}
+
+fn decode<M: Message + Default>(message: Bytes) -> Result<M, StoreError> {
+    M::decode(message).or(Err(StoreError::Malformed))
+}
+
+/// Whether the transaction has operations, and all of them are serializable ranges.
+fn is_serializable(txn: &TxnRequest) -> bool {
+    let mut ops = txn.success.iter().chain(&txn.failure).peekable();
+    ops.peek().is_some()
+        && ops.all(|op| matches!(&op.request, Some(Op::RequestRange(it)) if it.serializable))
+}
+
+fn operation_count(txn: &TxnRequest) -> usize {
+    let counts = txn.success.iter().chain(&txn.failure).map(|op| match &op.request {
+        Some(Op::RequestTxn(nested)) => 1 + operation_count(nested),
+        _ => 1,
+    });
+    txn.compare.len() + counts.sum::<usize>()
+}

@@ -1,0 +1,219 @@
+//! Tests of the calls of `KV` on a node in memory: rights, limits, and the waits for a leader and for memory.
+
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use raft_kv::messages::{CompactionRequest, Compare, DeleteRangeRequest, PutRequest, RequestOp};
+use raft_kv::{RULES_MAX, prefix_end};
+use tokio::time::timeout;
+
+use super::*;
+use crate::testing::{CLUSTER_ID, Fixture, MEMBER_ID};
+
+const DENIED: CallError = CallError::Store(StoreError::PermissionDenied);
+
+/// Long enough for a call that does not wait.
+const MOMENT: Duration = Duration::from_millis(50);
+
+fn call(fixture: &Fixture) -> KvCall {
+    let connection = ResponseBudget::shared(1 << 20);
+    let encoder = Encoder { backend: fixture.backend.clone(), connection };
+    let until = Instant::now() + Duration::from_mins(1);
+    KvCall { encoder, rights: Rights::All, until, requires_leader: false }
+}
+
+impl KvCall {
+    async fn send(&self, method: KvMethod, message: &impl Message) -> Result<Bytes, CallError> {
+        self.serve(method, message.encode_to_vec().into()).await
+    }
+}
+
+fn decoded<M: Message + Default>(framed: &Bytes) -> M {
+    M::decode(&framed[5..]).unwrap()
+}
+
+fn put(key: &'static str, len: usize) -> PutRequest {
+    PutRequest { key: key.into(), value: vec![7; len].into(), ..PutRequest::default() }
+}
+
+fn prefix(key: &'static str) -> RangeRequest {
+    RangeRequest { key: key.into(), range_end: prefix_end(key.as_bytes()), ..Default::default() }
+}
+
+fn txn(success: Vec<Op>, failure: Vec<Op>) -> TxnRequest {
+    let ops = |ops: Vec<Op>| ops.into_iter().map(|op| RequestOp { request: Some(op) }).collect();
+    TxnRequest { compare: Vec::new(), success: ops(success), failure: ops(failure) }
+}
+
+#[tokio::test]
+async fn responses_have_complete_headers() {
+    let fixture = Fixture::start();
+    let call = call(&fixture);
+    let header =
+        ResponseHeader { cluster_id: CLUSTER_ID, member_id: MEMBER_ID, revision: 2, raft_term: 1 };
+    let written: PutResponse = decoded(&call.send(KvMethod::Put, &put("a", 1)).await.unwrap());
+    let read: RangeResponse = decoded(&call.send(KvMethod::Range, &prefix("a")).await.unwrap());
+    assert_eq!((written.header, read.header, read.count), (Some(header), Some(header), 1));
+}
+
+#[tokio::test]
+async fn restricted_client_uses_only_its_keys() {
+    let fixture = Fixture::start();
+    fixture.node.put("secret", "1");
+    let rights = Rights::limited(&["web/", "shared/"], &["web/", "inbox/"]);
+    let call = KvCall { rights, ..call(&fixture) };
+    let (read, write) = (|key| Op::RequestRange(prefix(key)), |key| Op::RequestPut(put(key, 1)));
+    let compare = vec![Compare { key: "secret".into(), ..Compare::default() }];
+    let delete = |range_end: &'static str| DeleteRangeRequest {
+        key: "web/".into(),
+        range_end: range_end.into(),
+        prev_kv: false,
+    };
+    let refused = [
+        call.send(KvMethod::Range, &prefix("web")).await,
+        call.send(KvMethod::Range, &prefix("inbox/")).await,
+        call.send(KvMethod::Put, &put("shared/a", 1)).await,
+        call.send(KvMethod::Put, &PutRequest { prev_kv: true, ..put("inbox/a", 1) }).await,
+        call.send(KvMethod::DeleteRange, &delete("\0")).await,
+        call.send(KvMethod::Compact, &CompactionRequest { revision: 2, physical: false }).await,
+        call.send(KvMethod::Txn, &txn(vec![read("web/")], vec![read("secret")])).await,
+        call.send(KvMethod::Txn, &txn(vec![write("web/a")], vec![write("secret")])).await,
+        call.send(KvMethod::Txn, &txn(vec![Op::RequestTxn(txn(vec![read("s")], vec![]))], vec![]))
+            .await,
+        call.send(KvMethod::Txn, &TxnRequest { compare, ..TxnRequest::default() }).await,
+    ];
+    assert!(refused.iter().all(|it| *it == Err(DENIED)), "{refused:?}");
+    assert_eq!((fixture.node.store().revision(), fixture.node.store().compacted()), (2, -1));
+    call.send(KvMethod::Range, &prefix("shared/")).await.unwrap();
+    call.send(KvMethod::Put, &put("inbox/a", 1)).await.unwrap();
+    call.send(KvMethod::DeleteRange, &delete("web0")).await.unwrap();
+    call.send(KvMethod::Txn, &txn(vec![write("web/a")], vec![read("shared/")])).await.unwrap();
+}
+
+#[tokio::test]
+async fn request_beyond_a_limit_is_refused() {
+    let fixture = Fixture::with(|it| (it.request_bytes_max, it.operations_max) = (100, 2));
+    let call = call(&fixture);
+    assert_eq!(put("a", 95).encoded_len(), 100);
+    call.send(KvMethod::Put, &put("a", 95)).await.unwrap();
+    assert_eq!(call.send(KvMethod::Put, &put("a", 96)).await, Err(NodeError::TooLarge.into()));
+    for op in [Op::RequestRange(prefix("a")), Op::RequestDeleteRange(DeleteRangeRequest::default())]
+    {
+        let refused = call.send(KvMethod::Txn, &txn(vec![op; 3], vec![])).await;
+        assert_eq!(refused, Err(StoreError::TooManyOperations.into()));
+    }
+    let malformed = call.serve(KvMethod::Txn, Bytes::from_static(b"\x12\x7f")).await;
+    assert_eq!(malformed, Err(StoreError::Malformed.into()));
+}
+
+#[tokio::test]
+async fn calls_beyond_their_memory_are_refused() {
+    let fixture = Fixture::with(|it| it.call_bytes_max = 0);
+    fixture.node.set_leader(None);
+    let (call, large) = (call(&fixture), put("a", 1 << 20));
+    let mut waiting = Vec::new();
+    let refusal = loop {
+        let mut next = Box::pin(call.send(KvMethod::Put, &large));
+        match (&mut next).now_or_never() {
+            Some(result) => break result,
+            None => waiting.push(next),
+        }
+        assert!(waiting.len() < 10);
+    };
+    assert_eq!(refusal, Err(NodeError::Overloaded.into()));
+    fixture.node.set_leader(Some(MEMBER_ID));
+    waiting.remove(0).await.unwrap();
+    call.send(KvMethod::Put, &large).await.unwrap();
+}
+
+#[tokio::test]
+async fn long_read_runs_on_its_thread_within_the_budget() {
+    let fixture = Fixture::with(|it| it.response_bytes_max = 1 << 20);
+    for key in 0..3000 {
+        fixture.node.put(&format!("a{key}"), "1");
+        fixture.node.put(&format!("b{key}"), &"1".repeat(400));
+    }
+    let call = call(&fixture);
+    let read: RangeResponse = decoded(&call.send(KvMethod::Range, &prefix("a")).await.unwrap());
+    assert_eq!(read.kvs.len(), 3000);
+    let refused = call.send(KvMethod::Range, &prefix("b")).await;
+    assert_eq!(refused, Err(StoreError::ReadsTooMuch.into()));
+
+    for (key, is_long) in [("a1234", false), ("a", true)] {
+        let thread = move |store: &Store, budget| {
+            store.range(&prefix(key), budget).map(|_| std::thread::current())
+        };
+        let thread = fixture.backend.read(Freshness::Applied, call.until, thread).await.unwrap();
+        assert_eq!(thread.name() == Some("reads"), is_long);
+    }
+}
+
+/// Unread responses delay a read, and also the response to a write, but the write runs only once.
+#[tokio::test]
+async fn response_waits_for_memory() {
+    let fixture = Fixture::start();
+    let call = call(&fixture);
+    call.send(KvMethod::Put, &put("a", 600_000)).await.unwrap();
+    let (read, swap) = (prefix("a"), PutRequest { prev_kv: true, ..put("a", 600_000) });
+    let unread = call.send(KvMethod::Range, &read).await.unwrap();
+    let mut reading = Box::pin(call.send(KvMethod::Range, &read));
+    timeout(MOMENT, &mut reading).await.unwrap_err();
+    let mut writing = Box::pin(call.send(KvMethod::Put, &swap));
+    timeout(MOMENT, &mut writing).await.unwrap_err();
+    drop(unread);
+    assert_eq!(decoded::<RangeResponse>(&reading.await.unwrap()).kvs[0].version, 2);
+    assert_eq!(decoded::<PutResponse>(&writing.await.unwrap()).prev_kv.unwrap().version, 1);
+    assert_eq!(fixture.node.store().revision(), 3);
+}
+
+#[tokio::test]
+async fn only_serializable_reads_work_without_a_leader() {
+    let fixture = Fixture::start();
+    fixture.node.set_leader(None);
+    let call = KvCall { until: Instant::now(), ..call(&fixture) };
+    let (strict, weak) = (prefix("a"), RangeRequest { serializable: true, ..prefix("a") });
+    let of = |ranges: &[&RangeRequest]| {
+        txn(ranges.iter().map(|&it| Op::RequestRange(it.clone())).collect(), vec![])
+    };
+    call.send(KvMethod::Range, &weak).await.unwrap();
+    let read: TxnResponse = decoded(&call.send(KvMethod::Txn, &of(&[&weak])).await.unwrap());
+    assert_eq!(read.responses.len(), 1);
+    let no_leader = Err(NodeError::NoLeader.into());
+    assert_eq!(call.send(KvMethod::Range, &strict).await, no_leader);
+    assert_eq!(call.send(KvMethod::Txn, &of(&[&weak, &strict])).await, no_leader);
+    assert_eq!(call.send(KvMethod::Txn, &of(&[])).await, no_leader);
+}
+
+#[tokio::test]
+async fn call_with_hasleader_outlasts_only_a_short_election() {
+    let weak = RangeRequest { serializable: true, ..prefix("a") };
+    let fixture = Fixture::with(|it| it.election_timeout = Duration::from_mins(1));
+    let patient = KvCall { requires_leader: true, ..call(&fixture) };
+    fixture.node.set_leader(None);
+    let mut reading = Box::pin(patient.send(KvMethod::Range, &weak));
+    timeout(MOMENT, &mut reading).await.unwrap_err();
+    fixture.node.set_leader(Some(2));
+    reading.await.unwrap();
+
+    let fixture = Fixture::with(|it| it.election_timeout = Duration::from_millis(1));
+    let call = KvCall { requires_leader: true, ..call(&fixture) };
+    fixture.node.set_leader(None);
+    assert_eq!(call.send(KvMethod::Range, &weak).await, Err(NodeError::NoLeader.into()));
+    assert!(Instant::now() < call.until);
+}
+
+#[tokio::test]
+async fn call_waits_for_the_rules_only_in_a_new_cluster() {
+    let fixture = Fixture::founding(|_| ());
+    let (new, put) = (call(&fixture), put("a", 1));
+    let mut writing = Box::pin(new.send(KvMethod::Put, &put));
+    timeout(MOMENT, &mut writing).await.unwrap_err();
+    fixture.node.change(|store| store.use_rules(RULES_MAX));
+    writing.await.unwrap();
+
+    let fixture = Fixture::founding(|_| ());
+    fixture.node.change(|_| ());
+    let (old, not_upgraded) = (call(&fixture), Err(StoreError::NotUpgraded.into()));
+    assert_eq!(old.send(KvMethod::Put, &put).await, not_upgraded);
+    assert_eq!(old.send(KvMethod::Range, &prefix("a")).await, not_upgraded);
+}

@@ -1,0 +1,251 @@
+//! The service `Lease`. A renewal is a write, so every member serves every call.
+
+mod expiry;
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::StreamExt as _;
+use raft_api::etcd::lease_server::Lease;
+use raft_api::etcd::{
+    LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
+    LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse, LeaseStatus,
+    LeaseTimeToLiveRequest, LeaseTimeToLiveResponse,
+};
+use raft_kv::request::{self, KeyUse, Revoke, StoreError};
+use raft_kv::{KeyRange, ReadBudget, Store};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep};
+use tonic::{Request, Response, Status, Streaming};
+
+use self::expiry::SharedClock;
+use crate::caller::TIME_LIMIT;
+use crate::errors::CallError;
+use crate::responses::{ResponseSender, Responses};
+use crate::{Backend, Freshness, NodeError, Rights};
+
+/// The maximum number of renewals of one stream that are in progress or have an unsent response.
+const STREAM_RENEWALS_MAX: usize = 128;
+
+/// The maximum number of renewals in progress on a node. Further renewals wait in the order of their
+/// arrival.
+const RENEWALS_MAX: usize = 4096;
+
+/// The pauses before a write is repeated after an overload.
+const PAUSE_MIN: Duration = Duration::from_millis(2);
+const PAUSE_MAX: Duration = Duration::from_millis(50);
+
+/// More than a key or a lease in a list needs, besides the bytes of the key.
+const ITEM_OVERHEAD: u64 = 48;
+
+/// The service, and the state that it shares with the task for expiries.
+#[derive(Clone, Debug)]
+pub(crate) struct LeaseService {
+    backend: Backend,
+    clock: Arc<SharedClock>,
+    renewals: Arc<Semaphore>,
+}
+
+impl LeaseService {
+    /// Creates the service, and the task that ends leases.
+    pub(crate) fn new(backend: &Backend) -> (Self, impl Future<Output = ()> + use<>) {
+        let clock = Arc::new(SharedClock::new());
+        let task = expiry::run(backend.clone(), Arc::clone(&clock));
+        let renewals = Arc::new(Semaphore::new(RENEWALS_MAX));
+        (Self { backend: backend.clone(), clock, renewals }, task)
+    }
+
+    /// Answers the requests of a stream in their order, until the client has closed its half.
+    async fn keep_alive(
+        self,
+        rights: Rights,
+        requests: Streaming<LeaseKeepAliveRequest>,
+        responses: ResponseSender<LeaseKeepAliveResponse>,
+    ) -> Result<(), Status> {
+        // A renewal begins only if its response has a place, so it never waits for the client.
+        let placed = requests.then(|request| {
+            let responses = responses.clone();
+            async move { (request, responses.reserve_owned().await) }
+        });
+        let renewals = placed.map(|(request, place)| {
+            let (service, rights) = (&self, &rights);
+            async move {
+                let place = place.or(Err(NodeError::Stopped))?;
+                Ok::<_, Status>((place, service.renew(rights, request?.id).await?))
+            }
+        });
+        let mut renewals = pin!(renewals.buffered(STREAM_RENEWALS_MAX));
+        while let Some(renewed) = renewals.next().await {
+            let (place, response) = renewed?;
+            place.send(Ok(response));
+        }
+        Ok(())
+    }
+
+    async fn renew(&self, rights: &Rights, id: i64) -> Result<LeaseKeepAliveResponse, CallError> {
+        let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
+        let (backend, until) = (&self.backend, Instant::now() + TIME_LIMIT);
+        let request = request::Request::Renew(LeaseKeepAliveRequest { id });
+        let mut response =
+            match despite_overload(until, || backend.write(rights, &request, until)).await {
+                Ok(request::Response::Renew(response)) => response,
+                Ok(_) => return Err(UNEXPECTED),
+                Err(CallError::Store(StoreError::LeaseNotFound)) => {
+                    let revision = backend.peek(Store::revision).await?;
+                    LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
+                }
+                Err(error) => return Err(error),
+            };
+        backend.fill(&mut response.header);
+        Ok(response)
+    }
+}
+
+/// The error for a response of the wrong kind, which leaves the outcome of the write unknown.
+pub(crate) const UNEXPECTED: CallError = CallError::Node(NodeError::TimedOut);
+
+/// Repeats a write that is refused for overload. This is for writes whose failure harms a client that
+/// did not cause the load.
+pub(crate) async fn despite_overload<T, F: Future<Output = Result<T, CallError>>>(
+    until: Instant,
+    mut write: impl FnMut() -> F,
+) -> Result<T, CallError> {
+    let mut pause = PAUSE_MIN;
+    loop {
+        match write().await {
+            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + pause < until => (),
+            ended => return ended,
+        }
+        sleep(pause).await;
+        pause = PAUSE_MAX.min(pause * 2);
+    }
+}
+
+/// Creates a lease. It gets a random id if `id` is 0, and lasts long enough to survive an election.
+pub(crate) async fn grant(
+    backend: &Backend,
+    rights: &Rights,
+    LeaseGrantRequest { ttl, id }: LeaseGrantRequest,
+    until: Instant,
+) -> Result<LeaseGrantResponse, CallError> {
+    let ttl_min = (backend.settings().election_timeout * 3 / 2).as_millis().div_ceil(1000);
+    let ttl = ttl.max(ttl_min.try_into().unwrap_or(i64::MAX));
+    loop {
+        let chosen = if id == 0 { rand::random_range(1..=i64::MAX) } else { id };
+        let request = request::Request::Grant(LeaseGrantRequest { ttl, id: chosen });
+        match backend.write(rights, &request, until).await {
+            Ok(request::Response::Grant(response)) => return Ok(response),
+            Ok(_) => return Err(UNEXPECTED),
+            Err(CallError::Store(StoreError::LeaseExists)) if id == 0 => (),
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+#[tonic::async_trait]
+impl Lease for LeaseService {
+    type LeaseKeepAliveStream = Responses<LeaseKeepAliveResponse>;
+
+    async fn lease_grant(
+        &self,
+        request: Request<LeaseGrantRequest>,
+    ) -> Result<Response<LeaseGrantResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let mut response =
+            grant(&self.backend, &caller.rights, request.into_inner(), caller.until).await?;
+        self.backend.fill(&mut response.header);
+        Ok(Response::new(response))
+    }
+
+    async fn lease_revoke(
+        &self,
+        request: Request<LeaseRevokeRequest>,
+    ) -> Result<Response<LeaseRevokeResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let (id, prefixes) = (request.get_ref().id, caller.rights.write_prefixes());
+        let revoke = request::Request::Revoke(Revoke { id, serial: None, prefixes });
+        let written = self.backend.write(&caller.rights, &revoke, caller.until).await?;
+        let request::Response::Revoke(mut response) = written else {
+            return Err(UNEXPECTED.into());
+        };
+        self.backend.fill(&mut response.header);
+        Ok(Response::new(response))
+    }
+
+    async fn lease_keep_alive(
+        &self,
+        request: Request<Streaming<LeaseKeepAliveRequest>>,
+    ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let (service, rights) = (self.clone(), caller.rights.clone());
+        let produce = |responses| service.keep_alive(rights, request.into_inner(), responses);
+        let backend = self.backend.clone();
+        Ok(Response::new(Responses::spawn(backend, caller, STREAM_RENEWALS_MAX, produce)))
+    }
+
+    async fn lease_time_to_live(
+        &self,
+        request: Request<LeaseTimeToLiveRequest>,
+    ) -> Result<Response<LeaseTimeToLiveResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let (LeaseTimeToLiveRequest { id, keys }, rights) = (request.into_inner(), caller.rights);
+        let read = move |store: &Store, budget| {
+            let keys = if keys { readable_keys(store, id, &rights, budget)? } else { Vec::new() };
+            Ok((store.revision(), store.lease(id), keys))
+        };
+        let (revision, lease, keys) =
+            self.backend.read(Freshness::Linearizable, caller.until, read).await?;
+        Ok(Response::new(LeaseTimeToLiveResponse {
+            header: Some(self.backend.header(revision)),
+            id,
+            ttl: lease.map_or(-1, |lease| self.clock.remaining_seconds(lease)),
+            granted_ttl: lease.map_or(0, |lease| lease.ttl),
+            keys,
+        }))
+    }
+
+    async fn lease_leases(
+        &self,
+        request: Request<LeaseLeasesRequest>,
+    ) -> Result<Response<LeaseLeasesResponse>, Status> {
+        let caller = self.backend.admit(&request).await?;
+        let read = |store: &Store, mut budget| {
+            spend(&mut budget, store.lease_count(), 0)?;
+            let leases = store.leases_after(0).map(|lease| LeaseStatus { id: lease.id });
+            Ok((store.revision(), leases.collect()))
+        };
+        let (revision, leases) =
+            self.backend.read(Freshness::Linearizable, caller.until, read).await?;
+        let header = Some(self.backend.header(revision));
+        Ok(Response::new(LeaseLeasesResponse { header, leases }))
+    }
+}
+
+/// The keys of a lease that the client may read.
+fn readable_keys(
+    store: &Store,
+    id: i64,
+    rights: &Rights,
+    mut budget: ReadBudget,
+) -> Result<Vec<Bytes>, StoreError> {
+    let mut keys = Vec::new();
+    for key in store.lease_keys(id) {
+        spend(&mut budget, 1, key.len())?;
+        if rights.allows(KeyRange::new(key, &[]), KeyUse::Read) {
+            keys.push(Bytes::copy_from_slice(key));
+        }
+    }
+    Ok(keys)
+}
+
+fn spend(budget: &mut ReadBudget, items: usize, bytes: usize) -> Result<(), StoreError> {
+    let (items, bytes) = (items as u64, items as u64 * ITEM_OVERHEAD + bytes as u64);
+    let left = budget.steps.checked_sub(items).zip(budget.bytes.checked_sub(bytes));
+    (budget.steps, budget.bytes) = left.ok_or(StoreError::ReadsTooMuch)?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

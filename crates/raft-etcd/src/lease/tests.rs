@@ -1,0 +1,146 @@
+//! The service `Lease` on a node in memory.
+
+use futures_util::{TryStreamExt as _, stream};
+use raft_api::etcd::PutRequest;
+use raft_api::etcd::lease_client::LeaseClient;
+use tonic::Code;
+use tonic::service::Routes;
+
+use super::*;
+use crate::testing::{CLUSTER_ID, Fixture};
+
+impl Fixture {
+    fn leases(&self) -> LeaseClient<Routes> {
+        LeaseClient::new(self.routes.clone())
+    }
+
+    /// Adds a lease with these keys to the store.
+    pub(crate) fn lease_with(&self, id: i64, ttl: i64, keys: &[&'static str]) {
+        self.node.apply(&request::Request::Grant(LeaseGrantRequest { ttl, id })).unwrap();
+        for &key in keys {
+            let put = PutRequest { key: key.into(), lease: id, ..PutRequest::default() };
+            self.node.apply(&request::Request::Put(put)).unwrap();
+        }
+    }
+
+    /// Waits until the store meets a condition.
+    pub(crate) async fn until_store(&self, condition: impl Fn(&Store) -> bool) {
+        let mut applied = self.backend.node().applied();
+        let met = async {
+            while !condition(&self.node.store()) {
+                applied.changed().await.unwrap();
+            }
+        };
+        tokio::time::timeout(Duration::from_mins(1), met).await.unwrap();
+    }
+
+    /// The ids and TTLs in the responses of a stream that renews these leases.
+    async fn renewals(&self, rights: Rights, ids: Vec<i64>) -> Result<Vec<(i64, i64)>, Status> {
+        let requests = stream::iter(ids.into_iter().map(|id| LeaseKeepAliveRequest { id }));
+        let responses = self.leases().lease_keep_alive(self.request_as(rights, requests)).await?;
+        responses.into_inner().map_ok(|it| (it.id, it.ttl)).try_collect().await
+    }
+}
+
+#[tokio::test]
+async fn grant_chooses_an_id_and_raises_a_short_ttl() {
+    let fixture = Fixture::start();
+    let grant = async |id, ttl| {
+        let request = fixture.request(LeaseGrantRequest { ttl, id });
+        fixture.leases().lease_grant(request).await.map(Response::into_inner)
+    };
+    let granted = grant(0, -5).await.unwrap();
+    assert!(granted.id > 0);
+    assert_eq!((granted.ttl, granted.header.unwrap().cluster_id), (2, CLUSTER_ID));
+    assert_eq!(grant(-7, 30).await.map(|it| (it.id, it.ttl)).unwrap(), (-7, 30));
+    assert_eq!(grant(-7, 30).await.unwrap_err().code(), Code::FailedPrecondition);
+    assert_eq!(grant(0, i64::MAX).await.unwrap_err().code(), Code::OutOfRange);
+}
+
+#[tokio::test]
+async fn keep_alive_answers_in_order_in_spite_of_overload() {
+    let fixture = Fixture::start();
+    fixture.lease_with(1, 60, &[]);
+    fixture.node.refusals.lock().unwrap().extend([NodeError::Overloaded; 5]);
+    let renewed = fixture.renewals(Rights::All, [1, 2].repeat(200)).await.unwrap();
+    assert_eq!(renewed, [(1, 60), (2, 0)].repeat(200));
+    assert_eq!(fixture.node.store().lease(1).unwrap().serial, 201);
+}
+
+#[tokio::test]
+async fn renewal_with_unknown_outcome_is_not_confirmed() {
+    let fixture = Fixture::start();
+    fixture.lease_with(1, 60, &[]);
+    fixture.node.refusals.lock().unwrap().push_back(NodeError::TimedOut);
+    let error = fixture.renewals(Rights::All, vec![1]).await.unwrap_err();
+    assert_eq!(error.code(), Code::Unavailable);
+}
+
+#[tokio::test]
+async fn unread_keep_alive_stream_finishes_its_renewals_and_begins_no_more() {
+    let fixture = Fixture::start();
+    fixture.lease_with(1, 60, &[]);
+    let requests = stream::repeat(LeaseKeepAliveRequest { id: 1 }).take(1000);
+    let _unread = fixture.leases().lease_keep_alive(fixture.request(requests)).await.unwrap();
+    let limit = 1 + STREAM_RENEWALS_MAX as u64;
+    fixture.until_store(|store| store.lease(1).unwrap().serial >= limit).await;
+    fixture.renewals(Rights::All, vec![1]).await.unwrap();
+    assert_eq!(fixture.node.store().lease(1).unwrap().serial, limit + 1);
+}
+
+#[tokio::test]
+async fn lease_expires_after_its_ttl_although_proposals_fail() {
+    let (fixture, start) = (Fixture::start(), Instant::now());
+    fixture.lease_with(1, 1, &["key"]);
+    fixture.node.refusals.lock().unwrap().extend([NodeError::Overloaded, NodeError::TimedOut]);
+    fixture.until_store(|store| store.lease(1).is_none() && store.is_empty()).await;
+    assert!(start.elapsed() >= Duration::from_secs(2), "the TTL, and a repetition");
+}
+
+#[tokio::test]
+async fn restricted_client_learns_and_deletes_only_its_own_keys() {
+    let fixture = Fixture::start();
+    fixture.lease_with(1, 60, &["secret", "web/a"]);
+    fixture.lease_with(2, 60, &["web/b"]);
+    let web = || Rights::limited(&["web/"], &["web/"]);
+    let time_to_live = async |id| {
+        let request = fixture.request_as(web(), LeaseTimeToLiveRequest { id, keys: true });
+        fixture.leases().lease_time_to_live(request).await.unwrap().into_inner()
+    };
+    let revoke = async |id| {
+        let request = fixture.request_as(web(), LeaseRevokeRequest { id });
+        fixture.leases().lease_revoke(request).await.map(drop).map_err(|it| it.code())
+    };
+    let shared = time_to_live(1).await;
+    assert_eq!((shared.keys, shared.granted_ttl), (vec![Bytes::from("web/a")], 60));
+    assert!((1..60).contains(&shared.ttl), "{}", shared.ttl);
+    assert_eq!(revoke(1).await, Err(Code::PermissionDenied));
+    assert_eq!([revoke(2).await, revoke(2).await], [Ok(()), Err(Code::NotFound)]);
+    assert_eq!((time_to_live(2).await.ttl, fixture.node.store().len()), (-1, 2));
+}
+
+#[tokio::test]
+async fn reader_grants_renews_and_revokes_nothing() {
+    let fixture = Fixture::start();
+    fixture.lease_with(1, 60, &[]);
+    let (before, reader) = (fixture.node.store(), || Rights::limited(&[""], &[""; 0]));
+    let grant = fixture.request_as(reader(), LeaseGrantRequest { ttl: 9, id: 0 });
+    let revoke = fixture.request_as(reader(), LeaseRevokeRequest { id: 1 });
+    let errors = [
+        fixture.leases().lease_grant(grant).await.unwrap_err(),
+        fixture.leases().lease_revoke(revoke).await.unwrap_err(),
+        fixture.renewals(reader(), vec![1]).await.unwrap_err(),
+    ];
+    assert_eq!(errors.map(|it| it.code()), [Code::PermissionDenied; 3]);
+    assert_eq!(fixture.node.store(), before);
+}
+
+#[tokio::test]
+async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
+    let fixture = Fixture::with(|settings| settings.response_bytes_max = 1500 * ITEM_OVERHEAD);
+    let list = async || fixture.leases().lease_leases(fixture.request(LeaseLeasesRequest {})).await;
+    (1..=1500).for_each(|id| fixture.lease_with(id, 60, &[]));
+    assert!(list().await.unwrap().into_inner().leases.iter().map(|it| it.id).eq(1..=1500));
+    fixture.lease_with(-1, 60, &[]);
+    assert_eq!(list().await.unwrap_err().code(), Code::ResourceExhausted);
+}

@@ -1,0 +1,171 @@
+//! Locks and elections on a node in memory.
+
+use raft_api::etcd::election_client::ElectionClient;
+use raft_api::etcd::lock_client::LockClient;
+use raft_api::etcd::{
+    CampaignRequest, CompactionRequest, LeaderKey, LeaderRequest, ProclaimRequest, ResignRequest,
+};
+use raft_kv::request::Revoke;
+use tonic::Code;
+
+use super::*;
+use crate::testing::Fixture;
+
+type Call = JoinSet<Result<Response<LockResponse>, Status>>;
+
+fn with_leases(fixture: Fixture) -> Fixture {
+    (1..=3).for_each(|id| fixture.lease_with(id, 600, &[]));
+    fixture
+}
+
+fn job(lease: i64) -> LockRequest {
+    LockRequest { name: "job".into(), lease }
+}
+
+/// Begins a call, and waits until it has written its key.
+async fn enqueued(fixture: &Fixture, lease: i64) -> Call {
+    let (mut client, mut call) = (LockClient::new(fixture.routes.clone()), Call::new());
+    let (request, before) = (fixture.request(job(lease)), fixture.node.store().revision());
+    call.spawn(async move { client.lock(request).await });
+    fixture.until_store(|store| store.revision() > before).await;
+    call
+}
+
+async fn ended(mut call: Call) -> Result<LockResponse, Status> {
+    let ended = tokio::time::timeout(Duration::from_mins(1), call.join_next()).await;
+    ended.unwrap().unwrap().unwrap().map(Response::into_inner)
+}
+
+fn revoke(fixture: &Fixture, id: i64) {
+    fixture.node.apply(&request::Request::Revoke(Revoke::new(id))).unwrap();
+}
+
+#[tokio::test]
+async fn waiter_whose_lease_ends_gets_an_error_and_the_next_one_still_waits() {
+    let fixture = with_leases(Fixture::start());
+    let held = ended(enqueued(&fixture, 1).await).await.unwrap();
+    let (second, third) = (enqueued(&fixture, 2).await, enqueued(&fixture, 3).await);
+    revoke(&fixture, 2);
+    assert_eq!(ended(second).await.unwrap_err().message(), "mutex: session is expired");
+    let unlock = fixture.request(UnlockRequest { key: held.key });
+    let unlocked = LockClient::new(fixture.routes.clone()).unlock(unlock).await.unwrap();
+    let next = ended(third).await.unwrap();
+    assert_eq!((next.key, next.header), ("job/3".into(), unlocked.into_inner().header));
+}
+
+#[tokio::test]
+async fn waiter_whose_lease_ends_with_that_of_the_holder_never_gets_the_lock() {
+    let fixture = with_leases(Fixture::start());
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    let second = enqueued(&fixture, 2).await;
+    revoke(&fixture, 1);
+    revoke(&fixture, 2);
+    assert_eq!(ended(second).await.unwrap_err().code(), Code::Unknown);
+}
+
+#[tokio::test]
+async fn waiter_outlasts_a_compaction_of_the_deletion() {
+    let fixture = with_leases(Fixture::start());
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    let second = enqueued(&fixture, 2).await;
+    let watchers = fixture.backend.watchers();
+    while watchers.load(std::sync::atomic::Ordering::Relaxed) < 2 {
+        tokio::task::yield_now().await;
+    }
+    revoke(&fixture, 1);
+    let compact = CompactionRequest { revision: fixture.node.put("other", ""), physical: false };
+    fixture.node.apply(&request::Request::Compact(compact)).unwrap();
+    assert_eq!(ended(second).await.unwrap().key, "job/2");
+}
+
+#[tokio::test]
+async fn cancelled_call_removes_its_key() {
+    let fixture = with_leases(Fixture::start());
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    drop(enqueued(&fixture, 2).await);
+    fixture.until_store(|store| store.get(b"job/2").is_none()).await;
+    assert_eq!(fixture.node.store().len(), 1);
+}
+
+#[tokio::test]
+async fn cancelled_call_keeps_the_key_of_its_repetition() {
+    let fixture = with_leases(Fixture::start());
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    let (abandoned, repeated) = (enqueued(&fixture, 2).await, enqueued(&fixture, 2).await);
+    let mut applied = fixture.backend.node().applied();
+    drop(abandoned);
+    applied.changed().await.unwrap();
+    revoke(&fixture, 1);
+    assert_eq!(ended(repeated).await.unwrap().key, "job/2");
+}
+
+#[tokio::test]
+async fn waiters_beyond_the_limit_are_refused() {
+    let fixture = with_leases(Fixture::with(|it| it.stream_bytes_max = 16 * WAITER_BYTES));
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    let mut waiters = Vec::new();
+    for _ in 0..16 {
+        // The node grants a lease to a call without one.
+        waiters.push(enqueued(&fixture, 0).await);
+    }
+    let refused = LockClient::new(fixture.routes.clone()).lock(fixture.request(job(2))).await;
+    assert_eq!(refused.unwrap_err().code(), Code::ResourceExhausted);
+    assert_eq!((fixture.node.store().len(), fixture.node.store().lease_count()), (17, 19));
+}
+
+#[tokio::test]
+async fn observer_sees_each_value_and_the_next_leader() {
+    let fixture = with_leases(Fixture::start());
+    let client = || ElectionClient::new(fixture.routes.clone());
+    let election = || fixture.request(LeaderRequest { name: "job".into() });
+    let campaign = async |lease, value: &'static str| {
+        let request = CampaignRequest { name: "job".into(), lease, value: value.into() };
+        client().campaign(fixture.request(request)).await.unwrap().into_inner().leader
+    };
+    let proclaim = async |leader, value: &'static str| {
+        client().proclaim(fixture.request(ProclaimRequest { leader, value: value.into() })).await
+    };
+    assert_eq!(client().leader(election()).await.unwrap_err().message(), "election: no leader");
+    let mut observed = client().observe(election()).await.unwrap().into_inner();
+    let mut next = async || observed.message().await.unwrap().unwrap().kv.unwrap().value;
+    let first = campaign(1, "a").await;
+    assert_eq!(next().await, "a");
+    let resigned = async {
+        fixture.until_store(|store| store.len() == 2).await;
+        proclaim(first.clone(), "b").await.unwrap();
+        proclaim(first.clone(), "c").await.unwrap();
+        client().resign(fixture.request(ResignRequest { leader: first.clone() })).await.unwrap();
+    };
+    tokio::join!(campaign(2, "d"), resigned);
+    assert_eq!([next().await, next().await, next().await], ["b", "c", "d"]);
+    assert_eq!(client().leader(election()).await.unwrap().into_inner().kv.unwrap().value, "d");
+    for leader in [first.clone(), first.map(|first| LeaderKey { rev: 0, ..first })] {
+        assert_eq!(proclaim(leader, "e").await.unwrap_err().message(), "election: not leader");
+    }
+}
+
+#[tokio::test]
+async fn restricted_client_reaches_no_foreign_lock_or_election() {
+    fn web<T>(fixture: &Fixture, message: T) -> Request<T> {
+        fixture.request_as(Rights::limited(&["web/"], &["web/"]), message)
+    }
+    let fixture = &with_leases(Fixture::start());
+    let key = ended(enqueued(fixture, 1).await).await.unwrap().key;
+    let (before, name, value) = (fixture.node.store(), Bytes::from("job"), Bytes::new());
+    let leader = Some(LeaderKey { name: name.clone(), key: key.clone(), rev: 2, lease: 1 });
+    let mut locks = LockClient::new(fixture.routes.clone());
+    let mut elections = ElectionClient::new(fixture.routes.clone());
+    let campaign = CampaignRequest { name: name.clone(), lease: 2, value: value.clone() };
+    let errors = [
+        locks.lock(web(fixture, job(0))).await.unwrap_err(),
+        locks.unlock(web(fixture, UnlockRequest { key })).await.unwrap_err(),
+        elections.campaign(web(fixture, campaign)).await.unwrap_err(),
+        elections.resign(web(fixture, ResignRequest { leader: leader.clone() })).await.unwrap_err(),
+        elections.proclaim(web(fixture, ProclaimRequest { leader, value })).await.unwrap_err(),
+        elections.leader(web(fixture, LeaderRequest { name: name.clone() })).await.unwrap_err(),
+        elections.observe(web(fixture, LeaderRequest { name })).await.unwrap_err(),
+    ];
+    assert_eq!(errors.map(|it| it.code()), [Code::PermissionDenied; 7]);
+    assert_eq!(fixture.node.store(), before);
+    locks.lock(web(fixture, LockRequest { name: "web/job".into(), lease: 2 })).await.unwrap();
+}

@@ -1,0 +1,131 @@
+//! What the services need from the node that runs them.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_api::etcd::Member;
+use raft_kv::Store;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// A node of the cluster, with the key-value store as its state machine.
+#[tonic::async_trait]
+pub trait Node: Debug + Send + Sync + 'static {
+    /// Appends a command to the log at the leader, and returns its result. The node repeats the command
+    /// until `until`, and the cluster applies it at most once.
+    async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError>;
+
+    /// Appends a command once, if this node leads, and waits until it is applied or refused. This is for
+    /// the leader's own decisions. It needs no session, so the writes of clients cannot use them all up.
+    async fn propose(&self, command: Bytes) -> Result<(), NodeError>;
+
+    /// Runs a function on the store of this node. If the result is `Ok`, the function has run.
+    async fn inspect(
+        &self,
+        freshness: Freshness,
+        until: Instant,
+        inspection: Inspection,
+    ) -> Result<(), NodeError>;
+
+    /// The index of the last applied entry. A receiver costs the node a little time for each change.
+    fn applied(&self) -> watch::Receiver<u64>;
+
+    /// The leader and the term, as far as this node knows.
+    fn view(&self) -> &watch::Receiver<View>;
+
+    /// The id of the cluster, or 0 if the node does not know it yet.
+    fn cluster_id(&self) -> u64;
+
+    /// Whether the cluster is so new that its first leader has yet to set the version of the rules.
+    fn is_founding(&self) -> bool;
+
+    /// The node's log and the members.
+    async fn status(&self) -> Result<NodeStatus, NodeError>;
+}
+
+/// A function that reads the store. It runs on the thread that also sends heartbeats, so it must end
+/// within a millisecond.
+pub type Inspection = Box<dyn FnOnce(&Store) + Send>;
+
+/// Which writes a read must see.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Freshness {
+    /// Any state that this node has applied. Successive reads never go back.
+    Applied,
+    /// Also the writes that this node has answered, unless it has no leader.
+    Serializable,
+    /// All writes that any node has answered.
+    Linearizable,
+}
+
+/// The leader and the term, as far as a node knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct View {
+    /// The id of the leader, or since when the node knows none.
+    pub leader: Result<u64, Instant>,
+    /// The current term.
+    pub term: u64,
+}
+
+/// A node's log and the members.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct NodeStatus {
+    /// The index of the last committed entry.
+    pub committed: u64,
+    /// The index of the last applied entry.
+    pub applied: u64,
+    /// The members, in the order of their ids.
+    pub members: Vec<Member>,
+}
+
+/// Why a node did not serve a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NodeError {
+    /// The time is over. A write may still take effect.
+    TimedOut,
+    /// No leader has received the request.
+    NoLeader,
+    /// Too many requests are in progress.
+    Overloaded,
+    /// The quota or the disk is full.
+    NoSpace,
+    /// The command is larger than the limit.
+    TooLarge,
+    /// The leader follows version 1 of the rules.
+    NotUpgraded,
+    /// The node stops, or is no longer a member.
+    Stopped,
+}
+
+/// The settings of the services.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// The id of this node.
+    pub member_id: u64,
+    /// The maximum size of a write, and of a fragment of a watch.
+    pub request_bytes_max: usize,
+    /// The maximum length of each list in a transaction.
+    pub operations_max: usize,
+    /// How long a watcher with `progress_notify` stays without a response.
+    pub progress_interval: Duration,
+    /// The shortest election timeout.
+    pub election_timeout: Duration,
+    /// The history that the leader's own compactions leave, if it makes any.
+    pub auto_compaction: Option<Retention>,
+    /// The memory for the calls of `KV` that are in progress.
+    pub call_bytes_max: usize,
+    /// The memory for the watchers and the unsent responses of all streams.
+    pub stream_bytes_max: usize,
+    /// The maximum size of the response to a read, and of all large responses that are not sent yet.
+    pub response_bytes_max: u64,
+}
+
+/// The history that an automatic compaction leaves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Retention {
+    /// The revisions of this period.
+    Period(Duration),
+    /// This number of revisions.
+    Revisions(i64),
+}

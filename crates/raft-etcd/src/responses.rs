@@ -1,0 +1,58 @@
+//! Streams of responses that a task produces.
+//!
+//! The server polls a stream only while its client reads. A request that the stream itself awaited would
+//! keep its share of the node's sessions and memory for as long as the client likes.
+
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use futures_util::Stream;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tonic::Status;
+
+use crate::Backend;
+use crate::caller::Caller;
+
+/// The responses of a call. Dropping them ends their task.
+#[derive(Debug)]
+pub(crate) struct Responses<T> {
+    receiver: mpsc::Receiver<Result<T, Status>>,
+    _task: JoinSet<()>,
+}
+
+/// The end of [`Responses`] to which the task sends.
+pub(crate) type ResponseSender<T> = mpsc::Sender<Result<T, Status>>;
+
+impl<T: Send + 'static> Responses<T> {
+    /// Starts a task, which may have `capacity` unsent responses. The stream ends with the result of the
+    /// task, or when the caller is interrupted.
+    pub(crate) fn spawn<F: Future<Output = Result<(), Status>> + Send + 'static>(
+        backend: Backend,
+        caller: Caller,
+        capacity: usize,
+        produce: impl FnOnce(ResponseSender<T>) -> F,
+    ) -> Self {
+        let ((sender, receiver), mut task) = (mpsc::channel(capacity), JoinSet::new());
+        let producing = Box::pin(produce(sender.clone()));
+        task.spawn(async move {
+            let ended = tokio::select! {
+                biased;
+                error = backend.interrupted(&caller) => Err(error.into()),
+                ended = producing => ended,
+            };
+            if let Err(status) = ended {
+                drop(sender.send(Err(status)).await);
+            }
+        });
+        Self { receiver, _task: task }
+    }
+}
+
+impl<T> Stream for Responses<T> {
+    type Item = Result<T, Status>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        self.receiver.poll_recv(context)
+    }
+}

@@ -1,0 +1,63 @@
+//! The list of the services, and of their tasks.
+
+use raft_api::etcd::auth_server::AuthServer;
+use raft_api::etcd::cluster_server::ClusterServer;
+use raft_api::etcd::election_server::ElectionServer;
+use raft_api::etcd::kv_server;
+use raft_api::etcd::lease_server::LeaseServer;
+use raft_api::etcd::lock_server::LockServer;
+use raft_api::etcd::maintenance_server::MaintenanceServer;
+use tokio::task::JoinSet;
+use tonic::server::NamedService;
+use tonic::service::RoutesBuilder;
+
+use crate::Backend;
+use crate::admin::AdminService;
+use crate::lease::LeaseService;
+use crate::lock::LockService;
+use crate::watch::{WatchService, Watches};
+
+/// gRPC accepts a message that is this much larger than a request may be, as in etcd.
+pub(crate) const MESSAGE_SLACK: usize = 512 << 10;
+
+/// Adds the services that tonic serves to `routes`, and starts their tasks in `tasks`. The tasks run
+/// until the set is dropped. Returns the names of all services.
+pub fn add_services(
+    backend: &Backend,
+    routes: &mut RoutesBuilder,
+    tasks: &mut JoinSet<()>,
+) -> Vec<&'static str> {
+    // See `Backend::kv_handler`.
+    let mut names = vec![kv_server::SERVICE_NAME];
+    let message_max = backend.settings().request_bytes_max + MESSAGE_SLACK;
+    macro_rules! add {
+        ($server:expr) => {{
+            let server = $server
+                .max_decoding_message_size(message_max)
+                .accept_compressed(tonic::codec::CompressionEncoding::Gzip);
+            names.push(name_of(&server));
+            routes.add_service(server);
+        }};
+    }
+    add!(ClusterServer::new(AdminService(backend.clone())));
+    add!(MaintenanceServer::new(AdminService(backend.clone())));
+    add!(AuthServer::new(AdminService(backend.clone())));
+    let watches = Watches::new(backend);
+    names.push(WatchService::NAME);
+    routes.add_service(WatchService(watches.clone()));
+    tasks.spawn(watches.clone().run());
+    let (leases, expiries) = LeaseService::new(backend);
+    add!(LeaseServer::new(leases));
+    tasks.spawn(expiries);
+    let locks = LockService::new(backend, &watches);
+    add!(LockServer::new(locks.clone()));
+    add!(ElectionServer::new(locks));
+    if let Some(retention) = backend.settings().auto_compaction {
+        tasks.spawn(crate::compaction::run(backend.clone(), retention));
+    }
+    names
+}
+
+fn name_of<S: NamedService>(_server: &S) -> &'static str {
+    S::NAME
+}

@@ -1,0 +1,184 @@
+//! A node in memory, for the tests of the services.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_api::etcd::{Member, PutRequest};
+use raft_kv::request::{Request, Response, StoreError};
+use raft_kv::{RULES_MAX, Store};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout_at};
+use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
+
+use crate::{
+    Backend, Client, Freshness, Inspection, Node, NodeError, NodeStatus, Rights, Settings, View,
+    add_services,
+};
+
+/// The id of the node, and of its cluster.
+pub(crate) const MEMBER_ID: u64 = 1;
+pub(crate) const CLUSTER_ID: u64 = 77;
+
+/// A node that applies each write at once, as long as it knows a leader.
+#[derive(Debug)]
+pub(crate) struct MemoryNode {
+    store: Mutex<Store>,
+    applied: watch::Sender<u64>,
+    view: (watch::Sender<View>, watch::Receiver<View>),
+    /// The errors of the next writes, which have no effect.
+    pub(crate) refusals: Mutex<VecDeque<NodeError>>,
+}
+
+/// The services on a [`MemoryNode`]. A generated client works directly on `routes`.
+pub(crate) struct Fixture {
+    pub(crate) node: Arc<MemoryNode>,
+    pub(crate) backend: Backend,
+    pub(crate) routes: Routes,
+    /// The [`Client::stop`] of all requests.
+    pub(crate) stop: CancellationToken,
+    _tasks: JoinSet<()>,
+}
+
+impl MemoryNode {
+    /// Changes the store, as an applied entry or a snapshot does.
+    pub(crate) fn change<R>(&self, change: impl FnOnce(&mut Store) -> R) -> R {
+        let result = change(&mut self.store.lock().unwrap());
+        self.applied.send_modify(|index| *index += 1);
+        result
+    }
+
+    pub(crate) fn apply(&self, request: &Request) -> Result<Response, StoreError> {
+        Response::decode(&self.change(|store| store.apply_bytes(&request.encode()))).unwrap()
+    }
+
+    /// Sets a key, and returns the new revision.
+    pub(crate) fn put(&self, key: &str, value: &str) -> i64 {
+        let (key, value) = (key.to_owned().into(), value.to_owned().into());
+        self.apply(&Request::Put(PutRequest { key, value, ..PutRequest::default() })).unwrap();
+        self.store().revision()
+    }
+
+    /// A clone of the store.
+    pub(crate) fn store(&self) -> Store {
+        self.store.lock().unwrap().clone()
+    }
+
+    /// Begins a new term with this leader, or without one.
+    pub(crate) fn set_leader(&self, leader: Option<u64>) {
+        self.view.0.send_modify(|view| {
+            *view = View { leader: leader.ok_or_else(Instant::now), term: view.term + 1 };
+        });
+    }
+
+    async fn leader(&self, until: Instant) -> Result<(), NodeError> {
+        let mut view = self.view.1.clone();
+        let elected = timeout_at(until, view.wait_for(|view| view.leader.is_ok())).await;
+        elected.map(drop).or(Err(NodeError::NoLeader))
+    }
+}
+
+#[tonic::async_trait]
+impl Node for MemoryNode {
+    async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
+        self.leader(until).await?;
+        let refusal = self.refusals.lock().unwrap().pop_front();
+        refusal.map_or_else(|| Ok(self.change(|store| store.apply_bytes(&command))), Err)
+    }
+
+    async fn propose(&self, command: Bytes) -> Result<(), NodeError> {
+        self.write(command, Instant::now()).await.map(drop)
+    }
+
+    async fn inspect(
+        &self,
+        freshness: Freshness,
+        until: Instant,
+        inspection: Inspection,
+    ) -> Result<(), NodeError> {
+        if freshness == Freshness::Linearizable {
+            self.leader(until).await?;
+        }
+        // A real node also lets other tasks run.
+        tokio::task::yield_now().await;
+        inspection(&self.store.lock().unwrap());
+        Ok(())
+    }
+
+    fn applied(&self) -> watch::Receiver<u64> {
+        self.applied.subscribe()
+    }
+
+    fn view(&self) -> &watch::Receiver<View> {
+        &self.view.1
+    }
+
+    fn cluster_id(&self) -> u64 {
+        CLUSTER_ID
+    }
+
+    fn is_founding(&self) -> bool {
+        *self.applied.borrow() == 0
+    }
+
+    async fn status(&self) -> Result<NodeStatus, NodeError> {
+        let applied = *self.applied.borrow();
+        let members = vec![Member { id: MEMBER_ID, name: "n1".to_owned(), ..Member::default() }];
+        Ok(NodeStatus { committed: applied, applied, members })
+    }
+}
+
+impl Fixture {
+    /// Starts the services on a leader with an empty store.
+    pub(crate) fn start() -> Self {
+        Self::with(|_| ())
+    }
+
+    /// Like [`Fixture::start`], with other settings.
+    pub(crate) fn with(change: impl FnOnce(&mut Settings)) -> Self {
+        let fixture = Self::founding(change);
+        fixture.node.change(|store| store.use_rules(RULES_MAX));
+        fixture
+    }
+
+    /// Starts the services on a node that has applied no entry, and follows version 1 of the rules.
+    pub(crate) fn founding(change: impl FnOnce(&mut Settings)) -> Self {
+        let mut settings = Settings {
+            member_id: MEMBER_ID,
+            request_bytes_max: 3 << 19,
+            operations_max: 128,
+            progress_interval: Duration::from_secs(5),
+            election_timeout: Duration::from_secs(1),
+            auto_compaction: None,
+            call_bytes_max: 64 << 20,
+            stream_bytes_max: 64 << 20,
+            response_bytes_max: 64 << 20,
+        };
+        change(&mut settings);
+        let node = Arc::new(MemoryNode {
+            store: Mutex::default(),
+            applied: watch::Sender::new(0),
+            view: watch::channel(View { leader: Ok(MEMBER_ID), term: 1 }),
+            refusals: Mutex::default(),
+        });
+        let backend = Backend::start(Arc::<MemoryNode>::clone(&node), settings).unwrap();
+        let (mut routes, mut tasks) = (Routes::builder(), JoinSet::new());
+        add_services(&backend, &mut routes, &mut tasks);
+        let (routes, stop) = (routes.routes(), CancellationToken::new());
+        Self { node, backend, routes, stop, _tasks: tasks }
+    }
+
+    /// A request of a client with all rights.
+    pub(crate) fn request<T>(&self, message: T) -> tonic::Request<T> {
+        self.request_as(Rights::All, message)
+    }
+
+    pub(crate) fn request_as<T>(&self, rights: Rights, message: T) -> tonic::Request<T> {
+        let mut request = tonic::Request::new(message);
+        request.extensions_mut().insert(Client { rights, stop: self.stop.clone() });
+        request
+    }
+}
