@@ -6,10 +6,12 @@
 //! disk, a peer or a client.
 
 mod admission;
+mod announce;
 mod delayed;
 mod events;
 mod health;
 mod held_appends;
+mod inspections;
 mod requests;
 mod shutdown;
 #[cfg(test)]
@@ -33,6 +35,7 @@ use self::events::Reporter;
 use self::health::LeaderCommit;
 pub(crate) use self::health::{HealthQuery, NodeHealth};
 use self::held_appends::HeldAppends;
+use self::inspections::StoreGauges;
 use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
 use self::watchdog::{STALL_MAX, Watchdog};
@@ -66,6 +69,7 @@ pub(crate) struct Driver<S: StateMachine> {
     view: NodeView,
     reporter: Reporter,
     counters: Arc<Counters>,
+    store_gauges: StoreGauges,
     requests: Requests,
     /// The proposals of this turn. They are appended to the log together.
     proposals: Vec<(Owner, Request)>,
@@ -87,6 +91,8 @@ pub(crate) struct Driver<S: StateMachine> {
     pre_vote: Option<(Instant, Message)>,
     /// When the first entries from a leader arrived in this turn, if there were any.
     followed: Option<StdInstant>,
+    /// When this leader announces its commit index to all followers that lack it.
+    announce_at: Option<Instant>,
     /// The commit index before this turn.
     committed: Index,
     /// Cancelled when the transfer of leadership is over. From then on, the node no longer serves
@@ -171,6 +177,7 @@ impl<S: StateMachine> Driver<S> {
             view,
             reporter: Reporter::new(me, Arc::clone(&counters), rejoin_commands),
             counters,
+            store_gauges: StoreGauges::default(),
             requests: Requests::default(),
             proposals: Vec::new(),
             delayed: DelayedWrites::default(),
@@ -183,6 +190,7 @@ impl<S: StateMachine> Driver<S> {
             leader_commit: LeaderCommit::default(),
             pre_vote: None,
             followed: None,
+            announce_at: None,
             committed: Index(0),
             leave,
             stopping: None,
@@ -316,13 +324,16 @@ impl<S: StateMachine> Driver<S> {
         }
         self.sends |= !send.is_empty();
         self.outputs.peers.send(send);
+        self.announce_commit(now);
         if let Some(persist) = persist {
             self.watchdog.started(now, persist.seq);
             let origin = Origin { wanted: took.1, followed: self.followed };
             self.unwritten.push((persist, origin));
         }
         self.followed = None;
+        self.publish_applied();
         for answer in answers {
+            self.inspect(&answer);
             self.requests.answer(answer, took, &self.outputs.stages);
         }
         for job in snapshots {
@@ -379,6 +390,7 @@ impl<S: StateMachine> Driver<S> {
         self.view = self.view.among_members(self.replica.node());
         if self.view != before {
             self.inbox.ends.view.send_replace(self.view);
+            self.inbox.ends.signals.publish_view(self.view);
         }
     }
 
@@ -484,7 +496,7 @@ impl<S: StateMachine> Driver<S> {
         let look_again = (!self.delayed.is_empty() || !self.held_appends.is_empty())
             .then(|| self.clock.now().after(DELAYED_LOOK_AGAIN));
         let others =
-            [self.requests.next_deadline(), self.watchdog.next_deadline(), stop_at, look_again];
+            [self.requests.next_deadline(), self.watchdog.next_deadline(), stop_at, look_again, self.announce_at];
         let deadline =
             others.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min);
         if self.timer_at.is_none_or(|at| deadline < at) {

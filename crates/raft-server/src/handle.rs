@@ -1,6 +1,7 @@
 //! Passes requests from the services to the driver.
 
 mod answers;
+mod inspections;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
 pub(crate) use self::answers::AnswerCounters;
+pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 use crate::latency::{StdInstant, WriteLatency};
 
 /// Passes requests from the services to the driver. It is cheap to clone.
@@ -22,6 +24,7 @@ pub(crate) struct Handle {
     requests: mpsc::Sender<ClientRequest>,
     inquiries: mpsc::Sender<StatusQuery>,
     view: watch::Receiver<NodeView>,
+    signals: Arc<StoreSignals>,
     /// The memory for commands and queries, from their arrival to their answer.
     bytes: Arc<Semaphore>,
     /// Additional memory for small requests, which is used when `bytes` is used up.
@@ -103,6 +106,9 @@ pub(crate) enum Operation {
     Propose(RequestKind, Owner),
     /// Reads the state machine.
     Query { query: Bytes, consistency: Consistency },
+    /// Runs a function on the key-value store. Even a stale inspection never sees the empty store that
+    /// stands in while a snapshot is loaded.
+    Inspect { inspection: SharedInspection, consistency: Consistency, kind: OperationKind },
     /// Changes the members. The driver sets the token.
     ChangeMembership(Box<MembershipChange>),
     /// Transfers leadership.
@@ -120,6 +126,8 @@ pub(crate) enum OperationKind {
     Read,
     /// A backup, or a change of the members, the leader or the level.
     Admin,
+    /// A read for a task of the node, which monitoring does not count.
+    Own,
 }
 
 /// A request for the node's status, and for the digest of its state machine at the same entry.
@@ -165,6 +173,7 @@ pub(crate) struct DriverChannels {
     pub(crate) requests: mpsc::Receiver<ClientRequest>,
     pub(crate) inquiries: mpsc::Receiver<StatusQuery>,
     pub(crate) view: watch::Sender<NodeView>,
+    pub(crate) signals: Arc<StoreSignals>,
 }
 
 /// The size of the channel for requests. If it is full, the next request is refused as overloaded.
@@ -202,7 +211,9 @@ impl Operation {
             | Self::Transfer { .. }
             | Self::Upgrade
             | Self::BackUp(_) => true,
-            Self::Query { consistency, .. } => *consistency == Consistency::Linearizable,
+            Self::Query { consistency, .. } | Self::Inspect { consistency, .. } => {
+                *consistency == Consistency::Linearizable
+            }
         }
     }
 
@@ -210,6 +221,7 @@ impl Operation {
         match self {
             Self::Propose(..) => OperationKind::Write,
             Self::Query { .. } => OperationKind::Read,
+            Self::Inspect { kind, .. } => *kind,
             Self::ChangeMembership(_) | Self::Transfer { .. } | Self::Upgrade | Self::BackUp(_) => {
                 OperationKind::Admin
             }
@@ -222,6 +234,7 @@ impl Operation {
             Self::Propose(RequestKind::Command { command, .. }, _) => command.len(),
             Self::Query { query, .. } => query.len(),
             Self::Propose(RequestKind::OpenSession, _)
+            | Self::Inspect { .. }
             | Self::ChangeMembership(_)
             | Self::Transfer { .. }
             | Self::Upgrade
@@ -289,6 +302,7 @@ impl Handle {
     ) -> (Self, DriverChannels) {
         let (requests, requests_end) = mpsc::channel(REQUESTS_MAX);
         let (inquiries, inquiries_end) = mpsc::channel(INQUIRIES_MAX);
+        let signals = Arc::new(StoreSignals::new(view));
         let (view_end, view) = watch::channel(view);
         // A single request must always fit.
         let bytes_max = memory.clamp(command_bytes_max.saturating_add(OVERHEAD), BYTES_MAX);
@@ -297,6 +311,7 @@ impl Handle {
             requests,
             inquiries,
             view,
+            signals: Arc::clone(&signals),
             bytes: Arc::new(Semaphore::new(bytes_max)),
             bytes_of_small: Arc::new(Semaphore::new(of_small_max)),
             bytes_max: [bytes_max, of_small_max],
@@ -304,10 +319,8 @@ impl Handle {
             stages,
             answers: Arc::default(),
         };
-        (
-            handle,
-            DriverChannels { requests: requests_end, inquiries: inquiries_end, view: view_end },
-        )
+        let (requests, inquiries) = (requests_end, inquiries_end);
+        (handle, DriverChannels { requests, inquiries, view: view_end, signals })
     }
 
     /// Appends a command to the log and waits for its result.
@@ -357,6 +370,22 @@ impl Handle {
     pub(crate) async fn query(&self, query: Bytes, consistency: Consistency) -> RequestResult {
         let bytes = query.len();
         self.send(Operation::Query { query, consistency }, bytes, Rejection::Stopping)?.await
+    }
+
+    /// Runs an inspection on the key-value store.
+    pub(crate) async fn inspect(
+        &self,
+        inspection: SharedInspection,
+        consistency: Consistency,
+        kind: OperationKind,
+    ) -> RequestResult {
+        let operation = Operation::Inspect { inspection, consistency, kind };
+        self.send(operation, 0, Rejection::Stopping)?.await
+    }
+
+    /// What the driver publishes for etcd's services.
+    pub(crate) fn signals(&self) -> &StoreSignals {
+        &self.signals
     }
 
     /// Changes the members.

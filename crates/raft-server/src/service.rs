@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub(crate) mod calls;
 pub(crate) mod cluster;
+mod etcd;
 pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
@@ -78,7 +79,7 @@ pub(crate) struct NodeFacts {
 pub(crate) enum Services {
     /// The services that work with any state machine.
     General,
-    /// The general services and the typed methods of the included key-value store.
+    /// The general services and the typed methods of the included key-value store, with etcd's API.
     WithKv,
 }
 

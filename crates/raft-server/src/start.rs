@@ -1,6 +1,7 @@
 //! Starts a node from its configuration, runs it and stops it.
 
 mod addresses;
+mod announced;
 mod builder;
 mod origin;
 mod preflight;
@@ -27,7 +28,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
-use self::addresses::{ListenAddresses, describe};
+use self::addresses::describe;
 pub use self::builder::ServerBuilder;
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
@@ -42,7 +43,7 @@ use crate::process::limits::Limits;
 use crate::process::private_files;
 use crate::process::recording::Recording;
 use crate::service::backup::BackupSender;
-use crate::service::routes;
+use crate::service::routes::{self, ClientServices};
 use crate::service::{NodeFacts, ServiceContext, Services};
 use crate::storage::Completion;
 use crate::storage::disk::NodeDisk;
@@ -92,9 +93,9 @@ pub(crate) async fn run<S: StateMachine + Default>(
     // The ports are bound now, so that a node without a port creates no data directory. They are
     // opened only after the log is read: a peer can handle a refused connection, but would treat a
     // silent connection as a fault.
-    let listen = ListenAddresses::of(config, &node);
-    let peers = Port::bind("peers", &listen.peers, id).await?;
-    let clients = Port::bind("clients", &listen.clients, id).await?;
+    let listen = config.listen_lists(&node);
+    let peers = Port::bind("peers", &listen.peer, id).await?;
+    let clients = Port::bind("clients", &listen.client, id).await?;
     let instruments = Arc::new(OnceLock::new());
     let (_http, health_queries) =
         http::start(id, listen.http, Arc::clone(&instruments)).map_err(ServerError::Thread)?;
@@ -132,6 +133,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
         log_waiting(&node);
     }
     serving.cancel();
+    let _tasks = announced::spawn(&options, &running.context);
     let ended = running.until_stopped(ports, stop).await;
     if let Some(recording) = recording {
         recording.finish();
@@ -149,6 +151,10 @@ fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
         return config.newcomer(id, Some(addr)).map_err(error);
     }
     match config.node(id).cloned().or_else(|| find_returning_node(config, id)) {
+        Some(node) if node.client.is_empty() => Err(ServerError::Settings {
+            reason: format!("the cluster file does not contain the client address of {id}"),
+            hint: "replace `client: announced` by the address, for this node".to_owned(),
+        }),
         Some(node) => Ok(node),
         None if options.joins => config.newcomer(id, None).map_err(|error| ServerError::Unplaced {
             id,
@@ -248,6 +254,7 @@ fn open<S: StateMachine + Default>(
     };
     let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
     opened.replica.free_state_before_loading(S::default);
+    opened.replica.set_history_limits(config.history.bytes_max, config.history.saved_bytes_max);
     budget.limit(&mut opened.replica);
     Ok(opened)
 }
@@ -358,8 +365,8 @@ struct Running<S: StateMachine> {
     network: Network,
     peers: Peers,
     driver: Driver<S>,
-    /// The driver cancels this when the node no longer serves clients.
-    leave: CancellationToken,
+    /// The driver stops them when the node no longer serves clients.
+    services: ClientServices,
     jobs: Arc<Queue<writer::Job>>,
     /// Resolves when the log's writer has ended.
     written: oneshot::Receiver<()>,
@@ -431,12 +438,13 @@ impl<S: StateMachine> Running<S> {
             security,
             backups: BackupSender::new(leave.clone()),
         };
+        let context = ServiceContext { handle, node: Arc::new(facts) };
         Ok(Self {
-            context: ServiceContext { handle, node: Arc::new(facts) },
+            services: ClientServices::start(&context, leave.clone()).map_err(ServerError::Thread)?,
+            context,
             network,
             peers,
-            driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave.clone()),
-            leave,
+            driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave),
             jobs: disk.jobs,
             written: disk.written,
             lock,
@@ -447,6 +455,7 @@ impl<S: StateMachine> Running<S> {
     fn instruments(&self, ports: &BoundPorts) -> Instruments {
         Instruments {
             context: self.context.clone(),
+            etcd: self.services.etcd.clone(),
             inbound: self.network.inbound.counters(),
             ports: [
                 ("client", Arc::clone(&ports.clients.limit)),
@@ -468,11 +477,11 @@ impl<S: StateMachine> Running<S> {
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
         let security = self.context.node.security.clone();
-        clients.spawn(routes::serve_clients(self.context, ports.clients, self.leave));
+        clients.spawn(routes::serve_clients(self.services, ports.clients));
         let mut network = JoinSet::new();
         network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
-        network.spawn(routes::serve_peers(inbound, ports.peers, frame_bytes_max));
+        network.spawn(routes::serve_peers(self.context, inbound, ports.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
         let mut driver = JoinSet::new();

@@ -2,7 +2,7 @@
 //! the log may grow.
 
 use raft_core::{Index, MembershipChange};
-use raft_replica::{Consistency, Refused, Request, StateMachine};
+use raft_replica::{Consistency, Refused, Request, RequestKind, StateMachine};
 
 use super::{BACKLOG_MAX, Driver};
 use crate::handle::{ClientRequest, Operation, Rejection};
@@ -28,7 +28,7 @@ impl<S: StateMachine> Driver<S> {
             if request.operation.needs_leader() {
                 return self.requests.park(self.clock.now(), request);
             }
-            if self.has_no_state() {
+            if self.has_no_state() && matches!(request.operation, Operation::Query { .. }) {
                 // Another node may have the state, so the client must not wait here.
                 return request.reply_channel.send_reply(Err(Rejection::NoState));
             }
@@ -47,7 +47,17 @@ impl<S: StateMachine> Driver<S> {
     fn must_delay(&self, request: &ClientRequest) -> bool {
         matches!(request.operation, Operation::Propose(..))
             && self.is_leader()
-            && self.delayed.must_delay(request, self.requests.large_bytes())
+            && (self.delayed.must_delay(request, self.requests.large_bytes())
+                || self.waits_for_rules(request))
+    }
+
+    /// Whether a write may need the rules that the leader is about to apply, or follows such a write.
+    fn waits_for_rules(&self, request: &ClientRequest) -> bool {
+        let Operation::Propose(RequestKind::Command { command, .. }, _) = &request.operation else {
+            return false;
+        };
+        self.replica.awaits_rules()
+            && (!self.delayed.is_empty() || self.replica.machine().validate(command).is_err())
     }
 
     /// Submits the delayed writes that the leader can append now. A node that no longer leads
@@ -55,6 +65,9 @@ impl<S: StateMachine> Driver<S> {
     /// any.
     pub(super) fn submit_delayed(&mut self) -> bool {
         self.delayed.begin_turn(self.clock.now(), &self.outputs.budget);
+        if self.is_leader() && self.replica.awaits_rules() {
+            return false;
+        }
         let mut any = false;
         while let Some(request) = if self.is_leader() {
             self.delayed.take(self.requests.large_bytes())
@@ -97,6 +110,9 @@ impl<S: StateMachine> Driver<S> {
                 let consistency =
                     if self.has_no_state() { Consistency::Linearizable } else { consistency };
                 self.replica.query(self.clock.now(), token, query, consistency);
+            }
+            Operation::Inspect { consistency, .. } => {
+                self.replica.await_machine(self.clock.now(), token, consistency);
             }
             Operation::ChangeMembership(change) => {
                 let change = MembershipChange { token, ..*change };

@@ -5,6 +5,7 @@ use raft_replica::{Reachability, StateMachine, Status};
 use tokio::sync::oneshot;
 
 use super::Driver;
+use super::inspections::StoreGauges;
 use super::requests::send_reply;
 use crate::handle::NodeView;
 use crate::transport::PeerLink;
@@ -32,6 +33,7 @@ pub(crate) struct NodeHealth {
     /// The connections to other nodes.
     pub(crate) links: Vec<PeerLink>,
     pub(crate) status: Status,
+    pub(crate) store: StoreGauges,
 }
 
 /// The information from leaders about the end of the log.
@@ -87,7 +89,7 @@ impl LeaderCommit {
 }
 
 impl<S: StateMachine> Driver<S> {
-    pub(super) fn on_health_query(&self, query: HealthQuery) {
+    pub(super) fn on_health_query(&mut self, query: HealthQuery) {
         let status = self.replica.status(self.clock.now());
         let leads = status.leader == Some(self.me);
         let hears_node =
@@ -110,6 +112,7 @@ impl<S: StateMachine> Driver<S> {
                 + self.inbox.ends.requests.len(),
             links: self.outputs.peers.links(),
             status,
+            store: self.store_gauges(),
         };
         send_reply(query, health);
     }

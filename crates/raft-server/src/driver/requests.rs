@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::mem;
 
 use raft_core::{Instant, Token};
+use raft_etcd::Inspection;
 use raft_replica::{Answer, Outcome, Refused};
 use tokio::sync::oneshot;
 
 use super::delayed::large_bytes;
-use crate::handle::{ClientRequest, Operation, Rejection, ReplyChannel};
+use crate::handle::{ClientRequest, Operation, Rejection, ReplyChannel, SharedInspection};
 use crate::latency::{StdInstant, WriteLatency};
 
 /// The open requests of clients. A request is parked until a leader is known, and then waits for
@@ -37,6 +38,7 @@ struct OpenRequest {
     since: Option<StdInstant>,
     /// The size of a large write, or 0.
     large_bytes: usize,
+    inspection: Option<SharedInspection>,
 }
 
 #[derive(Debug)]
@@ -61,15 +63,28 @@ impl Requests {
             | Operation::ChangeMembership(_)
             | Operation::Transfer { .. }
             | Operation::Upgrade => Rejection::Replica(Refused::OutcomeUnknown),
-            Operation::Query { .. } | Operation::BackUp(_) => Rejection::Stopping,
+            Operation::Query { .. } | Operation::Inspect { .. } | Operation::BackUp(_) => {
+                Rejection::Stopping
+            }
+        };
+        let inspection = match &operation {
+            Operation::Inspect { inspection, .. } => Some(inspection.clone()),
+            _ => None,
         };
         self.last += 1;
         let token = Token(self.last);
         let since = matches!(operation, Operation::Propose(..)).then_some(since);
         let large_bytes = large_bytes(&operation);
         self.large_bytes += large_bytes;
-        self.open.insert(token, OpenRequest { reply_channel, cut_short, since, large_bytes });
+        let open = OpenRequest { reply_channel, cut_short, since, large_bytes, inspection };
+        self.open.insert(token, open);
         (token, operation)
+    }
+
+    /// Returns the inspection of an open request, if its caller still waits.
+    pub(super) fn take_inspection(&self, token: Token) -> Option<Inspection> {
+        let open = self.open.get(&token).filter(|open| !open.reply_channel.is_gone())?;
+        open.inspection.as_ref()?.take()
     }
 
     /// Records that all writes since the last call are now appended to the log.

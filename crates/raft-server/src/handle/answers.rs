@@ -10,7 +10,7 @@ use super::{OperationKind, Rejection};
 #[derive(Debug, Default)]
 pub(crate) struct AnswerCounters([[AtomicU64; ENDS.len()]; KINDS.len()]);
 
-/// The kinds of requests, in the order of the counters.
+/// The kinds of clients' requests, in the order of the counters.
 const KINDS: [(OperationKind, &str); 3] = [
     (OperationKind::Write, "write"),
     (OperationKind::Read, "read"),
@@ -29,7 +29,9 @@ impl AnswerCounters {
             Some(Rejection::Replica(Refused::OutcomeUnknown)) => 3,
             Some(_) => 1,
         };
-        self.0[kind as usize][end].fetch_add(1, Ordering::Relaxed);
+        if let Some(counters) = self.0.get(kind as usize) {
+            counters[end].fetch_add(1, Ordering::Relaxed);
+        }
     }
 
     /// Returns each number with the names of its kind and its end.

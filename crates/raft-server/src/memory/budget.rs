@@ -3,10 +3,10 @@
 //! | part of the limit | use |
 //! |---|---|
 //! | 1/3 | the state, up to the quota |
-//! | 1/6 | the log, and the old data that a running snapshot needs. A smaller state leaves more |
+//! | 1/6 | the log, and the old data that a running snapshot needs. A smaller state leaves more, and the history has up to a quarter of it |
 //! | 1/16 each | requests in progress, incomplete messages, unread responses, connections |
-//! | 1/32 | small requests |
-//! | 7/32 | the program, messages of peers, and the gaps between allocations |
+//! | 1/32 each | small requests, watches |
+//! | 6/32 | the program, messages of peers, large responses of etcd's API (up to 1/8), and the gaps between allocations |
 //!
 //! The first two parts are the budget of the replica, `storage.memory`. The replica reports how much
 //! room is left in it. This module spreads this room over the time in which a snapshot is written, so
@@ -48,6 +48,7 @@ pub(crate) struct MemoryBudget {
     pub(crate) quota: u64,
     data: AtomicU64,
     state: AtomicU64,
+    history: AtomicU64,
     log: AtomicU64,
     snapshot: AtomicU64,
     /// The number of bytes by which the replica may grow.
@@ -111,6 +112,7 @@ impl MemoryBudget {
     pub(crate) fn publish(&self, used: &MemoryUse, room: u64) {
         set(&self.data, used.data);
         set(&self.state, used.state);
+        set(&self.history, used.history);
         set(&self.log, used.log);
         set(&self.snapshot, used.snapshot);
         set(&self.free, room);
@@ -119,6 +121,11 @@ impl MemoryBudget {
     /// The number of bytes of the state machine's data.
     pub(crate) fn data(&self) -> u64 {
         get(&self.data)
+    }
+
+    /// The number of bytes of the history.
+    pub(crate) fn history(&self) -> u64 {
+        get(&self.history)
     }
 
     /// The number of bytes of the state, the log, and the data that only a running snapshot needs.

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use raft_core::NodeId;
+use raft_etcd::Backend;
 use raft_replica::PeerStatus;
 
 pub(crate) use self::file_system::{DiskSize, FileSystem};
@@ -30,6 +31,7 @@ use crate::transport::inbound::InboundCounters;
 #[derive(Debug)]
 pub(crate) struct Instruments {
     pub(crate) context: ServiceContext,
+    pub(crate) etcd: Option<Backend>,
     pub(crate) inbound: Arc<InboundCounters>,
     /// The ports for gRPC and their names.
     pub(crate) ports: [(&'static str, Arc<ConnectionLimit>); 2],
@@ -223,9 +225,14 @@ impl Instruments {
         text.gauge("raft_data_bytes", "The length of all keys and values.", budget.data());
         text.gauge("raft_state_bytes", "The memory for all keys and values.", state);
         text.gauge(
+            "raft_history_bytes",
+            "The memory for recent changes of keys.",
+            budget.history(),
+        );
+        text.gauge(
             "raft_memory_bytes",
-            "The memory for the state, the log and a running snapshot.",
-            state + log + snapshot,
+            "The memory for the state, the history, the log and a running snapshot.",
+            state + budget.history() + log + snapshot,
         );
         text.gauge("raft_memory_budget_bytes", "The limit of raft_memory_bytes.", budget.bytes);
         text.gauge(
@@ -234,6 +241,16 @@ impl Instruments {
             budget.quota,
         );
         text.gauge("raft_sessions", "The number of open sessions.", health.status.sessions);
+        text.gauge(
+            "raft_revision",
+            "The revision of the last change of a key.",
+            health.store.revision,
+        );
+        let help = "The oldest revision that the node can read or watch.";
+        text.gauge("raft_oldest_revision", help, health.store.oldest_revision);
+        text.gauge("raft_leases", "The number of leases.", health.store.leases);
+        let watchers = self.etcd.as_ref().map_or(0, |etcd| read(etcd.watchers()));
+        text.gauge("raft_watchers", "The number of watchers on the node.", watchers);
     }
 
     fn write_disk(&self, text: &mut MetricsText, disk: DiskSize) {

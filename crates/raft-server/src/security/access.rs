@@ -1,8 +1,9 @@
 //! The rights of a client. A node looks them up once for each connection, and closes the connection if
 //! they change.
 //!
-//! This module makes every decision, and raft-rpc asks it before a handler gets a call or a message. So
-//! the handlers contain no checks, and [`need_of`] is the complete list of what restricted clients may do.
+//! raft-rpc asks this module before a handler gets a call or a message, and [`need_of`] is the complete
+//! list of the methods for restricted clients. Only etcd's services check keys themselves, because the
+//! keys of a lease or a lock are not in the message. They use the same [`Rights`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +15,9 @@ use raft_api::cluster::{AccessRules, ClientRights};
 use raft_api::pb;
 use raft_api::reason::Reason;
 use raft_api::status_warnings::DENIED;
-use raft_kv::{Command, Query};
+use raft_etcd::Rights;
+use raft_kv::request::{KeyUse, Request};
+use raft_kv::{Command, KeyRange, Query};
 use raft_rpc::server::MessageCheck;
 use serde_json::json;
 use tonic::Status;
@@ -34,8 +37,7 @@ pub(crate) enum Access {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct KeyAccess {
     pub(crate) client: String,
-    pub(crate) read: Vec<String>,
-    pub(crate) write: Vec<String>,
+    pub(crate) rights: Rights,
     /// Whether the commands are those of the included store. For other state machines, only the
     /// empty prefix allows anything.
     pub(crate) has_keys: bool,
@@ -52,12 +54,17 @@ enum Need {
     SomeWrite,
     /// The rights depend on the keys in each message.
     Keys(fn(&KeyAccess, &Bytes) -> Decision),
+    /// The service checks the keys, with [`Access::rights`].
+    KeysInService,
     /// The client must have all rights.
     Everything,
 }
 
 /// The services that reveal nothing about the data.
 const HARMLESS: [&str; 2] = ["/grpc.health.v1.", "/grpc.reflection."];
+
+/// The packages of etcd's services.
+const ETCD: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
 
 /// The decision about a message, a command or a query that cannot be decoded.
 const UNREADABLE: &str = "may not send a request that this node cannot decode";
@@ -66,6 +73,9 @@ const UNREADABLE: &str = "may not send a request that this node cannot decode";
 fn need_of(path: &str) -> Need {
     if HARMLESS.iter().any(|service| path.starts_with(service)) {
         return Need::Nothing;
+    }
+    if let Some(method) = etcd_method(path) {
+        return etcd_need_of(method);
     }
     match path.strip_prefix("/raft.v1.").unwrap_or_default() {
         "ClusterRpc/GetDigest"
@@ -94,6 +104,27 @@ fn need_of(path: &str) -> Need {
     }
 }
 
+fn etcd_method(path: &str) -> Option<&str> {
+    ETCD.iter().find_map(|package| path.strip_prefix(package))
+}
+
+fn etcd_need_of(method: &str) -> Need {
+    match method.split_once('/').unwrap_or_default() {
+        ("Auth", "AuthStatus" | "Authenticate")
+        | ("Cluster", "MemberList")
+        | ("Maintenance", "Alarm" | "Status") => Need::Nothing,
+        ("Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke") => Need::SomeWrite,
+        ("KV", "Range" | "Put" | "DeleteRange" | "Txn")
+        | ("Watch", "Watch")
+        | ("Lease", "LeaseTimeToLive")
+        | ("Lock", "Lock" | "Unlock")
+        | ("Election", "Campaign" | "Proclaim" | "Leader" | "Observe" | "Resign") => {
+            Need::KeysInService
+        }
+        _ => Need::Everything,
+    }
+}
+
 fn decode<M: Message + Default>(message: &Bytes) -> Result<M, &'static str> {
     M::decode(message.clone()).or(Err(UNREADABLE))
 }
@@ -104,8 +135,7 @@ impl Access {
         match rights {
             ClientRights::Limited { read, write } => Self::Keys(Arc::new(KeyAccess {
                 client: client.to_owned(),
-                read: read.clone(),
-                write: write.clone(),
+                rights: Rights::limited(read, write),
                 has_keys,
             })),
             ClientRights::All => Self::Full,
@@ -124,10 +154,24 @@ impl Access {
             Self::Keys(keys) => keys,
             Self::None(reason, why) => return Err(denied(*reason, why.to_string())),
         };
-        match need_of(path) {
-            Need::SomeWrite if keys.write.is_empty() => Err(keys.denied("may not write any key")),
-            Need::Everything => Err(keys.denied("may only read and write keys")),
-            Need::Nothing | Need::SomeWrite | Need::Keys(_) => Ok(()),
+        let what = match need_of(path) {
+            Need::SomeWrite if !keys.rights.allows_some_write() => "may not write any key",
+            Need::Everything => "may only read and write keys",
+            Need::Nothing | Need::SomeWrite | Need::Keys(_) | Need::KeysInService => return Ok(()),
+        };
+        Err(match etcd_method(path) {
+            // etcd's clients compare this text.
+            Some(_) => denied(Reason::Denied, "etcdserver: permission denied".to_owned()),
+            None => keys.denied(what),
+        })
+    }
+
+    /// The keys that the client may use, if it may call any method.
+    pub(crate) fn rights(&self) -> Option<&Rights> {
+        match self {
+            Self::Full => Some(&Rights::All),
+            Self::Keys(keys) => Some(&keys.rights),
+            Self::None(..) => None,
         }
     }
 
@@ -159,7 +203,7 @@ pub(crate) fn checksum_of(rules: Option<&AccessRules>) -> u32 {
 static REFUSALS: AtomicU64 = AtomicU64::new(0);
 
 pub(crate) fn denied_so_far() -> u64 {
-    REFUSALS.load(Ordering::Relaxed)
+    REFUSALS.load(Ordering::Relaxed) + raft_etcd::denials()
 }
 
 fn denied(reason: Reason, why: String) -> Status {
@@ -172,6 +216,11 @@ impl KeyAccess {
     fn command(&self, command: &Bytes) -> Decision {
         if !self.has_keys {
             return self.write(b"");
+        }
+        if Request::has_tag(command) {
+            let request = Request::decode(command).or(Err(UNREADABLE))?;
+            let is_allowed = self.rights.allows_request(&request);
+            return is_allowed.then_some(()).ok_or("lacks a right for this request");
         }
         match Command::decode(command).or(Err(UNREADABLE))? {
             Command::Put { key, .. } | Command::Delete { key } | Command::Append { key, .. } => {
@@ -194,7 +243,8 @@ impl KeyAccess {
     }
 
     fn write(&self, key: &[u8]) -> Decision {
-        is_below(&self.write, key).then_some(()).ok_or("may not write this key")
+        let is_allowed = self.rights.allows(KeyRange::new(key, &[]), KeyUse::Write);
+        is_allowed.then_some(()).ok_or("may not write this key")
     }
 
     /// The answer to a compare-and-swap can contain the current value.
@@ -204,12 +254,21 @@ impl KeyAccess {
     }
 
     fn get(&self, key: &[u8]) -> Decision {
-        is_below(&self.read, key).then_some(()).ok_or("may not read these keys")
+        self.read(KeyRange::new(key, &[]))
     }
 
+    /// An empty `end` means the last key.
     fn range(&self, start: &[u8], end: &[u8]) -> Decision {
-        let may = self.read.iter().any(|prefix| is_range_below(prefix.as_bytes(), start, end));
-        may.then_some(()).ok_or("may not read these keys")
+        self.read(match end {
+            [] => KeyRange::new(start, KeyRange::ALL.range_end),
+            // No key lies before this end, which would mean the opposite in a `KeyRange`.
+            [0] => KeyRange::new(start, &[]),
+            end => KeyRange::new(start, end),
+        })
+    }
+
+    fn read(&self, range: KeyRange<'_>) -> Decision {
+        self.rights.allows(range, KeyUse::Read).then_some(()).ok_or("may not read these keys")
     }
 
     fn denied(&self, what: &str) -> Status {
@@ -217,32 +276,19 @@ impl KeyAccess {
     }
 }
 
-fn is_below(prefixes: &[String], key: &[u8]) -> bool {
-    prefixes.iter().any(|prefix| key.starts_with(prefix.as_bytes()))
-}
-
-/// Whether all keys from `start` to `end` have the prefix. An empty `end` means the last key.
-fn is_range_below(prefix: &[u8], start: &[u8], end: &[u8]) -> bool {
-    if prefix.is_empty() {
-        return true;
-    }
-    // The first key after all keys with the prefix: the last byte that can grow is one larger.
-    let last = prefix.iter().rposition(|&byte| byte != u8::MAX);
-    let is_before_next = last.is_none_or(|last| {
-        let mut next = prefix[..=last].to_vec();
-        next[last] += 1;
-        !end.is_empty() && end <= next.as_slice()
-    });
-    start.starts_with(prefix) && is_before_next
-}
-
 #[cfg(test)]
 mod tests {
+    use raft_kv::messages::request_op::Request as Op;
+    use raft_kv::messages::{
+        CompactionRequest, Compare, DeleteRangeRequest, LeaseGrantRequest, LeaseKeepAliveRequest,
+        PutRequest, RangeRequest, RequestOp, TxnRequest,
+    };
+    use raft_kv::request::Revoke;
+
     use super::*;
 
     fn client(read: &[&str], write: &[&str]) -> KeyAccess {
-        let [read, write] = [read, write].map(|it| it.iter().map(|&it| it.to_owned()).collect());
-        KeyAccess { client: "web".to_owned(), read, write, has_keys: true }
+        KeyAccess { client: "web".to_owned(), rights: Rights::limited(read, write), has_keys: true }
     }
 
     fn web() -> KeyAccess {
@@ -264,6 +310,77 @@ mod tests {
             (Command::Propose { data: "web/a".into() }, false),
         ] {
             assert_eq!(web().command(&command.encode()).is_ok(), may, "{command:?}");
+        }
+    }
+
+    #[test]
+    fn request_with_revisions_needs_rights_for_all_its_keys() {
+        let put = |key: &'static str, prev_kv| PutRequest {
+            key: key.into(),
+            prev_kv,
+            ..PutRequest::default()
+        };
+        let delete = |end: &'static str| {
+            let (key, range_end) = ("web/".into(), end.into());
+            Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false })
+        };
+        let get = |key: &'static str| {
+            Op::RequestRange(RangeRequest { key: key.into(), ..RangeRequest::default() })
+        };
+        let txn = |compared: &'static str, otherwise| TxnRequest {
+            compare: vec![Compare { key: compared.into(), ..Compare::default() }],
+            success: Vec::new(),
+            failure: vec![RequestOp { request: Some(otherwise) }],
+        };
+        let revoke = |prefixes: &[&'static str]| Revoke {
+            prefixes: prefixes.iter().map(|&it| it.into()).collect(),
+            ..Revoke::new(1)
+        };
+        for (request, may) in [
+            (Request::Put(put("inbox/a", false)), true),
+            (Request::Put(put("inbox/a", true)), false),
+            (Request::Put(put("shared/a", false)), false),
+            (delete("web0"), true),
+            (delete("web1"), false),
+            (delete("\0"), false),
+            (Request::Txn(txn("shared/a", get("web/a"))), true),
+            (Request::Txn(txn("inbox/a", get("web/a"))), false),
+            (Request::Txn(txn("web/a", get("secret"))), false),
+            (Request::Txn(txn("web/a", Op::RequestPut(put("shared/a", false)))), false),
+            (Request::Txn(txn("web/a", Op::RequestTxn(txn("web/a", get("secret"))))), false),
+            (Request::Compact(CompactionRequest::default()), false),
+            (Request::Grant(LeaseGrantRequest { ttl: 1, id: 1 }), true),
+            (Request::Renew(LeaseKeepAliveRequest { id: 1 }), true),
+            (Request::Revoke(revoke(&["web/a", "inbox/"])), true),
+            (Request::Revoke(revoke(&["web/", "web"])), false),
+            (Request::Revoke(Revoke::new(1)), false),
+            (Request::Revoke(Revoke { serial: Some(1), ..revoke(&["web/"]) }), false),
+        ] {
+            assert_eq!(web().command(&request.encode()).is_ok(), may, "{request:?}");
+            assert!(client(&[""], &[]).command(&request.encode()).is_err(), "{request:?}");
+        }
+        let whole = Request::Put(put("web/a", false)).encode();
+        assert_eq!(web().command(&whole.slice(..whole.len() - 1)), Err(UNREADABLE));
+        for tag in 23..=u8::MAX {
+            assert_eq!(web().command(&[&[tag], &whole[1..]].concat().into()), Err(UNREADABLE));
+        }
+    }
+
+    #[test]
+    fn etcd_methods_need_rights() {
+        let (web, reader) = (Access::Keys(web().into()), Access::Keys(client(&[""], &[]).into()));
+        for (access, method, may) in [
+            (&reader, "KV/Range", true),
+            (&reader, "Maintenance/Status", true),
+            (&reader, "Lease/LeaseGrant", false),
+            (&web, "Lease/LeaseGrant", true),
+            (&web, "Lease/LeaseLeases", false),
+            (&web, "KV/Compact", false),
+            (&web, "KV/NewMethod", false),
+            (&web, "Maintenance/HashKV", false),
+        ] {
+            let checked = access.check_method(&format!("/etcdserverpb.{method}"));
+            assert_eq!(checked.is_ok(), may, "{access:?} {method}");
         }
     }
 

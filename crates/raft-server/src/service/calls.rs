@@ -7,9 +7,10 @@ use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use prost::Message as _;
 use raft_api::pb;
+use raft_etcd::{Backend, Client};
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Handler, MessageCheck, Responder};
+use raft_rpc::server::{Handler, MessageCheck, Responder, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -36,6 +37,8 @@ pub(crate) struct Calls {
     pub(crate) stop: CancellationToken,
     /// Serves the writes of clients that cannot reach the leader.
     pub(crate) forwarder: Arc<Forwarder>,
+    /// Serves etcd's API, if the state machine is the key-value store.
+    pub(crate) etcd: Option<Backend>,
 }
 
 /// A call of `raft.v1.ManagementRpc`.
@@ -61,7 +64,12 @@ impl Handler for Calls {
     }
 
     fn permit(&self, path: &str) -> Result<(), Status> {
-        self.access.check_method(path)
+        self.access.check_method(path)?;
+        self.etcd.as_ref().and_then(|_| raft_etcd::unsupported(path)).map_or(Ok(()), Err)
+    }
+
+    fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
+        self.etcd.as_ref()?.kv_handler(path, headers, self.access.rights()?)
     }
 
     fn message_check(&self, path: &str) -> Option<MessageCheck> {
@@ -78,6 +86,9 @@ impl Handler for Calls {
     fn describe(&self, call: &mut Extensions) {
         call.insert(self.client.clone());
         call.insert(Arc::clone(&self.forwarder));
+        if let Some(rights) = self.access.rights().cloned() {
+            call.insert(Client { rights, stop: self.stop.clone() });
+        }
     }
 
     fn leaves_to_routes(&self, headers: &HeaderMap) -> bool {

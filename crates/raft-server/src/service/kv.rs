@@ -7,13 +7,14 @@ use prost::Message;
 use raft_api::pb;
 use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
+use raft_etcd::until_of;
 use raft_kv::{Answer, Command, Query, Reply};
 use raft_replica::Owner;
 use raft_rpc::{Reservation, ResponseBudget};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-use super::forwarding::{Forwarder, until_of};
+use super::forwarding::Forwarder;
 use super::{consistency, owners};
 
 /// `raft.v1.Kv`. A request that was not served ends with an error, and never with a response that

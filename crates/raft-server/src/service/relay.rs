@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use raft_api::pb;
 use raft_api::reason::ProposeAnswer;
+use raft_etcd::until_of;
 use tonic::Request;
 
-use super::forwarding::{Forwarder, Served, until_of};
+use super::forwarding::{Forwarder, Served};
 use super::owners;
 
 /// Returns the forwarder if the client has asked for it.

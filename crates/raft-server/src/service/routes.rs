@@ -1,5 +1,6 @@
 //! Serves the port for clients and the port for peers.
 
+use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -8,7 +9,9 @@ use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
 use raft_api::pb::management_rpc_server::{self, ManagementRpcServer};
+use raft_etcd::Backend;
 use raft_rpc::KeepAlive;
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
@@ -22,7 +25,7 @@ use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
 use crate::service::management::Management;
 use crate::service::peer::PeerService;
-use crate::service::{ServiceContext, Services};
+use crate::service::{ServiceContext, Services, etcd};
 use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::Security;
@@ -37,8 +40,8 @@ const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 /// would exceed the limit, its call is refused.
 const UNFINISHED_BYTES_MAX: usize = 256 << 20;
 
-/// The maximum number of simultaneous requests on a connection. At this limit, the client's gRPC
-/// library waits.
+/// The maximum number of simultaneous requests on a connection of a client, or of a peer that
+/// forwards writes. At this limit, the caller's gRPC library waits.
 const CLIENT_STREAMS_MAX: u32 = 4096;
 
 /// The number of cancelled requests after which h2 closes a connection. A client with short
@@ -47,24 +50,43 @@ const CLIENT_STREAMS_MAX: u32 = 4096;
 const CLIENT_RESETS_MAX: usize = 1 << 20;
 const CLIENT_PENDING_RESETS_MAX: usize = 1 << 14;
 
-/// The maximum number of streams on a peer's connection.
-const PEER_STREAMS_MAX: u32 = 16;
-
 /// The interval and the time limit of the pings that detect disconnected clients.
 const CLIENT_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
 const CLIENT_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Serves clients until `stop`, with a limited number of connections. Then it answers the open
-/// requests and returns.
-pub(crate) async fn serve_clients(
-    context: ServiceContext,
-    port: LimitedPort,
+/// The state that the services for clients share.
+#[derive(Debug)]
+pub(crate) struct ClientServices {
+    forwarder: Arc<Forwarder>,
+    /// Exists only with the key-value store.
+    pub(crate) etcd: Option<Backend>,
     stop: CancellationToken,
-) {
-    let message_max = CLIENT_MESSAGE_MIN.max(context.handle.command_bytes_max().saturating_mul(2));
+}
+
+impl ClientServices {
+    /// Prepares services that end at `stop`. Fails if a thread cannot start.
+    pub(crate) fn start(context: &ServiceContext, stop: CancellationToken) -> io::Result<Self> {
+        let forwarder = Forwarder::new(context.clone(), message_max(context), stop.clone());
+        let forwarder = Arc::new(forwarder);
+        let has_keys = context.node.services == Services::WithKv;
+        let etcd = has_keys.then(|| etcd::start(&forwarder)).transpose()?;
+        Ok(Self { forwarder, etcd, stop })
+    }
+}
+
+fn message_max(context: &ServiceContext) -> usize {
+    CLIENT_MESSAGE_MIN.max(context.handle.command_bytes_max().saturating_mul(2))
+}
+
+/// Serves clients until the services stop, with a limited number of connections. Then it answers the
+/// open requests and returns.
+pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort) {
+    let mut tasks = JoinSet::new();
+    let routes = client_routes(&services, &mut tasks);
+    let ClientServices { forwarder, etcd, stop } = services;
+    let context = forwarder.context.clone();
+    let message_max = message_max(&context);
     let unfinished_bytes_max = context.node.budget.for_buffers().min(UNFINISHED_BYTES_MAX);
-    let forwarder = Arc::new(Forwarder::new(context.clone(), message_max, stop.clone()));
-    let routes = client_services(&context, &forwarder, message_max, &stop);
     let options = raft_rpc::server::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -89,6 +111,7 @@ pub(crate) async fn serve_clients(
         context: context.clone(),
         stop: generation.token(),
         forwarder: Arc::clone(&forwarder),
+        etcd: etcd.clone(),
     };
     raft_rpc::server::serve_with_renewals(
         incoming,
@@ -97,16 +120,15 @@ pub(crate) async fn serve_clients(
         (stop.cancelled(), renewals),
     )
     .await;
+    tasks.shutdown().await;
 }
 
-/// Returns the routes to the services that tonic serves.
-fn client_services(
-    context: &ServiceContext,
-    forwarder: &Arc<Forwarder>,
-    message_max: usize,
-    stop: &CancellationToken,
-) -> Routes {
+/// Returns the routes to the services that tonic serves, and starts the tasks of these services.
+fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
     const COMPILED: &str = "the descriptors were compiled together with this program";
+    let ClientServices { forwarder, etcd, stop } = services;
+    let context = &forwarder.context;
+    let message_max = message_max(context);
     /// Configures a service for compressed messages and for messages up to this size.
     macro_rules! limited {
         ($service:expr) => {
@@ -126,9 +148,12 @@ fn client_services(
     routes
         .add_service(limited!(ManagementRpcServer::new(Management { context: context.clone() })))
         .add_service(limited!(ClusterRpcServer::new(Management { context: context.clone() })));
-    if context.node.services == Services::WithKv {
+    let mut descriptors = vec![pb::FILE_DESCRIPTOR_SET, tonic_health::pb::FILE_DESCRIPTOR_SET];
+    if let Some(etcd) = etcd {
         names.push(kv_server::SERVICE_NAME);
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
+        names.extend(raft_etcd::add_services(etcd, &mut routes, tasks));
+        descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
     }
     names.extend([REFLECTION, REFLECTION_ALPHA]);
     let (services, view) = (names.clone(), context.handle.watch());
@@ -137,13 +162,14 @@ fn client_services(
     // Many tools only know the older name of the reflection service.
     let reflection = || {
         let reflection = tonic_reflection::server::Builder::configure()
-            .register_encoded_file_descriptor_set(pb::FILE_DESCRIPTOR_SET)
-            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
             .register_encoded_file_descriptor_set(tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET)
             .register_encoded_file_descriptor_set(
                 tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET,
             )
             .include_reflection_service(false);
+        let reflection = descriptors.iter().fold(reflection, |reflection, descriptors| {
+            reflection.register_encoded_file_descriptor_set(descriptors)
+        });
         names.iter().fold(reflection, |reflection, name| reflection.with_service_name(*name))
     };
     routes.add_service(limited!(reflection().build_v1().expect(COMPILED)));
@@ -152,12 +178,16 @@ fn client_services(
 }
 
 /// Serves peers until the node stops, with a limited number of connections.
-pub(crate) async fn serve_peers(inbound: Inbound, port: LimitedPort, frame_bytes_max: usize) {
+pub(crate) async fn serve_peers(
+    context: ServiceContext,
+    inbound: Inbound,
+    port: LimitedPort,
+    frame_bytes_max: usize,
+) {
     let options = raft_rpc::server::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
-        // A peer needs a single stream, and a second stream while it considers the first as broken.
-        streams_max: PEER_STREAMS_MAX,
+        streams_max: CLIENT_STREAMS_MAX,
         // A peer uses the same connection for a long time, so the number of broken streams must not
         // close it.
         resets_max: usize::MAX,
@@ -171,6 +201,7 @@ pub(crate) async fn serve_peers(inbound: Inbound, port: LimitedPort, frame_bytes
     let generation = Generation::new(CancellationToken::new());
     let renewals = generation.renewals(inbound.security());
     let service = |socket: &Socket| PeerService {
+        context: context.clone(),
         inbound: inbound.clone(),
         remote: socket.remote().clone(),
         stop: generation.token(),

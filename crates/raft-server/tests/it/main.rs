@@ -21,6 +21,10 @@ mod empty_nodes;
 #[cfg(test)]
 mod environment;
 #[cfg(test)]
+mod etcd_kv;
+#[cfg(test)]
+mod etcd_watch;
+#[cfg(test)]
 mod exits;
 #[cfg(test)]
 mod fault_injection;
@@ -36,6 +40,10 @@ mod http;
 mod idle;
 #[cfg(test)]
 mod inspect;
+#[cfg(test)]
+mod leases;
+#[cfg(test)]
+mod like_etcd;
 #[cfg(test)]
 mod listen;
 #[cfg(test)]

@@ -13,7 +13,8 @@ use prost::Message;
 use raft_api::cluster::{AccessRules, ClientRights, TlsFiles};
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::reason::{ProposeAnswer, Reason};
-use raft_api::{ClusterSpec, NodeId, pb};
+use raft_api::{ClusterSpec, NodeId, etcd, pb};
+use raft_kv::request::{Request as StoreRequest, Revoke};
 use raft_kv::{Command, Query};
 use raft_rpc::tls::{Credentials, TlsStream};
 use raft_server::{KvStore, ServerBuilder, ServerError};
@@ -36,7 +37,7 @@ const RIGHTS: &str =
     "admin: all, backup: all, web: {read: [web/], write: [web/]}, reader: {read: ['']}";
 
 /// Starts node 1 as the only member. Node 2 has a certificate, too.
-async fn started() -> Cluster {
+pub(crate) async fn started() -> Cluster {
     let mut cluster = Cluster::with_newcomers(1, 1);
     certs(&cluster, &["backup", "web", "reader"]);
     certs(&cluster, &["--node", "2"]);
@@ -47,14 +48,14 @@ async fn started() -> Cluster {
     cluster
 }
 
-fn edit(cluster: &Cluster, change: impl FnOnce(String) -> String) {
+pub(crate) fn edit(cluster: &Cluster, change: impl FnOnce(String) -> String) {
     let new = cluster.dir.path().join("new.yaml");
     fs::write(&new, change(fs::read_to_string(cluster.config()).unwrap())).unwrap();
     fs::rename(new, cluster.config()).unwrap();
 }
 
 /// Connects to the port for clients with the certificate of a client or a node.
-async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
+pub(crate) async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
     let read = |name: &str| fs::read(cluster.dir.path().join("certs").join(name));
     let [chain, key] = ["crt", "key"].map(|ending| read(&format!("{who}.{ending}")));
     let (chain, key) = match read(&format!("{who}.pem")) {
@@ -70,14 +71,15 @@ async fn connect(cluster: &Cluster, who: &str) -> Grpc<Channel> {
     Grpc::new(channel(dial(cluster, who).await).await)
 }
 
-/// Calls any method, and returns its responses.
+/// Calls a method of `raft.v1` or with a whole path, and returns its responses.
 async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(
     mut grpc: Grpc<Channel>,
     method: &str,
     request: Request<impl Stream<Item = Q> + Send + 'static>,
 ) -> Result<Vec<A>, Status> {
     grpc.ready().await.unwrap();
-    let path = format!("/raft.v1.{method}").try_into().unwrap();
+    let package = if method.starts_with('/') { "" } else { "/raft.v1." };
+    let path = format!("{package}{method}").try_into().unwrap();
     let mut responses = grpc.streaming(request, path, ProstCodec::default()).await?.into_inner();
     let mut all = Vec::new();
     while let Some(response) = responses.message().await? {
@@ -200,6 +202,41 @@ async fn every_route_checks_the_keys() {
 }
 
 #[tokio::test]
+async fn requests_with_revisions_check_the_keys_on_every_route() {
+    let cluster = started().await;
+    let (web, denied) = (connect(&cluster, "web").await, Err(Code::PermissionDenied));
+    let proposal = |it: StoreRequest| pb::ProposeRequest { data: it.encode(), session: None };
+    for (name, expected) in [("web/a", Ok(())), ("secret", denied)] {
+        let put = etcd::PutRequest { key: name.into(), ..Default::default() };
+        let range = etcd::RangeRequest { key: name.into(), ..Default::default() };
+        let delete = etcd::DeleteRangeRequest { key: name.into(), ..Default::default() };
+        let compare = vec![etcd::Compare { key: name.into(), ..Default::default() }];
+        let txn = etcd::TxnRequest { compare, ..Default::default() };
+        let revoke = Revoke { prefixes: vec![name.into()], ..Revoke::new(1) };
+        let answers = [
+            call(&web, "/etcdserverpb.KV/Put", put.clone()).await,
+            call(&web, "/etcdserverpb.KV/Range", range).await,
+            call(&web, "/etcdserverpb.KV/DeleteRange", delete).await,
+            call(&web, "/etcdserverpb.KV/Txn", txn.clone()).await,
+            call(&web, "ManagementRpc/Propose", proposal(StoreRequest::Put(put))).await,
+            call(&web, "ManagementRpc/Propose", proposal(StoreRequest::Txn(txn))).await,
+            call(&web, "ManagementRpc/Propose", proposal(StoreRequest::Revoke(revoke))).await,
+        ];
+        assert_eq!(answers, [expected; 7], "{name}");
+    }
+    let compact = etcd::CompactionRequest { revision: 2, physical: false };
+    let writes = Request::new(stream::iter([proposal(StoreRequest::Compact(compact))]));
+    let answers: Vec<ProposeAnswer> =
+        exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
+    assert_eq!(answers[0].reason(), Reason::Denied);
+    assert_eq!(call(&web, "/etcdserverpb.KV/Compact", compact).await, denied);
+    assert_eq!(call(&web, "/etcdserverpb.Maintenance/HashKV", ()).await, denied);
+    assert_eq!(call(&web, "/etcdserverpb.Maintenance/Status", ()).await, Ok(()));
+    let admin = connect(&cluster, "admin").await;
+    assert_eq!(call(&admin, "/etcdserverpb.KV/Compact", compact).await, Ok(()));
+}
+
+#[tokio::test]
 async fn builder_sets_tls_rights_and_limits_without_a_file() {
     let cluster = Cluster::new(1);
     certs(&cluster, &["web"]);
@@ -267,6 +304,7 @@ async fn a_revocation_ends_the_calls_of_that_client_only() {
         Begun::new(&web, "ManagementRpc/Query", query("web/a")).await,
         Begun::new(&web, "ManagementRpc/Propose", propose("web/a")).await,
         Begun::new(&web, "Kv/Put", put("web/a")).await,
+        Begun::new(&web, "/etcdserverpb.KV/Put", put("web/a")).await,
         Begun::new(&backup, "ClusterRpc/Backup", ()).await,
     ];
     let kept = Begun::new(&connect(&cluster, "admin").await, "Kv/Put", put("other")).await;

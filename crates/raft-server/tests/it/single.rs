@@ -151,5 +151,6 @@ async fn single_node_reports_its_health() {
     let listed = format!("{answer:?}");
     let kv = kv_server::SERVICE_NAME;
     assert!(listed.contains(kv) && listed.contains("raft.v1.ManagementRpc"), "{listed}");
+    assert!(listed.contains("etcdserverpb.KV"), "{listed}");
     assert_eq!(kv, <kv_server::KvServer<()> as tonic::server::NamedService>::NAME);
 }

@@ -1,0 +1,55 @@
+//! Shows the key-value store to etcd's services and to monitoring.
+
+use std::any::Any;
+use std::sync::atomic::Ordering;
+
+use raft_kv::Store;
+use raft_replica::{Answer, KvStore, Outcome, StateMachine};
+
+use super::Driver;
+
+/// The numbers of the key-value store that monitoring shows. They are 0 for other state machines.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct StoreGauges {
+    pub(crate) revision: u64,
+    pub(crate) oldest_revision: u64,
+    pub(crate) leases: usize,
+}
+
+impl<S: StateMachine> Driver<S> {
+    /// Runs the inspection that waits for this answer of the replica, if there is one.
+    pub(super) fn inspect(&mut self, answer: &Answer) {
+        if matches!(answer.outcome, Outcome::Read { .. })
+            && let Some(inspection) = self.requests.take_inspection(answer.token)
+        {
+            let store = self.store().expect("the replica answers no read without its state");
+            let awaits_rules = self.replica.awaits_rules();
+            self.inbox.ends.signals.awaits_rules.store(awaits_rules, Ordering::Relaxed);
+            inspection(store);
+        }
+    }
+
+    /// Publishes the applied index. This must precede the answers of a turn.
+    pub(super) fn publish_applied(&self) {
+        let is_awaited = self.inbox.ends.signals.publish_applied(self.replica.applied().0);
+        self.outputs.identity.note_watchers(is_awaited);
+    }
+
+    /// The present numbers of the store, or the last ones while a snapshot is loaded.
+    pub(super) fn store_gauges(&mut self) -> StoreGauges {
+        if let Some(store) = self.store() {
+            self.store_gauges = StoreGauges {
+                revision: store.revision().unsigned_abs(),
+                oldest_revision: store.oldest_revision().max(1).unsigned_abs(),
+                leases: store.lease_count(),
+            };
+        }
+        self.store_gauges
+    }
+
+    /// The key-value store. `None` for another state machine, and while a snapshot replaces the state.
+    fn store(&self) -> Option<&Store> {
+        let machine: &dyn Any = self.replica.machine();
+        machine.downcast_ref().map(KvStore::store).filter(|_| !self.replica.is_loading())
+    }
+}

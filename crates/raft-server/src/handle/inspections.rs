@@ -1,0 +1,67 @@
+//! Lets etcd's services look at the key-value store, which the driver owns.
+
+use std::fmt;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use raft_etcd::{Inspection, View};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use super::NodeView;
+
+/// An inspection that runs at most once. Its caller keeps a clone, and sends it again after a refusal.
+#[derive(Clone)]
+pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
+
+/// What the driver publishes for etcd's services.
+#[derive(Debug)]
+pub(crate) struct StoreSignals {
+    /// The index of the last applied entry.
+    pub(crate) applied: watch::Sender<u64>,
+    pub(crate) view: watch::Sender<View>,
+    /// Whether the replica awaited newer rules at the last inspection.
+    pub(crate) awaits_rules: AtomicBool,
+}
+
+impl SharedInspection {
+    pub(crate) fn new(inspection: Inspection) -> Self {
+        Self(Arc::new(Mutex::new(Some(inspection))))
+    }
+
+    /// Removes the inspection from all clones.
+    pub(crate) fn take(&self) -> Option<Inspection> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+}
+
+impl fmt::Debug for SharedInspection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("SharedInspection")
+    }
+}
+
+impl StoreSignals {
+    pub(super) fn new(view: NodeView) -> Self {
+        let leader = view.leader.map(|id| id.0).ok_or_else(Instant::now);
+        let view = watch::Sender::new(View { leader, term: view.term.0 });
+        Self { applied: watch::Sender::new(0), view, awaits_rules: AtomicBool::new(false) }
+    }
+
+    /// Publishes the leader and the term. The time without a leader continues across terms.
+    pub(crate) fn publish_view(&self, now: NodeView) {
+        self.view.send_if_modified(|view| {
+            let since = || view.leader.err().unwrap_or_else(Instant::now);
+            let new =
+                View { leader: now.leader.map(|id| id.0).ok_or_else(since), term: now.term.0 };
+            std::mem::replace(view, new) != new
+        });
+    }
+
+    /// Publishes the applied index. Returns whether a task waits for its changes.
+    pub(crate) fn publish_applied(&self, index: u64) -> bool {
+        let is_awaited = || self.applied.receiver_count() > 0;
+        self.applied.send_if_modified(|old| std::mem::replace(old, index) != index && is_awaited());
+        is_awaited()
+    }
+}

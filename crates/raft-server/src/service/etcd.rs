@@ -1,0 +1,210 @@
+//! This node, as etcd's services in raft-etcd need it.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_api::cluster::Retention;
+use raft_api::etcd::Member;
+use raft_api::{NodeAddresses, pb};
+use raft_core::{Membership, NodeId};
+use raft_etcd::{Backend, Freshness, Inspection, Node, NodeError, NodeStatus, Settings, View};
+use raft_replica::{Consistency, Refused, RequestKind};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout, timeout_at};
+
+use super::ServiceContext;
+use super::forwarding::{ForwardError, Forwarder};
+use super::owners::NODES;
+use crate::handle::{OperationKind, Rejection, SharedInspection};
+
+/// The pause before a refused read is tried again. It ends early when the leader changes.
+const PAUSE: Duration = Duration::from_millis(10);
+
+/// gRPC's clients accept no larger message.
+const RESPONSE_BYTES_MAX: u64 = i32::MAX as u64;
+
+#[derive(Debug)]
+struct EtcdNode {
+    context: ServiceContext,
+    forwarder: Arc<Forwarder>,
+    view: watch::Receiver<View>,
+    /// The highest index of a write that this node has answered. A follower answers before it applies.
+    answered: AtomicU64,
+    /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
+    has_caught_up: AtomicBool,
+}
+
+/// Starts the backend of etcd's services.
+pub(super) fn start(forwarder: &Arc<Forwarder>) -> std::io::Result<Backend> {
+    let context = &forwarder.context;
+    let node = EtcdNode {
+        context: context.clone(),
+        forwarder: Arc::clone(forwarder),
+        view: context.handle.signals().view.subscribe(),
+        answered: AtomicU64::new(0),
+        has_caught_up: AtomicBool::new(false),
+    };
+    Backend::start(Arc::new(node), settings(context))
+}
+
+fn settings(context: &ServiceContext) -> Settings {
+    let (config, budget) = (&context.node.config, &context.node.budget);
+    let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
+    let request_bytes_max = config.etcd.request_bytes_max;
+    Settings {
+        member_id: context.node.id.0,
+        request_bytes_max: size(request_bytes_max.unwrap_or(config.raft.command_bytes_max)),
+        operations_max: size(config.etcd.operations_max),
+        progress_interval: config.etcd.progress_interval,
+        election_timeout: config.raft.election_timeout.min(),
+        auto_compaction: config.etcd.retention.and_then(|retention| match retention {
+            Retention::Age(age) => Some(raft_etcd::Retention::Period(age)),
+            Retention::Revisions(count) => {
+                Some(raft_etcd::Retention::Revisions(count.try_into().unwrap_or(i64::MAX)))
+            }
+            _ => None,
+        }),
+        call_bytes_max: context.handle.bytes_max(),
+        stream_bytes_max: budget.for_buffers() / 2,
+        response_bytes_max: RESPONSE_BYTES_MAX.min(budget.bytes / 4),
+    }
+}
+
+#[tonic::async_trait]
+impl Node for EtcdNode {
+    async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
+        let written = self.forwarder.write(command, None, NODES, until).await.map_err(error_of)?;
+        self.answered.fetch_max(written.index.0, Ordering::Relaxed);
+        Ok(written.result)
+    }
+
+    async fn propose(&self, command: Bytes) -> Result<(), NodeError> {
+        let kind = RequestKind::Command { command, session: None };
+        match self.context.handle.propose(kind, NODES).await {
+            Ok(_) => Ok(()),
+            Err(Rejection::Replica(Refused::Overloaded)) => Err(NodeError::Overloaded),
+            Err(_may_still_take_effect) => Err(NodeError::TimedOut),
+        }
+    }
+
+    async fn inspect(
+        &self,
+        freshness: Freshness,
+        until: Instant,
+        inspection: Inspection,
+    ) -> Result<(), NodeError> {
+        let inspection = SharedInspection::new(inspection);
+        let result = timeout_at(until, self.repeat(freshness, &inspection)).await;
+        let result = result.unwrap_or_else(|_elapsed| {
+            let has_leader = self.context.handle.view().leader.is_some();
+            Err(if has_leader { NodeError::TimedOut } else { NodeError::NoLeader })
+        });
+        // The inspection must not run after an error.
+        if inspection.take().is_some() { result } else { Ok(()) }
+    }
+
+    fn applied(&self) -> watch::Receiver<u64> {
+        self.context.handle.signals().applied.subscribe()
+    }
+
+    fn view(&self) -> &watch::Receiver<View> {
+        &self.view
+    }
+
+    fn cluster_id(&self) -> u64 {
+        self.context.node.identity.probable_cluster_id()
+    }
+
+    fn is_founding(&self) -> bool {
+        self.context.handle.signals().awaits_rules.load(Ordering::Relaxed)
+    }
+
+    async fn status(&self) -> Result<NodeStatus, NodeError> {
+        let status = self.context.handle.status().await.ok_or(NodeError::Stopped)?;
+        let members = status.membership.members().into_iter();
+        let members = members.map(|id| self.member(id, &status.membership)).collect();
+        Ok(NodeStatus { committed: status.commit.0, applied: status.applied.0, members })
+    }
+}
+
+impl EtcdNode {
+    /// Sends an inspection to the driver until it has run, also across elections.
+    async fn repeat(
+        &self,
+        freshness: Freshness,
+        inspection: &SharedInspection,
+    ) -> Result<(), NodeError> {
+        let handle = &self.context.handle;
+        let kind =
+            if freshness == Freshness::Applied { OperationKind::Own } else { OperationKind::Read };
+        let mut view = handle.watch();
+        loop {
+            let now = *view.borrow_and_update();
+            let consistency = match freshness {
+                Freshness::Linearizable if now.removed => return Err(NodeError::Stopped),
+                Freshness::Linearizable if now.leader.is_none() => {
+                    view.changed().await.or(Err(NodeError::Stopped))?;
+                    continue;
+                }
+                Freshness::Linearizable => Consistency::Linearizable,
+                Freshness::Serializable
+                    if now.leader.is_some() && now.is_member && self.may_be_behind() =>
+                {
+                    Consistency::Linearizable
+                }
+                Freshness::Serializable | Freshness::Applied => Consistency::Stale,
+            };
+            match handle.inspect(inspection.clone(), consistency, kind).await {
+                Ok(_) => {
+                    if consistency == Consistency::Linearizable {
+                        self.has_caught_up.store(true, Ordering::Relaxed);
+                    }
+                    return Ok(());
+                }
+                Err(Rejection::Replica(Refused::Overloaded)) => return Err(NodeError::Overloaded),
+                Err(Rejection::Stopping) => return Err(NodeError::Stopped),
+                Err(_no_leader) => drop(timeout(PAUSE, view.changed()).await),
+            }
+        }
+    }
+
+    /// Whether the state may lack a write that this node has answered, also before its start.
+    fn may_be_behind(&self) -> bool {
+        let applied = *self.context.handle.signals().applied.borrow();
+        applied < self.answered.load(Ordering::Relaxed)
+            || !self.has_caught_up.load(Ordering::Relaxed)
+    }
+
+    /// As in etcd, a member whose address for clients is still unknown has no name.
+    fn member(&self, id: NodeId, membership: &Membership) -> Member {
+        let node = &self.context.node;
+        let scheme = if node.security.tls().is_some() { "https" } else { "http" };
+        let urls = |address: String| {
+            Vec::from_iter((!address.is_empty()).then(|| format!("{scheme}://{address}")))
+        };
+        let client_ur_ls = urls(node.address_book.client_address(id));
+        Member {
+            id: id.0,
+            name: if client_ur_ls.is_empty() { String::new() } else { node.config.node_name(id) },
+            peer_ur_ls: urls(NodeAddresses::decode(&membership.contact(id)).peer),
+            client_ur_ls,
+            is_learner: !membership.is_voter(id),
+        }
+    }
+}
+
+fn error_of(failure: ForwardError) -> NodeError {
+    let (header, _reason) = failure.into_refusal();
+    match header.refusal() {
+        pb::Refusal::NotLeader if header.leader_id == 0 => NodeError::NoLeader,
+        pb::Refusal::Overloaded => NodeError::Overloaded,
+        pb::Refusal::DiskFull => NodeError::NoSpace,
+        pb::Refusal::TooLarge => NodeError::TooLarge,
+        // The services have made all other checks of the leader.
+        pb::Refusal::Invalid => NodeError::NotUpgraded,
+        pb::Refusal::Stopping | pb::Refusal::Removed => NodeError::Stopped,
+        _ => NodeError::TimedOut,
+    }
+}

@@ -1,0 +1,322 @@
+//! etcd's services `KV`, `Cluster`, `Maintenance` and `Auth` on real nodes.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use futures_util::stream;
+use nix::sys::signal::Signal;
+use raft_api::etcd::auth_client::AuthClient;
+use raft_api::etcd::cluster_client::ClusterClient;
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::maintenance_client::MaintenanceClient;
+use raft_api::etcd::range_request::{SortOrder, SortTarget};
+use raft_api::etcd::request_op::Request as Op;
+use raft_api::etcd::response_op::Response as OpResult;
+use raft_api::etcd::{
+    AuthenticateRequest, Compare, HashKvRequest, MemberListRequest, PutRequest, PutResponse,
+    RangeRequest, RangeResponse, RequestOp, StatusRequest, TxnRequest,
+};
+use tokio::sync::oneshot;
+use tonic::client::Grpc;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Status};
+use tonic_prost::ProstCodec;
+
+use crate::scrape::Scrape;
+use crate::support::{Cluster, TIME_LIMIT, connect, until};
+
+const MIB: usize = 1 << 20;
+
+async fn channel(cluster: &Cluster, id: u64) -> Channel {
+    connect(&cluster.client_address(id)).await
+}
+
+async fn kv(cluster: &Cluster, id: u64) -> KvClient<Channel> {
+    KvClient::new(channel(cluster, id).await).max_decoding_message_size(usize::MAX)
+}
+
+/// Starts three nodes, and returns their leader and its followers.
+async fn started(more: &str) -> (Cluster, u64, [u64; 2]) {
+    let mut cluster = Cluster::with(3, more);
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    let followers: Vec<_> = cluster.ids().filter(|&id| id != leader).collect();
+    (cluster, leader, followers.try_into().unwrap())
+}
+
+fn patient<T>(message: T) -> Request<T> {
+    let mut request = Request::new(message);
+    request.set_timeout(TIME_LIMIT);
+    request
+}
+
+fn put_of(key: &str, value: impl Into<Bytes>) -> PutRequest {
+    PutRequest { key: key.to_owned().into(), value: value.into(), ..PutRequest::default() }
+}
+
+async fn put(kv: &KvClient<Channel>, key: &str, value: impl Into<Bytes>) -> i64 {
+    let response = kv.clone().put(patient(put_of(key, value))).await.unwrap();
+    response.into_inner().header.unwrap().revision
+}
+
+fn prefix(key: &'static str) -> RangeRequest {
+    let range_end = raft_kv::prefix_end(key.as_bytes());
+    RangeRequest { key: key.into(), range_end, ..RangeRequest::default() }
+}
+
+fn serializable(key: &'static str) -> RangeRequest {
+    RangeRequest { serializable: true, ..prefix(key) }
+}
+
+async fn range(kv: &KvClient<Channel>, request: RangeRequest) -> RangeResponse {
+    kv.clone().range(patient(request)).await.unwrap().into_inner()
+}
+
+fn ops(ops: impl IntoIterator<Item = Op>) -> Vec<RequestOp> {
+    ops.into_iter().map(|op| RequestOp { request: Some(op) }).collect()
+}
+
+#[track_caller]
+fn assert_error<T>(result: Result<T, Status>, code: Code, text: &str) {
+    let status = result.map(drop).unwrap_err();
+    assert!(status.code() == code && status.message().contains(text), "{status:?}");
+}
+
+#[tokio::test]
+async fn every_node_serves_and_describes_the_cluster() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    // The first call does not wait for the first leader. Each node shows its own writes at once.
+    let mut revision = 1;
+    for id in cluster.ids() {
+        let kv = kv(&cluster, id).await;
+        for _ in 0..10 {
+            revision += 1;
+            assert_eq!(put(&kv, "key", "value").await, revision);
+            assert_eq!(range(&kv, serializable("key")).await.kvs[0].mod_revision, revision);
+        }
+    }
+    let mut hashes = BTreeSet::new();
+    for id in cluster.ids() {
+        let header = range(&kv(&cluster, id).await, prefix("key")).await.header.unwrap();
+        let expected = (cluster.identity(id).await.cluster_id, id, revision);
+        assert_eq!((header.cluster_id, header.member_id, header.revision), expected);
+        let mut maintenance = MaintenanceClient::new(channel(&cluster, id).await);
+        let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
+        assert_eq!((&*status.version, status.db_size), ("3.5.30", 8));
+        let hash = maintenance.hash_kv(HashKvRequest { revision: 15 }).await.unwrap().into_inner();
+        hashes.insert((hash.hash, hash.hash_revision));
+        let scrape = Scrape::of(&cluster, id).await;
+        let gauges = ["raft_revision", "raft_oldest_revision"].map(|it| scrape.count(it, &[]));
+        assert_eq!(gauges, [revision.unsigned_abs(), 1]);
+    }
+    assert_eq!(hashes.len(), 1);
+
+    let channel = channel(&cluster, 1).await;
+    let request = MemberListRequest { linearizable: true };
+    let list = ClusterClient::new(channel.clone()).member_list(request).await.unwrap();
+    let second = &list.get_ref().members[1];
+    assert_eq!((list.get_ref().members.len(), second.id, &*second.name), (3, 2, "n2"));
+    assert_eq!(second.peer_ur_ls, [format!("http://{}", cluster.peer_address(2))]);
+    assert_eq!(second.client_ur_ls, [format!("http://{}", cluster.client_address(2))]);
+    let login = AuthClient::new(channel.clone()).authenticate(AuthenticateRequest::default()).await;
+    assert_error(login, Code::FailedPrecondition, "etcdserver: authentication is not enabled");
+    for (method, hint) in [("Auth/AuthEnable", "`access`"), ("Cluster/MemberAdd", "set-config")] {
+        let mut grpc = Grpc::new(channel.clone());
+        grpc.ready().await.unwrap();
+        let path = format!("/etcdserverpb.{method}").try_into().unwrap();
+        let answer = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
+        assert_error(answer, Code::Unimplemented, hint);
+    }
+}
+
+/// No call fails, each put is applied once, and its header has its own revision.
+#[tokio::test]
+async fn followers_hide_a_killed_leader() {
+    let (mut cluster, leader, followers) = started("").await;
+    let nodes = [kv(&cluster, followers[0]).await, kv(&cluster, followers[1]).await];
+    let (writes, is_over) = (AtomicU64::new(0), AtomicBool::new(false));
+    let client = async |number: usize| {
+        let (kv, key) = (&nodes[number % 2], format!("key{number}"));
+        let mut version = 0;
+        while !is_over.load(Ordering::Relaxed) {
+            let revision = put(kv, &key, "value").await;
+            version += 1;
+            let get = RangeRequest { key: key.clone().into(), ..RangeRequest::default() };
+            let found = &range(kv, get).await.kvs[0];
+            assert_eq!((found.version, found.mod_revision), (version, revision));
+            writes.fetch_add(1, Ordering::Relaxed);
+        }
+    };
+    let killer = async {
+        until("writes", async || writes.load(Ordering::Relaxed) > 100).await;
+        cluster.kill(leader);
+        let before = writes.load(Ordering::Relaxed);
+        until("more writes", async || writes.load(Ordering::Relaxed) > before + 100).await;
+        is_over.store(true, Ordering::Relaxed);
+    };
+    tokio::join!(join_all((0..32).map(client)), killer);
+    let revision = range(&nodes[0], prefix("key")).await.header.unwrap().revision;
+    assert_eq!(revision.unsigned_abs(), 1 + writes.into_inner());
+}
+
+#[tokio::test]
+async fn node_without_a_leader_serves_only_serializable_reads() {
+    let (mut cluster, leader, [left, other]) = started("").await;
+    let mut kv = kv(&cluster, left).await;
+    put(&kv, "key", "value").await;
+    range(&kv, prefix("key")).await;
+    cluster.kill(leader);
+    cluster.kill(other);
+    let maintenance = MaintenanceClient::new(channel(&cluster, left).await);
+    let status = async || maintenance.clone().status(StatusRequest {}).await.unwrap().into_inner();
+    until("the node to miss its leader", async || status().await.leader == 0).await;
+    assert_eq!(status().await.errors, ["etcdserver: no leader"]);
+    assert_eq!(range(&kv, serializable("key")).await.count, 1);
+    let mut strict = patient(serializable("key"));
+    strict.metadata_mut().insert("hasleader", "true".parse().unwrap());
+    assert_error(kv.range(strict).await, Code::Unavailable, "etcdserver: no leader");
+}
+
+#[tokio::test]
+async fn large_requests_are_refused_and_large_responses_are_not() {
+    let (cluster, _, [follower, _]) = started("etcd: {request_max: 1536KiB}\n").await;
+    let mut kv = kv(&cluster, follower).await;
+    let refused = kv.put(put_of("key", vec![0; 3 * MIB / 2])).await;
+    assert_error(refused, Code::InvalidArgument, "etcdserver: request is too large");
+    assert_error(kv.put(put_of("key", vec![0; 2 * MIB])).await, Code::ResourceExhausted, "large");
+    let success = ops((0..129).map(|key| Op::RequestPut(put_of(&key.to_string(), ""))));
+    let refused = kv.txn(TxnRequest { success, ..TxnRequest::default() }).await;
+    assert_error(refused, Code::InvalidArgument, "etcdserver: too many operations in txn request");
+
+    let value = Bytes::from(vec![7; 3 * MIB / 2 - 100]);
+    for key in 0..14 {
+        put(&kv, &format!("key{key:02}"), value.clone()).await;
+    }
+    let all = range(&kv, prefix("key")).await;
+    assert!(all.kvs.len() == 14 && all.kvs.iter().all(|it| it.value == value));
+    // Kubernetes gets the current value like this when it has lost a race.
+    let create = TxnRequest {
+        compare: vec![Compare { key: "key00".into(), ..Compare::default() }],
+        success: ops([Op::RequestPut(put_of("key00", ""))]),
+        failure: ops([Op::RequestRange(prefix("key00"))]),
+    };
+    let lost = kv.txn(patient(create)).await.unwrap().into_inner();
+    let Some(OpResult::ResponseRange(found)) = &lost.responses[0].response else { panic!() };
+    assert!(!lost.succeeded && found.kvs[0].value == value);
+}
+
+/// The CPU time of the threads with this name, in ticks of 10 ms.
+fn ticks_of(cluster: &Cluster, name: &str) -> u64 {
+    let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
+    let stats = threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("stat")).ok());
+    let ticks = stats.filter_map(|stat| {
+        // utime and stime are the 14th and 15th field of the line.
+        let fields = stat.split_once(&format!("({name}) "))?.1.split(' ');
+        Some(fields.skip(11).take(2).map(|it| it.parse::<u64>().unwrap()).sum::<u64>())
+    });
+    ticks.sum()
+}
+
+#[tokio::test]
+async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
+    let mut cluster = Cluster::with(1, "etcd: {operations_max: 1000}\n");
+    cluster.start(1);
+    let mut kv = kv(&cluster, 1).await;
+    for batch in 0..40 {
+        let puts = (0..1000).map(|key| put_of(&format!("key{batch}/{key}"), key.to_string()));
+        let success = ops(puts.map(Op::RequestPut));
+        kv.txn(patient(TxnRequest { success, ..TxnRequest::default() })).await.unwrap();
+    }
+    let (sort_order, sort_target) = (SortOrder::Descend.into(), SortTarget::Value.into());
+    let largest = RangeRequest { sort_order, sort_target, limit: 1, ..prefix("key") };
+    let before = ticks_of(&cluster, "raft-server");
+    assert!(before > 0, "the main thread has another name");
+    until("the thread for long reads to work", async || {
+        let found = range(&kv, largest.clone()).await;
+        assert_eq!((found.count, &*found.kvs[0].value), (40_000, &b"999"[..]));
+        ticks_of(&cluster, "reads") >= 30
+    })
+    .await;
+    let main = ticks_of(&cluster, "raft-server") - before;
+    assert!(main < 30, "{main}");
+}
+
+/// A node frees its state before it loads a snapshot.
+#[tokio::test]
+async fn reads_never_go_back_while_a_snapshot_is_loaded() {
+    let more = "raft: {snapshot: {entries: 1000000, bytes: 4MiB, trailing: 1}}\n";
+    let (cluster, leader, [behind, other]) = started(more).await;
+    let (reader, writer) = (kv(&cluster, behind).await, kv(&cluster, other).await);
+    put(&writer, "first", "value").await;
+    range(&reader, prefix("first")).await;
+    cluster.signal(behind, Signal::SIGSTOP);
+    for key in 0..20 {
+        put(&writer, &format!("key{}", key % 8), vec![7; MIB]).await;
+    }
+    // The leader sends a silent follower less than these writes.
+    let unsent = cluster.status(leader).await.last_index;
+    until("the other nodes to drop entries that the follower lacks", async || {
+        put(&writer, "key0", vec![7; MIB]).await;
+        let firsts = [cluster.status(leader).await, cluster.status(other).await];
+        firsts.iter().all(|status| unsent < status.first_index)
+    })
+    .await;
+    let last = put(&writer, "last", "value").await;
+    cluster.signal(behind, Signal::SIGCONT);
+    let mut seen = 0;
+    while seen < last {
+        let found = range(&reader, serializable("first")).await;
+        let revision = found.header.unwrap().revision;
+        assert!(found.count == 1 && seen <= revision, "{found:?} after {seen}");
+        seen = revision;
+    }
+    let scrape = Scrape::of(&cluster, behind).await;
+    assert!(scrape.count("raft_snapshots_total", &[("what", "installed")]) > 0);
+}
+
+#[tokio::test]
+async fn stopping_node_answers_its_open_calls() {
+    let (mut cluster, _, [follower, _]) = started("").await;
+    let channel = channel(&cluster, follower).await;
+    let kv = KvClient::new(channel.clone());
+    put(&kv, "key", "first").await;
+    let ((begun_end, begun), (release, released)) = (oneshot::channel(), oneshot::channel());
+    let body = stream::once(async move {
+        begun_end.send(()).unwrap();
+        released.await.unwrap();
+        put_of("key", "second")
+    });
+    let mut grpc = Grpc::new(channel);
+    grpc.ready().await.unwrap();
+    let path = "/etcdserverpb.KV/Put".try_into().unwrap();
+    let call = grpc.client_streaming::<_, _, PutResponse, _>(
+        Request::new(body),
+        path,
+        ProstCodec::default(),
+    );
+    let stop = async {
+        begun.await.unwrap();
+        // The node accepts the calls of a connection in their order.
+        range(&kv, prefix("key")).await;
+        cluster.signal(follower, Signal::SIGTERM);
+        release.send(()).unwrap();
+    };
+    let (answer, ()) = tokio::join!(call, stop);
+    assert_eq!(answer.unwrap().into_inner().header.unwrap().revision, 3);
+    assert!(cluster.ended(follower).await.success());
+}
+
+#[tokio::test]
+async fn old_cluster_names_the_upgrade() {
+    let mut cluster = Cluster::founded_at_level_1();
+    cluster.start_all();
+    for id in cluster.ids() {
+        let mut kv = kv(&cluster, id).await;
+        let hint = "`raft-client upgrade`";
+        assert_error(kv.put(patient(put_of("key", ""))).await, Code::FailedPrecondition, hint);
+        assert_error(kv.range(patient(prefix("key"))).await, Code::FailedPrecondition, hint);
+    }
+}

@@ -1,0 +1,195 @@
+//! Leases, locks and elections through etcd's API, while nodes fail.
+
+use std::time::Duration;
+
+use futures_util::{StreamExt as _, stream};
+use raft_api::etcd::election_client::ElectionClient;
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::lease_client::LeaseClient;
+use raft_api::etcd::lock_client::LockClient;
+use raft_api::etcd::{
+    CampaignRequest, LeaderRequest, LeaseGrantRequest, LeaseKeepAliveRequest, LeaseLeasesRequest,
+    LeaseRevokeRequest, LeaseTimeToLiveRequest, LockRequest, PutRequest, UnlockRequest,
+};
+use tokio::time::{Instant, sleep, timeout};
+use tonic::transport::Channel;
+use tonic::{Code, Request, Status};
+
+use crate::support::{Cluster, TIME_LIMIT, connect, until};
+
+/// Starts three nodes. Returns their ids and connections, with the leader first.
+async fn started(more: &str) -> (Cluster, [u64; 3], [Channel; 3]) {
+    let mut cluster = Cluster::with(3, more);
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    let ids = [leader, leader % 3 + 1, (leader + 1) % 3 + 1];
+    let to = async |at: usize| connect(&cluster.client_address(ids[at])).await;
+    let channels = [to(0).await, to(1).await, to(2).await];
+    (cluster, ids, channels)
+}
+
+async fn grant(node: &Channel, ttl: i64) -> Result<i64, Code> {
+    let granted =
+        LeaseClient::new(node.clone()).lease_grant(LeaseGrantRequest { ttl, id: 0 }).await;
+    granted.map(|it| it.get_ref().id).map_err(|it| it.code())
+}
+
+async fn attach(node: &Channel, lease: i64, key: &'static str) {
+    let put = PutRequest { key: key.into(), lease, ..PutRequest::default() };
+    KvClient::new(node.clone()).put(put).await.unwrap();
+}
+
+/// Renews a lease, and returns its TTL.
+async fn renew(node: &Channel, id: i64, requires_leader: bool) -> Result<i64, Status> {
+    let mut request = Request::new(stream::iter([LeaseKeepAliveRequest { id }]));
+    if requires_leader {
+        request.metadata_mut().insert("hasleader", "true".try_into().unwrap());
+    }
+    let mut responses =
+        LeaseClient::new(node.clone()).lease_keep_alive(request).await?.into_inner();
+    Ok(responses.message().await?.unwrap().ttl)
+}
+
+/// The keys of a lease, if it exists.
+async fn keys(node: &Channel, id: i64) -> Option<Vec<String>> {
+    let request = LeaseTimeToLiveRequest { id, keys: true };
+    let lease = LeaseClient::new(node.clone()).lease_time_to_live(request).await.unwrap();
+    let keys = lease.get_ref().keys.iter().map(|key| String::from_utf8(key.to_vec()).unwrap());
+    (lease.get_ref().ttl >= 0).then(|| keys.collect())
+}
+
+async fn until_key_count(node: &Channel, lease: i64, count: usize) {
+    until("the keys of a lease", async || keys(node, lease).await.unwrap().len() == count).await;
+}
+
+#[tokio::test]
+async fn renewed_lease_survives_a_killed_leader_and_ends_when_abandoned() {
+    let (mut cluster, [leader, ..], [_, follower, other]) = started("").await;
+    let (lease, ttl) = (grant(&follower, 3).await.unwrap(), Duration::from_secs(3));
+    let granted = Instant::now();
+    attach(&follower, lease, "key").await;
+    cluster.kill(leader);
+    let mut sent = granted;
+    while sent < granted + ttl * 5 / 4 {
+        sleep(ttl / 20).await;
+        sent = Instant::now();
+        assert_eq!(renew(&follower, lease, false).await.unwrap(), 3);
+    }
+    until("the expiry", async || keys(&other, lease).await.is_none()).await;
+    assert!(sent.elapsed() >= ttl);
+    assert_eq!(cluster.get("key").await, None);
+    assert_eq!(renew(&follower, lease, false).await.unwrap(), 0);
+}
+
+#[tokio::test]
+async fn lease_is_not_confirmed_without_a_majority_and_survives_a_restart() {
+    let (mut cluster, [leader, second, third], [node, ..]) = started("").await;
+    let long = grant(&node, 600).await.unwrap();
+    attach(&node, long, "long").await;
+    let short = grant(&node, 2).await.unwrap();
+    cluster.kill(second);
+    cluster.kill(third);
+    assert_eq!(renew(&node, long, true).await.unwrap_err().code(), Code::Unavailable);
+    cluster.kill(leader);
+    cluster.start_all();
+    let node = connect(&cluster.client_address(cluster.leader().await)).await;
+    until("the expiry", async || keys(&node, short).await.is_none()).await;
+    assert_eq!(keys(&node, long).await.unwrap(), ["long"]);
+    assert_eq!(renew(&node, long, true).await.unwrap(), 600);
+}
+
+#[tokio::test]
+async fn lock_passes_to_a_waiter_at_another_node_after_a_killed_leader() {
+    let (mut cluster, [leader, ..], [first, second, third]) = started("").await;
+    let (holder, waiter) = (grant(&first, 600).await.unwrap(), grant(&first, 600).await.unwrap());
+    let lock = async |node: &Channel, lease| {
+        let request = LockRequest { name: "job".into(), lease };
+        LockClient::new(node.clone()).lock(request).await.unwrap().into_inner()
+    };
+    let held = lock(&first, holder).await;
+    tokio::select! {
+        second = lock(&second, waiter) => panic!("two holders: {second:?}"),
+        () = until_key_count(&third, waiter, 1) => (),
+    }
+    // The cancelled call removes its key.
+    until_key_count(&third, waiter, 0).await;
+    let unlock = async {
+        until_key_count(&third, waiter, 1).await;
+        cluster.kill(leader);
+        let unlocked = LockClient::new(third.clone()).unlock(UnlockRequest { key: held.key }).await;
+        unlocked.unwrap().into_inner().header.unwrap().revision
+    };
+    let (next, unlocked) = tokio::join!(timeout(TIME_LIMIT, lock(&second, waiter)), unlock);
+    assert_eq!(next.unwrap().header.unwrap().revision, unlocked);
+}
+
+#[tokio::test]
+async fn observer_sees_the_successor_of_a_leader_whose_lease_ends() {
+    let (_cluster, _, [first, second, third]) = started("").await;
+    let (old, new) = (grant(&first, 600).await.unwrap(), grant(&first, 600).await.unwrap());
+    let campaign = async |node: &Channel, lease, value: &'static str| {
+        let request = CampaignRequest { name: "boss".into(), lease, value: value.into() };
+        let mut client = ElectionClient::new(node.clone());
+        timeout(TIME_LIMIT, client.campaign(request)).await.unwrap().unwrap().into_inner()
+    };
+    let observed = ElectionClient::new(third).observe(LeaderRequest { name: "boss".into() }).await;
+    let mut observed = observed.unwrap().into_inner().map(|it| it.unwrap().kv.unwrap());
+    let mut next = async || timeout(TIME_LIMIT, observed.next()).await.unwrap().unwrap();
+    campaign(&first, old, "old").await;
+    assert_eq!(next().await.value, "old");
+    let revoke = async {
+        until_key_count(&first, new, 1).await;
+        LeaseClient::new(first.clone()).lease_revoke(LeaseRevokeRequest { id: old }).await.unwrap();
+    };
+    let elected = tokio::join!(campaign(&second, new, "new"), revoke).0.leader.unwrap();
+    let seen = next().await;
+    assert_eq!((seen.key, seen.create_revision), (elected.key, elected.rev));
+    assert_eq!(seen.value, "new");
+}
+
+#[tokio::test]
+async fn restricted_client_reaches_only_its_own_keys_through_leases() {
+    let cluster = crate::rights::started().await;
+    let connect = async |who| crate::tls::channel(crate::rights::dial(&cluster, who).await).await;
+    let [admin, web, reader] =
+        [connect("admin").await, connect("web").await, connect("reader").await];
+    let lease = grant(&web, 600).await.unwrap();
+    attach(&web, lease, "web/a").await;
+    attach(&admin, lease, "secret").await;
+    assert_eq!(keys(&web, lease).await.unwrap(), ["web/a"]);
+    let lock = |name: &'static str| LockRequest { name: name.into(), lease };
+    let (mut leases, mut locks) = (LeaseClient::new(web.clone()), LockClient::new(web));
+    let refusals = [
+        leases.lease_revoke(LeaseRevokeRequest { id: lease }).await.unwrap_err().code(),
+        leases.lease_leases(LeaseLeasesRequest {}).await.unwrap_err().code(),
+        locks.lock(lock("job")).await.unwrap_err().code(),
+        grant(&reader, 600).await.unwrap_err(),
+        renew(&reader, lease, false).await.unwrap_err().code(),
+    ];
+    assert_eq!(refusals, [Code::PermissionDenied; 5]);
+    assert_eq!(keys(&admin, lease).await.unwrap(), ["secret", "web/a"]);
+    locks.lock(lock("web/job")).await.unwrap();
+}
+
+#[tokio::test]
+async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
+    let more = "  quota: 330k\nraft: {election_timeout: 1-2s}\n";
+    let (cluster, [leader, ..], [node, ..]) = started(more).await;
+    let flood = |ttl, count| {
+        let node = &node;
+        stream::iter(0..count).map(move |_| grant(node, ttl)).buffered(100).collect::<Vec<_>>()
+    };
+    let term = cluster.status(leader).await.term;
+    assert!(flood(2, 1200).await.iter().all(Result::is_ok));
+    until("all expiries", async || {
+        let leases = LeaseClient::new(node.clone()).lease_leases(LeaseLeasesRequest {}).await;
+        leases.unwrap().into_inner().leases.is_empty()
+    })
+    .await;
+    let (granted, refused): (Vec<_>, Vec<_>) =
+        flood(600, 1400).await.into_iter().partition(Result::is_ok);
+    assert!((1200..1300).contains(&granted.len()), "{}", granted.len());
+    assert!(refused.iter().all(|it| *it == Err(Code::ResourceExhausted)));
+    assert_eq!(renew(&node, granted[0].unwrap(), true).await.unwrap(), 600);
+    assert_eq!(cluster.status(leader).await.term, term);
+}
