@@ -29,6 +29,10 @@ pub const UNRESTRICTED_CHECKSUM: u32 = 0x147e_9acc;
 #[doc(hidden)]
 pub const EXPIRING_FILE: &str = "raft-expiring-file";
 
+/// In the metadata of the answer to `GetMemory`, the number of bytes of the history. Internal.
+#[doc(hidden)]
+pub const HISTORY_BYTES: &str = "raft-history-bytes";
+
 /// If the disk of a member is full, describes the effect and the remedy.
 pub fn full_disk(status: &StatusResponse) -> Option<String> {
     let effect = match status.disk_space() {

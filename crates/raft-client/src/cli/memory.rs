@@ -19,7 +19,7 @@ const NOTABLE: u64 = 90;
 const REMEDY: &str = "delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
 
 const COLUMNS: [&str; 9] =
-    ["NODE", "PROCESS", "STATE", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "DATA", "QUOTA"];
+    ["NODE", "PROCESS", "STATE", "HISTORY", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "QUOTA"];
 
 /// The memory of the nodes that report it, by address.
 #[derive(Default)]
@@ -65,6 +65,7 @@ impl Memory {
         json!({
             "process": memory.process,
             "state": memory.state,
+            "history": memory.history,
             "log": memory.log,
             "snapshot": memory.snapshot,
             "budget": memory.budget,
@@ -83,11 +84,11 @@ impl Memory {
             row[1] = if node.status.is_ok() { "unknown".to_owned() } else { "DOWN".to_owned() };
             return row;
         };
-        let NodeMemory { process, state, log, snapshot, budget, requests, data, quota, .. } =
+        let NodeMemory { process, state, history, log, snapshot, budget, requests, quota, .. } =
             *memory;
-        let [process, state, log, snapshot, budget, requests, data, quota] =
-            [process, state, log, snapshot, budget, requests, data, quota].map(short_size);
-        [id, process, state, log, snapshot, budget, requests, data, quota]
+        let [process, state, history, log, snapshot, budget, requests, quota] =
+            [process, state, history, log, snapshot, budget, requests, quota].map(short_size);
+        [id, process, state, history, log, snapshot, budget, requests, quota]
     }
 }
 

@@ -11,8 +11,8 @@ use super::{Context, Done, Failure};
 const DETAILS: &str = "\
 While you update the nodes one after the other, the cluster keeps its old formats of log and snapshots, so \
 that the old and the new version work together. Run this command after all nodes run the new version. The \
-cluster then uses the new formats, and its nodes can no longer run the old version. If the program has its own \
-state machine, the cluster also uses the newest version of its rules.
+cluster then uses the new formats, and its nodes can no longer run the old version. The cluster also uses the \
+newest rules of its state machine. The key-value store then has revisions, transactions, watches and leases.
 
 If the cluster is upgraded already, the command changes nothing.
 

@@ -16,13 +16,15 @@ pub struct NodeMemory {
     pub process: u64,
     /// The state: all keys and values, with the memory that the store needs to find them.
     pub state: u64,
+    /// The recent changes of keys, for watches and for reads at old revisions.
+    pub history: u64,
     /// The log in memory.
     pub log: u64,
     /// Old data that only a running snapshot still needs.
     pub snapshot: u64,
     /// The requests in progress.
     pub requests: u64,
-    /// The number of bytes that state, log and snapshot should not exceed together.
+    /// The number of bytes that state, history, log and snapshot should not exceed together.
     pub budget: u64,
     /// The length of all keys and values.
     pub data: u64,
@@ -41,9 +43,10 @@ impl Client {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
             let answer = cluster.get_memory(pb::GetMemoryRequest {}).await;
-            answer
-                .map(|it| it.into_inner().into())
-                .map_err(|status| fault_at(&link, &status).into())
+            let answer = answer.map_err(|status| Fault::from(fault_at(&link, &status)))?;
+            let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
+            let history = history.and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
+            Ok(NodeMemory { history, ..answer.into_inner().into() })
         };
         let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
         timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)
@@ -55,6 +58,7 @@ impl From<pb::GetMemoryResponse> for NodeMemory {
         Self {
             process: answer.process_bytes,
             state: answer.state_bytes,
+            history: 0,
             log: answer.log_bytes,
             snapshot: answer.snapshot_bytes,
             requests: answer.request_bytes,

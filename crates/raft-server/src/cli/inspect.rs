@@ -50,6 +50,8 @@ struct Report {
     inspection: Inspection,
     /// The random number of the cluster, if the directory contains it.
     cluster_id: Option<u64>,
+    /// The version of the state machine's rules at the end of the log.
+    rules: u64,
 }
 
 /// How often to read the directory of a running node. The node may change its files during a read,
@@ -98,7 +100,14 @@ fn examine<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
         if whole || user.is_none() || looks >= LOOKS {
             let inspection = inspection?;
             let cluster_id = inspection.cluster_id(&disk, data_dir);
-            return Ok(Report { data_dir: data_dir.to_owned(), user, inspection, cluster_id });
+            let rules = inspection.rules(&disk, data_dir);
+            return Ok(Report {
+                data_dir: data_dir.to_owned(),
+                user,
+                inspection,
+                cluster_id,
+                rules,
+            });
         }
     }
 }

@@ -68,7 +68,7 @@ impl Recover {
             return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
         }
         let recovered = recover::<S>(&self.data_dir, &config)?;
-        print(&describe(&recovered, &config));
+        print(&describe::<S>(&recovered, &config));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -117,8 +117,9 @@ fn preview(data_dir: &Path) -> Result<String, Failure> {
 }
 
 /// Describes the new cluster and the next steps.
-fn describe(recovered: &Recovered, config: &ClusterSpec) -> String {
+fn describe<S: StateMachine + Default>(recovered: &Recovered, config: &ClusterSpec) -> String {
     let Recovered { state, data_dir, backup } = recovered;
+    let (cluster_id, upgrade) = id_and_upgrade::<S>(data_dir);
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
          It has all writes up to entry {index} of term {term} of the old log: {items} items, {sessions} client \
@@ -126,7 +127,7 @@ fn describe(recovered: &Recovered, config: &ClusterSpec) -> String {
          Its data directory is {dir}\n\
          The old data directory is kept as {backup}\n\
          \n\
-         {steps}",
+         {steps}{upgrade}",
         dir = data_dir.display(),
         node = state.node,
         name = config.name,
@@ -136,16 +137,20 @@ fn describe(recovered: &Recovered, config: &ClusterSpec) -> String {
         sessions = state.sessions,
         hash = state.state_hash,
         backup = backup.display(),
-        cluster_id = new_cluster_id(data_dir),
         steps = next_steps(state.node, config),
     )
 }
 
-/// The random number of a new cluster, for the sentence that names the cluster.
-pub(super) fn new_cluster_id(data_dir: &Path) -> String {
+/// The random number of a new cluster, for the sentence that names the cluster, and the last step if
+/// its data has older rules than this program.
+pub(super) fn id_and_upgrade<S: StateMachine + Default>(data_dir: &Path) -> (String, &'static str) {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let id = inspect(&disk, data_dir).ok().and_then(|new| new.cluster_id(&disk, data_dir));
-    id.map_or_else(String::new, |id| format!(" (id {id:016x})"))
+    let Ok(new) = inspect(&disk, data_dir) else { return (String::new(), "") };
+    let id = new.cluster_id(&disk, data_dir).map(|id| format!(" (id {id:016x})"));
+    let is_old = new.rules(&disk, data_dir) < u64::from(S::default().version());
+    let upgrade = "The data still has the rules of an older program. To use all features of this program, then run:\n  \
+                   raft-client upgrade\n";
+    (id.unwrap_or_default(), if is_old { upgrade } else { "" })
 }
 
 /// Describes how to start a new cluster whose only member is `node`.

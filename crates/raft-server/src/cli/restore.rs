@@ -8,7 +8,7 @@ use raft_core::NodeId;
 use raft_replica::StateMachine;
 
 use super::Failure;
-use super::recover::{new_cluster_id, next_steps, print};
+use super::recover::{id_and_upgrade, next_steps, print};
 use crate::admin::recover::{RestoreError, Restored, restore};
 
 const AFTER_HELP: &str = "\
@@ -53,28 +53,28 @@ pub(super) struct Restore {
 }
 
 impl Restore {
-    pub(super) fn run<S: StateMachine>(self) -> Result<ExitCode, Failure> {
+    pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let config = super::load_config(self.config.as_deref())?;
         let restored = restore::<S>(&self.file, NodeId(self.id), &config)?;
-        print(&describe(&restored, &config));
+        print(&describe::<S>(&restored, &config));
         Ok(ExitCode::SUCCESS)
     }
 }
 
 /// Describes the new cluster and the next steps.
-fn describe(restored: &Restored, config: &ClusterSpec) -> String {
+fn describe<S: StateMachine + Default>(restored: &Restored, config: &ClusterSpec) -> String {
     let Restored { state, data_dir } = restored;
+    let (cluster_id, upgrade) = id_and_upgrade::<S>(data_dir);
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
          It has all writes up to entry {index} of the old cluster: {items} items, {sessions} client sessions, \
          state hash {hash:016x}.\n\
          Its data directory is {dir}\n\
          \n\
-         {steps}",
+         {steps}{upgrade}",
         dir = data_dir.display(),
         node = state.node,
         name = config.name,
-        cluster_id = new_cluster_id(data_dir),
         index = state.last.index,
         items = state.items,
         sessions = state.sessions,

@@ -72,7 +72,10 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::GetMemoryRequest>,
     ) -> Result<Response<pb::GetMemoryResponse>, Status> {
-        Ok(Response::new(self.memory()))
+        let mut response = Response::new(self.memory());
+        let history = self.context.node.budget.history();
+        response.metadata_mut().insert(raft_api::status_warnings::HISTORY_BYTES, history.into());
+        Ok(response)
     }
 
     async fn get_digest(

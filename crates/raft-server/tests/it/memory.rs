@@ -63,8 +63,8 @@ async fn tiny_keys_use_up_the_quota() {
     while refusal(&cluster, put(accepted)).await == pb::Refusal::None {
         accepted += 1;
     }
-    assert_eq!(accepted, 40);
-    assert_eq!(cluster.memory(1).await.state_bytes, 40 * 202);
+    assert_eq!(accepted, 30);
+    assert_eq!(cluster.memory(1).await.state_bytes, 30 * 266);
 
     cluster.kill(1);
     let file = std::fs::read_to_string(cluster.config()).unwrap();
@@ -72,15 +72,31 @@ async fn tiny_keys_use_up_the_quota() {
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
     assert_eq!(refusal(&cluster, put(0)).await, pb::Refusal::None);
-    for number in 0..20 {
+    for number in 0..15 {
         assert_eq!(
             refusal(&cluster, Command::Delete { key: key(number) }).await,
             pb::Refusal::None
         );
         assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::DiskFull);
     }
-    assert_eq!(refusal(&cluster, Command::Delete { key: key(20) }).await, pb::Refusal::None);
+    assert_eq!(refusal(&cluster, Command::Delete { key: key(15) }).await, pb::Refusal::None);
     assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::None);
+}
+
+/// The cluster file limits the history, which the node reports beside its state.
+#[tokio::test]
+async fn history_is_limited_and_reported() {
+    let mut cluster = Cluster::with(1, "  history: 2MiB\n");
+    cluster.start(1);
+    for _ in 0..30 {
+        cluster.put("key", &vec![b'x'; 100_000]).await;
+    }
+    let mut client = ClusterRpcClient::new(connect(&cluster.client_address(1)).await);
+    let answer = client.get_memory(pb::GetMemoryRequest {}).await.unwrap();
+    let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES).unwrap();
+    let history: u64 = history.to_str().unwrap().parse().unwrap();
+    assert!((3 << 19..=2 << 20).contains(&history), "{history}");
+    assert_eq!(answer.into_inner().state_bytes, 100_003 + 264);
 }
 
 async fn refusal(cluster: &Cluster, command: Command) -> pb::Refusal {

@@ -40,6 +40,21 @@ fn new_file(cluster: &Cluster, name: &str) -> PathBuf {
     path
 }
 
+/// A backup of an older program keeps its rules, and `restore` says how to get the new rules.
+#[test]
+fn restore_of_old_rules_names_the_upgrade() {
+    let cluster = Cluster::new(1);
+    let old =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../raft-replica/tests/golden/kv/level3-rules1");
+    let backup = all_files(&old.join("snapshots")).pop().unwrap().0;
+    assert_eq!(json(&backup)["rules"], 1);
+    let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    command.arg("restore").arg(backup).args(["--id", "1", "--config"]).arg(cluster.config());
+    let done = command.output().unwrap();
+    assert!(done.status.success() && done.stdout.ends_with(b"  raft-client upgrade\n"), "{done:?}");
+    assert_eq!(json(&cluster.data_dir(1))["rules"], 1);
+}
+
 /// Two of three nodes are destroyed under load. The third node becomes a new cluster with
 /// everything that it had applied, and two new nodes join it. The remaining node of the old cluster
 /// cannot connect to the new cluster.
@@ -70,6 +85,7 @@ async fn recover_makes_a_cluster_from_a_survivor() {
     let said = String::from_utf8(done.stdout).unwrap();
     assert_eq!(done.status.code(), Some(0), "{}", String::from_utf8_lossy(&done.stderr));
     assert!(said.contains("is now the only member of the new cluster `next`"), "{said}");
+    assert!(!said.contains("raft-client upgrade"), "the data has the newest rules: {said}");
     let backup =
         said.lines().find_map(|line| line.strip_prefix("The old data directory is kept as "));
     let backup = backup.unwrap();

@@ -6,6 +6,8 @@ use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_core::{Incarnation, NodeId};
+use raft_kv::messages::LeaseGrantRequest;
+use raft_kv::request::{Request, StoreError};
 use raft_replica::{Identity, LEVEL_MAX, RealDisk};
 
 use crate::hostile::{Frame, frame, speak};
@@ -18,7 +20,7 @@ impl Cluster {
     }
 
     /// Creates three nodes with new data directories in the format of the first version.
-    fn founded_at_level_1() -> Self {
+    pub(crate) fn founded_at_level_1() -> Self {
         let cluster = Self::new(3);
         let config = ClusterSpec::load(&cluster.config()).unwrap();
         for id in cluster.ids() {
@@ -66,6 +68,13 @@ impl Cluster {
         header.message
     }
 
+    /// Sends a node a command that needs version 2 of the rules.
+    async fn grant_at(&self, id: u64) -> pb::ProposeResponse {
+        let data = Request::Grant(LeaseGrantRequest { ttl: 600, id: 1 }).encode();
+        let request = pb::ProposeRequest { data, session: None };
+        self.management(id).await.propose(request).await.unwrap().into_inner()
+    }
+
     async fn open_session(&self) -> u64 {
         let mut management = self.management(self.leader().await).await;
         let answer = management.open_session(pb::OpenSessionRequest {}).await.unwrap();
@@ -104,6 +113,24 @@ async fn a_new_cluster_has_an_id_of_its_own() {
     assert_eq!(one.reaches(LEVEL_MAX).await, id);
 }
 
+/// Requests that wait for the first leader reach it before it has applied the entry with the rules.
+#[tokio::test]
+async fn a_new_cluster_never_asks_for_an_upgrade() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    let ask = async |id| {
+        until("an answer of the leader", async || {
+            let answer = cluster.grant_at(id).await;
+            let refusal = answer.refusal();
+            assert!(answer.success || refusal == pb::Refusal::NotLeader, "{answer:?}");
+            answer.success || answer.leader_id != 0
+        })
+        .await;
+    };
+    tokio::join!(ask(1), ask(2), ask(3));
+    assert_eq!(cluster.identity(cluster.leader().await).await.rules, 2);
+}
+
 /// A cluster that was created by an older program is upgraded on request, while clients write. It
 /// keeps its data and sessions, and gets a random id that it keeps after a restart.
 #[tokio::test]
@@ -114,6 +141,9 @@ async fn an_old_cluster_is_upgraded_under_load() {
     let old_session = cluster.open_session().await;
     assert!(old_session < 100, "{old_session} is not the index of an entry");
     assert!(!cluster.append_once(old_session).await);
+    let refused = cluster.grant_at(cluster.leader().await).await;
+    assert_eq!(refused.refusal(), pb::Refusal::Invalid);
+    assert!(refused.message.contains(&StoreError::NotUpgraded.to_string()), "{refused:?}");
 
     let written = AtomicU64::new(0);
     let load = async {
@@ -132,6 +162,8 @@ async fn an_old_cluster_is_upgraded_under_load() {
         let answer = cluster.upgrade(leader).await;
         assert!(answer.header.as_ref().unwrap().success, "{answer:?}");
         assert_eq!((answer.level_before, answer.level), (1, LEVEL_MAX));
+        assert_eq!((answer.rules_before, answer.rules), (1, 2));
+        assert!(cluster.grant_at(leader).await.success);
         let before = written.load(Ordering::Relaxed);
         until("more writes", async || before + 20 <= written.load(Ordering::Relaxed)).await;
     };

@@ -23,7 +23,7 @@ pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
     let (what, used, supported) = if leader.level < level {
         ("level", leader.level, level)
     } else {
-        ("the state machine's version", leader.rules, rules)
+        ("the rules of version", leader.rules, rules)
     };
     (used < supported).then(|| {
         format!(

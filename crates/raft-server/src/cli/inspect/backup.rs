@@ -39,12 +39,14 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
          sessions    {sessions}\n\
          members     {members}\n\
          level       {level}\n\
+         rules       version {rules}\n\
          \n\
          intact: `raft-server restore` makes a new cluster from it\n",
         path = path.display(),
         index = meta.last.index,
         term = meta.last.term,
         size = meta.size,
+        rules = backup.rules,
         members = Members(&meta.membership),
     )
 }
@@ -62,5 +64,6 @@ fn with_content(path: &Path, backup: &BackupInspection) -> serde_json::Value {
         "sessions": sessions,
         "members": json::members(&meta.membership),
         "level": level,
+        "rules": backup.rules,
     })
 }

@@ -4,6 +4,9 @@ use std::fmt::Write as _;
 
 use raft_core::Entry;
 use raft_kv::Command;
+use raft_kv::messages::request_op::Request as Op;
+use raft_kv::messages::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
+use raft_kv::request::Request;
 use raft_replica::{EntryContent, EntryInspection};
 use serde_json::{Map, Value, json};
 
@@ -25,7 +28,7 @@ pub(super) fn show(report: &Report, services: Services) -> String {
 /// The first line: the node that owns the log, where the log begins and ends, and whether it is
 /// intact.
 fn head(report: &Report) -> Value {
-    let Report { data_dir, user, inspection, cluster_id } = report;
+    let Report { data_dir, user, inspection, cluster_id, rules: _ } = report;
     let log = &inspection.log;
     let named = inspection.snapshots.iter().find(|snapshot| snapshot.named == Some(true));
     let snapshot = log.snapshot.as_ref().map(|meta| {
@@ -68,6 +71,7 @@ fn line(entry: &Entry, services: Services) -> Value {
             Some((level, cluster_id)) => {
                 put("kind", "upgrade".into());
                 put("level", level.into());
+                put("rules", EntryInspection::rules(entry).into());
                 put("cluster_id", format!("{cluster_id:016x}").into());
             }
             None => drop(put("kind", "unknown".into())),
@@ -94,10 +98,14 @@ fn line(entry: &Entry, services: Services) -> Value {
                 put("sequence", session.sequence.into());
                 put("first_outstanding", session.first_outstanding.into());
             }
-            let decoded = Command::decode(&command).ok().filter(|_| services == Services::WithKv);
-            match decoded {
-                Some(command) => put_command(&mut fields, &command),
-                None => put_bytes(&mut fields, "data", Some(&command)),
+            match (
+                services == Services::WithKv,
+                Command::decode(&command),
+                Request::decode(&command),
+            ) {
+                (true, Ok(command), _) => put_command(&mut fields, &command),
+                (true, _, Ok(request)) => fields.extend(request_fields(&request)),
+                _ => put_bytes(&mut fields, "data", Some(&command)),
             }
         }
     }
@@ -132,6 +140,67 @@ fn put_command(fields: &mut Map<String, Value>, command: &Command) {
     }
 }
 
+fn request_fields(request: &Request) -> Map<String, Value> {
+    match request {
+        Request::Put(put) => put_fields(put),
+        Request::DeleteRange(delete) => delete_fields(delete),
+        Request::Txn(txn) => txn_fields(txn),
+        Request::Compact(it) => fields_of("compact", [("revision", it.revision.into())]),
+        Request::Grant(it) => fields_of("lease_grant", [lease(it.id), ("ttl_s", it.ttl.into())]),
+        Request::Renew(it) => fields_of("lease_renew", [lease(it.id)]),
+        Request::Revoke(it) => {
+            fields_of("lease_revoke", [lease(it.id), ("is_expiry", it.serial.is_some().into())])
+        }
+    }
+}
+
+fn put_fields(put: &PutRequest) -> Map<String, Value> {
+    let mut fields = fields_of("put", (put.lease != 0).then(|| lease(put.lease)));
+    put_bytes(&mut fields, "key", Some(&put.key));
+    // A put that keeps the old value has none.
+    put_bytes(&mut fields, "value", (!put.ignore_value).then_some(&*put.value));
+    fields
+}
+
+fn delete_fields(delete: &DeleteRangeRequest) -> Map<String, Value> {
+    with_range(fields_of("delete_range", None), &delete.key, &delete.range_end)
+}
+
+fn txn_fields(txn: &TxnRequest) -> Map<String, Value> {
+    let compared = txn.compare.iter().map(|it| with_range(Map::new(), &it.key, &it.range_end));
+    let op_fields = |op: &RequestOp| match &op.request {
+        Some(Op::RequestRange(it)) => with_range(fields_of("range", None), &it.key, &it.range_end),
+        Some(Op::RequestPut(put)) => put_fields(put),
+        Some(Op::RequestDeleteRange(delete)) => delete_fields(delete),
+        Some(Op::RequestTxn(nested)) => txn_fields(nested),
+        None => Map::new(),
+    };
+    let [success, failure] =
+        [&txn.success, &txn.failure].map(|ops| ops.iter().map(op_fields).collect::<Value>());
+    fields_of("txn", [("compare", compared.collect()), ("success", success), ("failure", failure)])
+}
+
+fn fields_of(
+    op: &str,
+    more: impl IntoIterator<Item = (&'static str, Value)>,
+) -> Map<String, Value> {
+    let fields = [("op", Value::from(op))].into_iter().chain(more);
+    fields.map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+/// The field with the id of a lease, which may not fit into a double.
+fn lease(id: i64) -> (&'static str, Value) {
+    ("lease", format!("{id:016x}").into())
+}
+
+fn with_range(mut fields: Map<String, Value>, key: &[u8], end: &[u8]) -> Map<String, Value> {
+    put_bytes(&mut fields, "key", Some(key));
+    if !end.is_empty() {
+        put_bytes(&mut fields, "range_end", Some(end));
+    }
+    fields
+}
+
 /// Adds a field with these bytes as text if they are valid UTF-8, else as hexadecimal digits. If
 /// they are too long, the field contains only their length.
 fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
@@ -151,4 +220,37 @@ fn hex(bytes: &[u8]) -> String {
         write!(out, "{byte:02x}").expect("a string takes whatever is written to it");
         out
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use raft_kv::messages::{Compare, LeaseGrantRequest};
+    use raft_kv::request::Revoke;
+
+    use super::*;
+
+    #[test]
+    fn transactions_and_leases_are_shown() {
+        let shown = |request| Value::from(request_fields(&request));
+        let put =
+            PutRequest { key: "a".into(), value: "1".into(), lease: 255, ..PutRequest::default() };
+        let delete = DeleteRangeRequest { key: "a".into(), range_end: "b".into(), prev_kv: false };
+        let txn = TxnRequest {
+            compare: vec![Compare { key: "a".into(), ..Compare::default() }],
+            success: vec![RequestOp { request: Some(Op::RequestPut(put)) }],
+            failure: vec![RequestOp { request: Some(Op::RequestDeleteRange(delete)) }],
+        };
+        let lease = "00000000000000ff";
+        let expected = json!({
+            "op": "txn",
+            "compare": [{"key": "a"}],
+            "success": [{"op": "put", "key": "a", "value": "1", "lease": lease}],
+            "failure": [{"op": "delete_range", "key": "a", "range_end": "b"}],
+        });
+        assert_eq!(shown(Request::Txn(txn)), expected);
+        let grant = shown(Request::Grant(LeaseGrantRequest { ttl: 10, id: 255 }));
+        assert_eq!(grant, json!({"op": "lease_grant", "lease": lease, "ttl_s": 10}));
+        let expiry = shown(Request::Revoke(Revoke::expiry(255, 1)));
+        assert_eq!(expiry, json!({"op": "lease_revoke", "lease": lease, "is_expiry": true}));
+    }
 }

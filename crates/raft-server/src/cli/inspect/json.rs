@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::Report;
 
 pub(super) fn show(report: &Report) -> Value {
-    let Report { data_dir, user, inspection, cluster_id } = report;
+    let Report { data_dir, user, inspection, cluster_id, rules } = report;
     json!({
         "data_dir": data_dir,
         "in_use": user.is_some(),
@@ -27,6 +27,7 @@ pub(super) fn show(report: &Report) -> Value {
         "hard_state": hard_state(inspection),
         "members": inspection.membership().map(members),
         "members_as_of_damage": inspection.log.broken,
+        "rules": rules,
         "safe_up_to": inspection.safe_up_to().map(id),
         "log": log(inspection),
         "snapshots": inspection.snapshots.iter().map(snapshot).collect::<Vec<_>>(),

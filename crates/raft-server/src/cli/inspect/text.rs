@@ -24,7 +24,7 @@ pub(super) fn show(report: &Report) -> String {
 }
 
 fn write(out: &mut String, report: &Report) -> fmt::Result {
-    let Report { data_dir, user, inspection, cluster_id } = report;
+    let Report { data_dir, user, inspection, cluster_id, rules } = report;
     let dir = data_dir.display();
     if let Some(DirUser { pid }) = user {
         let who = pid.map_or_else(|| "another process".to_owned(), |pid| format!("process {pid}"));
@@ -42,6 +42,8 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
         )?;
     }
     write_promises(out, inspection)?;
+    let stale = if inspection.log.broken { AS_OF_DAMAGE } else { "" };
+    writeln!(out, "rules       {stale}version {rules}")?;
     write_log(out, &inspection.log)?;
     write_snapshots(out, inspection)?;
     for path in inspection.leftovers.iter().chain(&inspection.log.spares) {
