@@ -163,7 +163,10 @@ impl Client {
             let standing = match self.call(&EtcdRequest::Txn(claim.check(name))).await {
                 Ok(EtcdReply::Txn(response)) => Standing::from_response(&response),
                 Ok(other) => return Err(other.into_error()),
-                Err(error) if error.is_transient() => continue,
+                Err(error) if error.is_transient() => {
+                    sleep(self.options().backoff_max).await;
+                    continue;
+                }
                 Err(error) => return Err(error),
             };
             match standing.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {

@@ -73,7 +73,7 @@ impl Event {
 /// The changes of some keys: in the order of their revisions, without a gap and without a duplicate, also
 /// if nodes fail.
 ///
-/// Each watch has its own connection, so a watch that nobody reads delays nothing else. Watch a prefix
+/// Each watch has its own connection, so an unread watch delays no other request. Watch a prefix
 /// instead of many single keys.
 #[derive(Debug)]
 pub struct Watch {
