@@ -1,5 +1,6 @@
 //! A run of the benchmark, from its preparation to its summary.
 
+pub(crate) mod clean;
 mod live_report;
 pub(crate) mod progress;
 pub(crate) mod stop;
@@ -18,6 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
+use self::clean::WrittenKeys;
 use self::progress::Progress;
 use self::stop::StopHandle;
 use crate::check::history::{CallSpan, HistoryRecord, Journal};
@@ -73,6 +75,7 @@ pub(crate) struct RunState {
     workload: Workload,
     recorder: Arc<Mutex<Recorder>>,
     journal: Option<Journal>,
+    written: Option<WrittenKeys>,
     pub(crate) started: Instant,
     /// The same moment on the monotonic clock of the machine.
     pub(crate) started_mono_us: u64,
@@ -117,6 +120,18 @@ impl Bench {
         plan: Plan,
         wait: Duration,
     ) -> Result<Self, ClientError> {
+        Self::prepare_to_clean(options, certificate, plan, wait, None).await
+    }
+
+    /// Like [`Bench::prepare_with`], and notes the keys that the warm-up and the run write. Internal.
+    #[doc(hidden)]
+    pub async fn prepare_to_clean(
+        options: Options,
+        certificate: Option<ClientCertificate>,
+        plan: Plan,
+        wait: Duration,
+        written: Option<WrittenKeys>,
+    ) -> Result<Self, ClientError> {
         let mut frame = Frame {
             started: Instant::now(),
             leader_term: None,
@@ -149,6 +164,7 @@ impl Bench {
             target,
             round_trips,
             journal: None,
+            written,
             recorder,
             started: frame.started,
             started_mono_us: 0,
@@ -442,7 +458,9 @@ impl RunState {
             recorder.highest
         };
         let within = self.time_for_one(phase, sent);
+        self.written.iter().for_each(|keys| keys.begin(&task.operation));
         let ended = self.target.execute(&task.operation, within, &self.abort).await;
+        self.written.iter().for_each(|keys| keys.end(&task.operation, &ended));
         let now = Instant::now();
         if let Some(journal) = &self.journal {
             let span = CallSpan { called: self.since_start(sent), returned: self.since_start(now) };

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use raft_api::pb::etcd as wire;
+use raft_api::etcd as wire;
 use raft_rpc::KeepAlive;
 use raft_rpc::client::Channel;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -274,6 +274,36 @@ impl Etcd {
         }
     }
 
+    /// Deletes a key. A repeated deletion does no harm, so the client tries until the time limit.
+    pub(crate) async fn delete(&self, key: Bytes) -> Result<(), String> {
+        const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/DeleteRange");
+        let request = wire::DeleteRangeRequest { key, ..Default::default() };
+        let ends = Instant::now() + self.options.operation_timeout;
+        loop {
+            let position = self.current.load(Ordering::Relaxed);
+            let node = &self.nodes[position];
+            let attempt = async {
+                let (_, channel) = node.connection(0, self.options.connect_timeout).await?;
+                let answer = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await;
+                answer
+                    .map(|wire::DeleteRangeResponse { .. }| ())
+                    .map_err(|status| error(&status).fault)
+            };
+            let fault =
+                match timeout_at(Instant::now() + self.options.attempt_timeout, attempt).await {
+                    Ok(Ok(())) => return Ok(()),
+                    Ok(Err(fault)) => fault,
+                    Err(_elapsed) => Fault::new(FaultKind::TimedOut, ""),
+                };
+            if is_about_the_request(fault.kind) || ends <= Instant::now() {
+                return Err(format!("{}: {fault}", node.addr));
+            }
+            node.discard(0);
+            self.current.store((position + 1) % self.nodes.len(), Ordering::Relaxed);
+            sleep(PAUSE).await;
+        }
+    }
+
     /// The node for the next read. `None` if reads go to the leader.
     fn reader(&self) -> Option<usize> {
         let turn = self.reader.fetch_add(1, Ordering::Relaxed) % self.nodes.len();
@@ -419,14 +449,14 @@ async fn ask(
     match operation {
         Operation::Get { key } => {
             const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Range");
-            let request = wire::RangeRequest { key, serializable };
+            let request = wire::RangeRequest { key, serializable, ..Default::default() };
             let found: wire::RangeResponse =
                 channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
             Ok((OpResult::Value(first(found.kvs)), found.header))
         }
         Operation::Put { key, value } => {
             const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Put");
-            let request = wire::PutRequest { key, value };
+            let request = wire::PutRequest { key, value, ..Default::default() };
             let done: wire::PutResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
             Ok((OpResult::Written, done.header))
         }
@@ -439,7 +469,7 @@ async fn ask(
             }
             let held = done.responses.into_iter().find_map(|it| match it.response {
                 Some(Response::ResponseRange(found)) => first(found.kvs),
-                Some(Response::ResponsePut(_)) | None => None,
+                Some(_) | None => None,
             });
             Ok((OpResult::Mismatch(held), done.header))
         }
@@ -465,9 +495,11 @@ fn swap(key: Bytes, expected: Option<Bytes>, value: Bytes) -> wire::TxnRequest {
         target: target.into(),
         key: key.clone(),
         target_union: Some(union),
+        range_end: Bytes::new(),
     };
-    let put = Request::RequestPut(wire::PutRequest { key: key.clone(), value });
-    let get = Request::RequestRange(wire::RangeRequest { key, serializable: false });
+    let put =
+        Request::RequestPut(wire::PutRequest { key: key.clone(), value, ..Default::default() });
+    let get = Request::RequestRange(wire::RangeRequest { key, ..Default::default() });
     wire::TxnRequest {
         compare: vec![compare],
         success: vec![wire::RequestOp { request: Some(put) }],

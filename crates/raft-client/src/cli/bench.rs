@@ -14,9 +14,10 @@ use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use raft_bench::{Bench, Comparison, Ending, Plan, StopHandle, Summary};
+use raft_bench::{Bench, Comparison, Ending, Plan, StopHandle, Summary, WrittenKeys};
 use raft_console::exit::Verdict;
 use raft_console::signals::{StopRequests, ignores_hangup};
+use raft_sdk::Options;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -41,23 +42,51 @@ impl BenchArguments {
     }
 
     pub(crate) async fn run(self, target: &ClusterTarget, format: Format) -> Result<Done, Failure> {
-        let baselines = self.baselines(target);
         if let Some(command) = &self.command {
-            return run_command(command, &baselines, format);
+            return run_command(command, &self.baselines(target), format);
         }
         let plan = self.plan(target)?;
-        let options = self.options(target, &plan);
+        let (system, options) = (plan.system, self.options(target, &plan));
+        let written = self.clean.then(WrittenKeys::default);
+        let mut signals = Signals::new()?;
+        let done = self.measure(target, plan, written.clone(), &mut signals, format).await;
+        let Some(written) = written else { return done };
+        let within = self.wait();
+        let options = Options { operation_timeout: within, attempt_timeout: within / 4, ..options };
+        let (why, code) = tokio::select! {
+            deleted = written.delete(system, options, target.certificate.clone()) => match deleted {
+                Ok(0) => return done,
+                Ok(count) => {
+                    say(format, "note", &format!("deleted the keys of this run: {count}"));
+                    return done;
+                }
+                Err(why) => (why, Verdict::NotAllDone),
+            },
+            () = signals.next() => ("interrupted".to_owned(), Verdict::Interrupted),
+        };
+        say(format, "warning", &format!("*** keys of this run remain below bench/: {why} ***"));
+        done.map(|done| Done { code: done.code.max(code), ..done })
+    }
+
+    async fn measure(
+        &self,
+        target: &ClusterTarget,
+        plan: Plan,
+        written: Option<WrittenKeys>,
+        signals: &mut Signals,
+        format: Format,
+    ) -> Result<Done, Failure> {
+        let (baselines, options) = (self.baselines(target), self.options(target, &plan));
         let baseline = baselines.prepare(&plan, options.connections)?;
         warn_of_replacement(&plan, format);
-        let mut signals = Signals::new()?;
         let goal = live::Goal { requests: plan.requests, duration: plan.duration };
         if self.tui() && !std::io::stderr().is_terminal() {
             let hint = "without --tui, the bench writes a line each second";
             let message = "--tui needs a terminal on standard error".to_owned();
             return Err(Failure::usage(message, Some(hint)));
         }
-        let preparing =
-            Bench::prepare_with(options, target.certificate.clone(), plan.clone(), self.wait());
+        let (certificate, wait) = (target.certificate.clone(), self.wait());
+        let preparing = Bench::prepare_to_clean(options, certificate, plan.clone(), wait, written);
         let mut bench = tokio::select! {
             bench = preparing => bench.map_err(|error| self.blame(error))?,
             () = signals.next() => {
@@ -72,7 +101,7 @@ impl BenchArguments {
         warn_of_overrun(&bench, format);
         warn_of_strange_endpoints(&bench, format);
         let (stop_handle, watch) = (bench.stop_handle(), bench.watch());
-        let screen = self.tui().then(|| self.open_screen(&bench, &mut signals)).transpose()?;
+        let screen = self.tui().then(|| self.open_screen(&bench, signals)).transpose()?;
         let leader_poller = LeaderPoller::new(bench.client().cloned());
         let gaps = bench.watch_gaps();
         let (running, region) = (bench.run(), live::Region::default());
@@ -87,7 +116,7 @@ impl BenchArguments {
             summary = running => summary,
             never = progress => match never {},
             never = live::report_gaps(gaps) => match never {},
-            never = handle_signals(&mut signals, &stop_handle, &region, notice_format) => match never {},
+            never = handle_signals(signals, &stop_handle, &region, notice_format) => match never {},
         };
         drop(region); // The report takes the place of the progress.
         signals.keys = None; // The shell needs the terminal again.
@@ -104,7 +133,7 @@ impl BenchArguments {
         if format == Format::Json && verdict != Verdict::Done {
             complain(&failure(verdict, &summary, &after).to_string());
         }
-        let verdict = verdict.max(print(data, &mut signals).await?);
+        let verdict = verdict.max(print(data, signals).await?);
         Ok(Done { note, code: verdict, ..Done::default() })
     }
 

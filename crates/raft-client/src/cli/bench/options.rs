@@ -167,6 +167,11 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = DATA, hide_short_help = true)]
     key_dist: KeyChoice,
 
+    /// Afterwards, delete the keys that this run has written, also if it is interrupted.
+    #[arg(long)]
+    #[arg(help_heading = DATA, hide_short_help = true)]
+    pub(super) clean: bool,
+
     /// Required consistency of gets.
     #[arg(long, default_value = "linearizable", value_name = "HOW")]
     #[arg(help_heading = DATA, hide_short_help = true)]

@@ -1,0 +1,84 @@
+//! Remembers the keys that a run writes, and deletes them afterwards.
+//!
+//! Runs share the prefix of their keys, so a deletion by prefix would remove the keys of other runs. The
+//! deletion of single keys also works with every version of the server.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
+use raft_sdk::{Client, ClientCertificate, Options};
+
+use crate::load::operation::{OpError, OpResult, Operation};
+use crate::target::etcd::Etcd;
+use crate::target::plan::System;
+use crate::target::{Answered, Reads};
+
+/// Number of deletions in parallel.
+const DELETERS: usize = 64;
+
+/// The keys that a run may have written, each with the number of such writes. Clones share them. Internal.
+#[derive(Clone, Debug, Default)]
+pub struct WrittenKeys(Arc<Mutex<BTreeMap<Bytes, u64>>>);
+
+impl WrittenKeys {
+    /// Counts a write before it is sent, because the run may be dropped while it waits for the answer.
+    pub(crate) fn begin(&self, operation: &Operation) {
+        if let Some(key) = written_key(operation) {
+            *self.keys().entry(key.clone()).or_default() += 1;
+        }
+    }
+
+    /// Takes the write back if it certainly had no effect.
+    pub(crate) fn end(&self, operation: &Operation, ended: &Result<Answered, OpError>) {
+        let had_no_effect = matches!(
+            ended,
+            Ok(Answered { outcome: OpResult::Mismatch(_), .. })
+                | Err(OpError::Refused(_) | OpError::Failed(_))
+        );
+        if let Some(key) = written_key(operation).filter(|_| had_no_effect) {
+            self.keys().entry(key.clone()).and_modify(|writes| *writes -= 1);
+        }
+    }
+
+    /// Deletes the keys, and returns their number. Stops at the first key that it cannot delete.
+    pub async fn delete(
+        &self,
+        system: System,
+        options: Options,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<usize, String> {
+        let mut keys = std::mem::take(&mut *self.keys());
+        keys.retain(|_, writes| *writes > 0);
+        let count = keys.len();
+        let keys = stream::iter(keys.into_keys()).map(Ok);
+        match system {
+            System::Raft => {
+                let client = &Client::with_certificate(options, certificate);
+                let delete = async |key| {
+                    client.delete(key).await.map(drop).map_err(|error| error.to_string())
+                };
+                keys.try_for_each_concurrent(DELETERS, delete).await?;
+            }
+            System::Etcd => {
+                let etcd = Etcd::new(options, Reads::default());
+                keys.try_for_each_concurrent(DELETERS, |key| etcd.delete(key)).await?;
+            }
+        }
+        Ok(count)
+    }
+
+    fn keys(&self) -> MutexGuard<'_, BTreeMap<Bytes, u64>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn written_key(operation: &Operation) -> Option<&Bytes> {
+    match operation {
+        Operation::Put { key, .. } | Operation::Cas { key, .. } | Operation::Append { key, .. } => {
+            Some(key)
+        }
+        Operation::Get { .. } | Operation::Propose { .. } => None,
+    }
+}
