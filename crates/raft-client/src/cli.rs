@@ -21,6 +21,8 @@ mod get_leader;
 mod golden;
 mod hash;
 mod health;
+mod lease;
+mod lock;
 mod member;
 mod memory;
 mod output;
@@ -36,7 +38,9 @@ mod target;
 mod terminal;
 mod trace;
 mod transfer_leader;
+mod txn;
 mod upgrade;
+mod watch;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -113,7 +117,7 @@ struct Arguments {
     cert: Option<PathBuf>,
 
     /// Time limit of a command, with all its attempts [default: 5s, 1m for `set-config`, none for
-    /// `backup`]. `bench` has its own time limits.
+    /// `backup`]. For `watch` and `lock`, it limits each request. `bench` has its own time limits.
     #[arg(
         long,
         global = true,
@@ -162,11 +166,11 @@ struct Arguments {
 enum Command {
     /// Set the value of a key.
     Put(put::Put),
-    /// Print the value of a key.
+    /// Print the value of a key, or all keys with a prefix.
     ///
     /// Exits with 7 if the key does not exist.
     Get(get::Get),
-    /// Delete a key.
+    /// Delete a key, or all keys with a prefix.
     #[command(alias = "delete")]
     Del(del::Del),
     /// Compare and swap: set a key only if it has the expected value.
@@ -179,6 +183,22 @@ enum Command {
     /// as \\, \t, \n or \xNN.
     #[command(alias = "scan")]
     Range(range::Range),
+    /// Check conditions, and run several operations as one step.
+    ///
+    /// Prints the keys that `get` has found, like `range`. Exits with 7 if a condition does not hold.
+    Txn(txn::TxnCommand),
+    /// Print the changes of a key, or of all keys with a prefix.
+    ///
+    /// A line has the revision, `put` or `del`, the key and the value, with tabs between them. If a node
+    /// fails, the watch continues at another node, without a gap or a duplicate.
+    Watch(watch::WatchCommand),
+    /// Create, renew and end leases. A lease deletes its keys when it ends.
+    #[command(subcommand)]
+    Lease(lease::LeaseCommand),
+    /// Wait for a lock, and hold it while a command runs.
+    ///
+    /// Exits with the code of the command, or with 4 if the lock was lost.
+    Lock(lock::LockCommand),
     /// Append an entry to the log that the store does not interpret.
     Propose(propose::Propose),
     /// Show the state and the problems of all nodes.
@@ -340,7 +360,8 @@ impl Command {
         let writes = self.writes();
         let done = self.execute(context).await?;
         // `cas` changes nothing if the key has another value.
-        Ok(Done { may_have_changed: writes && done.code != Verdict::NotFound, ..done })
+        let may_have_changed = done.may_have_changed || writes && done.code != Verdict::NotFound;
+        Ok(Done { may_have_changed, ..done })
     }
 
     async fn execute(self, context: &Context) -> Result<Done, Failure> {
@@ -357,6 +378,10 @@ impl Command {
             Self::Del(command) => command.run(context).await,
             Self::Cas(command) => command.run(context).await,
             Self::Range(command) => command.run(context).await,
+            Self::Txn(command) => command.run(context).await,
+            Self::Watch(command) => Box::pin(command.run(context)).await,
+            Self::Lease(command) => command.run(context).await,
+            Self::Lock(command) => Box::pin(command.run(context)).await,
             Self::Status(command) => command.run(context).await,
             Self::Member(command) => Box::pin(command.run(context)).await,
             Self::Config(command) => Box::pin(command.run(context)).await,
@@ -380,8 +405,10 @@ impl Command {
             | Self::Put(_)
             | Self::Del(_)
             | Self::Cas(_)
+            | Self::Txn(_)
             | Self::Shell(_) => true,
             Self::Bench(command) => command.runs(),
+            Self::Lease(command) => command.writes(),
             Self::SetConfig(command) => command.change_options.writes(),
             Self::Member(command) => command.writes(),
             Self::Config(command) => command.writes(),
@@ -389,6 +416,8 @@ impl Command {
             | Self::GetConfig(_)
             | Self::Get(_)
             | Self::Range(_)
+            | Self::Watch(_)
+            | Self::Lock(_)
             | Self::Status(_)
             | Self::Health(_)
             | Self::Hash(_)

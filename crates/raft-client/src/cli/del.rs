@@ -2,6 +2,8 @@
 
 use std::ffi::OsString;
 
+use bytes::Bytes;
+use raft_sdk::Keys;
 use serde_json::json;
 
 use super::format::{Format, bytes_json, written};
@@ -10,12 +12,26 @@ use super::{Context, Done, Failure, bytes_of, quoted};
 #[derive(Debug, clap::Args)]
 pub(crate) struct Del {
     /// The key. Write `--` before a key that begins with a dash.
-    key: OsString,
+    #[arg(required_unless_present = "all")]
+    key: Option<OsString>,
+    /// Delete all keys that begin with KEY in one step, and print their number. KEY must not be empty.
+    #[arg(long)]
+    prefix: bool,
+    /// Delete all keys of the store.
+    #[arg(long, conflicts_with_all = ["key", "prefix"])]
+    all: bool,
 }
 
 impl Del {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let key = bytes_of(self.key);
+        let key = self.key.map(bytes_of).unwrap_or_default();
+        if self.prefix && key.is_empty() {
+            let hint = "nothing was deleted. `del --all` deletes all keys";
+            return Err(Failure::usage("the prefix is empty".to_owned(), Some(hint)));
+        }
+        if self.prefix || self.all {
+            return delete_many(key, context).await;
+        }
         let what = format!("could not delete {}", quoted(&key));
         let outcome = context.client.delete(key.clone()).await;
         let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
@@ -26,4 +42,13 @@ impl Del {
         let data = written(context.format, "del", &done.receipt, String::new(), fields);
         Ok(Done { note, ..Done::with(data) })
     }
+}
+
+async fn delete_many(prefix: Bytes, context: &Context) -> Result<Done, Failure> {
+    let keys = if prefix.is_empty() { Keys::all() } else { Keys::prefix(prefix.clone()) };
+    let outcome = context.client.delete_keys(keys).await;
+    let done = outcome.map_err(|error| Failure::from(error).during("could not delete the keys"))?;
+    let text = format!("deleted {} key{}\n", done.value, if done.value == 1 { "" } else { "s" });
+    let fields = json!({ "prefix": bytes_json(&prefix), "deleted": done.value });
+    Ok(Done::with(written(context.format, "del-prefix", &done.receipt, text, fields)))
 }

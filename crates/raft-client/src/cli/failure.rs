@@ -7,7 +7,9 @@ use std::time::Duration;
 use clap::error::{ContextKind, ContextValue};
 use raft_api::ConfigError;
 use raft_console::exit::{self, Verdict};
-use raft_sdk::{ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, Reasons, Unknown};
+use raft_sdk::{
+    ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, Reasons, StoreError, Unknown,
+};
 use serde_json::{Value, json};
 
 /// The error of a command, with the further fields of its JSON.
@@ -254,6 +256,38 @@ impl From<ClientError> for Failure {
     }
 }
 
+impl From<StoreError> for Failure {
+    fn from(error: StoreError) -> Self {
+        let (code, kind, hint) = match error {
+            StoreError::Failed(failed) => return ClientError::Failed(failed).into(),
+            StoreError::Unknown(unknown) => return ClientError::Unknown(unknown).into(),
+            StoreError::NotUpgraded => (Verdict::Refused, "not_upgraded", None),
+            StoreError::Compacted { .. } => (
+                Verdict::Refused,
+                "compacted",
+                Some(
+                    "read the current keys instead, as `watch --initial` does. `storage.history` limits the history of a node",
+                ),
+            ),
+            StoreError::FutureRevision => (Verdict::Refused, "future_revision", None),
+            StoreError::LeaseNotFound => (
+                Verdict::NotFound,
+                "lease_not_found",
+                Some("it may have expired. `lease grant` creates a new lease"),
+            ),
+            StoreError::LeaseLost => (
+                Verdict::Refused,
+                "lease_lost",
+                Some(
+                    "`raft-client status` shows the nodes. A longer time to live survives longer outages",
+                ),
+            ),
+            _ => (Verdict::Usage, "invalid", Some(MORE)),
+        };
+        Self { kind, ..Self::new(code, error.to_string(), hint) }
+    }
+}
+
 /// Whether the client gave up before a node could have answered.
 fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
     after < ANSWER_TIME_MIN && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
@@ -263,8 +297,9 @@ fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
 fn other_command(error: &clap::Error) -> Option<&'static str> {
     let word = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?;
     match word.to_string().as_str() {
-        "--prefix" => Some("`range --prefix KEY` prints all keys with a prefix"),
-        "watch" => Some("the store cannot watch keys; `status --watch` watches the nodes"),
+        "elect" => Some("`lock NAME --value VALUE -- COMMAND` runs a command as the leader"),
+        "--consistency" => Some("reads are linearizable, unless they have `--stale`"),
+        "compact" | "compaction" => Some("the nodes drop old history by themselves"),
         _ => None,
     }
 }

@@ -36,6 +36,14 @@ const FORMS: &[(&str, &[Format])] = &[
     ("del", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("cas", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("range", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
+    ("txn", &[Format::Text, Format::Json]),
+    ("watch", &[Format::Text, Format::Json]),
+    ("lease grant", &[Format::Text, Format::Json]),
+    ("lease keep-alive", &[Format::Text, Format::Json]),
+    ("lease revoke", &[Format::Text, Format::Json]),
+    ("lease ttl", &[Format::Text, Format::Json]),
+    ("lease list", &[Format::Text, Format::Json]),
+    ("lock", &[Format::Text, Format::Json]),
     ("status", &[Format::Text, Format::Table, Format::Json]),
     ("health", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("hash", &[Format::Text, Format::Table, Format::Json]),
@@ -200,6 +208,18 @@ pub(crate) fn bytes_json(bytes: &[u8]) -> Value {
         Ok(text) => Value::from(text),
         Err(_) => json!({ "b64": base64::engine::general_purpose::STANDARD.encode(bytes) }),
     }
+}
+
+/// A key with its value, its revisions and its lease.
+pub(crate) fn pair_json(pair: &raft_sdk::KeyValue) -> Value {
+    json!({
+        "key": bytes_json(&pair.key),
+        "value": bytes_json(&pair.value),
+        "create_revision": pair.create_revision,
+        "mod_revision": pair.mod_revision,
+        "version": pair.version,
+        "lease": pair.lease.map(|id| id.to_string()),
+    })
 }
 
 /// A JSON object on a line of its own.

@@ -2,27 +2,38 @@
 
 use std::ffi::OsString;
 
+use bytes::Bytes;
 use raft_console::exit::Verdict;
 use raft_console::table::table;
-use raft_sdk::Consistency;
+use raft_sdk::Read;
 use serde_json::{Value, json};
 
-use super::format::{Format, bytes_json, cell, line, object, receipt_json};
+use super::format::{Format, bytes_json, cell, line, object, pair_json, receipt_json};
+use super::range::{Selection, keys_to_read};
 use super::{Context, Done, Failure, bytes_of, quoted, value_alone};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Get {
     /// The key. Write `--` before a key that begins with a dash.
     key: OsString,
-    /// Read the state of any node, without asking the leader. It may be out of date.
+    /// Print all keys that begin with KEY with their values, like `range`, but from one revision.
     #[arg(long)]
-    stale: bool,
+    prefix: bool,
+    #[command(flatten)]
+    selection: Selection,
 }
 
 impl Get {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let consistency = if self.stale { Consistency::Stale } else { Consistency::Linearizable };
-        let key = bytes_of(self.key);
+        let (key, selection) = (bytes_of(self.key), self.selection);
+        if self.prefix || selection.keys_only || selection.count {
+            return selection.print(keys_to_read(key, self.prefix), context).await;
+        }
+        if selection.revision.is_some() {
+            return at_revision(&key, selection.read(keys_to_read(key.clone(), false)), context)
+                .await;
+        }
+        let consistency = selection.consistency();
         let what = format!("could not read {}", quoted(&key));
         let outcome = context.client.get(key.clone(), consistency).await;
         let found = outcome.map_err(|error| Failure::from(error).during(&what))?;
@@ -48,4 +59,29 @@ impl Get {
             Format::Text | Format::Json => value_alone(&value, context),
         }))
     }
+}
+
+async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done, Failure> {
+    let what = format!("could not read {}", quoted(key));
+    let found =
+        context.client.read(read).await.map_err(|error| Failure::from(error).during(&what))?;
+    let (revision, pair) = (found.revision, found.pairs.first());
+    let code = if pair.is_some() { Verdict::Done } else { Verdict::NotFound };
+    let done = match (pair, context.format) {
+        (_, Format::Json) => {
+            let fields = json!({ "key": bytes_json(key), "found": pair.is_some(), "value": null, "revision": revision });
+            Done::with(line(&object("raft-get/1", fields, pair.map(pair_json).into())))
+        }
+        (None, _) => {
+            let note = Some(format!("{} is not set at revision {revision}", quoted(key)));
+            Done { note, ..Done::default() }
+        }
+        (Some(pair), Format::Raw) => Done::with(pair.value.to_vec()),
+        (Some(pair), Format::Table) => {
+            let row = [cell(key), cell(&pair.value), pair.mod_revision.to_string()];
+            Done::with(table(["KEY", "VALUE", "REVISION"], [row]))
+        }
+        (Some(pair), Format::Text) => Done::with(value_alone(&pair.value, context)),
+    };
+    Ok(Done { code, ..done })
 }

@@ -20,6 +20,8 @@ pub(crate) struct Done {
     /// A message for standard error.
     pub(crate) note: Option<String>,
     pub(crate) code: Verdict,
+    /// The exit code of another program, which replaces that of `code`.
+    pub(crate) exit_code: Option<u8>,
     /// Whether the command may have changed data, members or the leader.
     pub(crate) may_have_changed: bool,
 }
@@ -109,7 +111,7 @@ pub(crate) fn say(format: Format, level: &str, line: &str) {
 }
 
 /// Prints the result of a command, and waits briefly until it has been read. Returns the exit code.
-pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> Verdict {
+pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
     let written = outcome.and_then(|done| match emit(&done.data) {
         Err(failure) if done.may_have_changed => Err(failure.after_a_change()),
         written => written.map(|_is_open| done),
@@ -119,14 +121,14 @@ pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> Verdict 
             if let Some(note) = done.note {
                 say(format, "note", &note);
             }
-            done.code
+            done.exit_code.unwrap_or(done.code.exit_code())
         }
         Err(failure) => {
             match format {
                 Format::Json => complain(&failure.json().to_string()),
                 Format::Text | Format::Table | Format::Raw => complain(&failure.to_string()),
             }
-            failure.base.code
+            failure.base.code.exit_code()
         }
     };
     Stderr::finish();

@@ -2,9 +2,11 @@
 
 use std::ffi::OsString;
 
+use raft_sdk::LeaseId;
 use serde_json::json;
 
 use super::format::{bytes_json, written};
+use super::lease::lease_id;
 use super::{Context, Done, Failure, bytes_of, quoted, value_of};
 
 #[derive(Debug, clap::Args)]
@@ -14,20 +16,29 @@ pub(crate) struct Put {
     /// The value. `-` reads it from standard input, `@FILE` from a file; `@@` stands for a single @
     /// at its beginning. Write `--` before a value that begins with a dash.
     value: OsString,
+    /// Delete the key when this lease ends. `lease grant` creates a lease.
+    #[arg(long, value_name = "ID", value_parser = lease_id)]
+    lease: Option<LeaseId>,
 }
 
 impl Put {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let key = bytes_of(self.key);
         let what = format!("could not put {}", quoted(&key));
-        let fields = json!({ "key": bytes_json(&key) });
+        let mut fields = json!({ "key": bytes_json(&key) });
         let value = value_of(self.value, context)?;
-        let outcome = context.client.put(key, value).await;
-        let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
-        let at = done.receipt;
+        let at = if let Some(lease) = self.lease {
+            let outcome = context.client.put_with_lease(key, value, lease).await;
+            let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
+            (fields["lease"], fields["revision"]) = (lease.to_string().into(), done.value.into());
+            done.receipt
+        } else {
+            let outcome = context.client.put(key, value).await;
+            let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
+            fields["replaced"] = done.value.into();
+            done.receipt
+        };
         let text = format!("index {} term {}\n", at.index, at.term);
-        let mut fields = fields;
-        fields["replaced"] = done.value.into();
         Ok(Done::with(written(context.format, "put", &at, text, fields)))
     }
 }

@@ -1,13 +1,13 @@
-//! The command `range`.
+//! The command `range`, and the reads of many keys that it shares with `get`.
 
 use std::ffi::OsString;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use raft_console::table::table;
-use raft_sdk::Consistency;
-use serde_json::json;
+use raft_sdk::{Consistency, KeyValue, Keys, Read};
+use serde_json::{Value, json};
 
-use super::format::{Format, bytes_json, cell};
+use super::format::{Format, bytes_json, cell, line, object, pair_json};
 use super::{Context, Done, Failure, bytes_of, emit};
 
 #[derive(Debug, clap::Args)]
@@ -19,21 +19,92 @@ pub(crate) struct Range {
     /// Print all keys with this prefix.
     #[arg(long, value_name = "KEY", conflicts_with_all = ["start", "end"])]
     prefix: Option<OsString>,
+    #[command(flatten)]
+    selection: Selection,
+}
+
+/// The options of all reads.
+#[derive(Debug, clap::Args)]
+pub(super) struct Selection {
     /// Maximum number of keys.
     #[arg(long, value_name = "N")]
     limit: Option<u32>,
+    /// Print the keys without their values.
+    #[arg(long)]
+    pub(super) keys_only: bool,
+    /// Print only the number of keys.
+    #[arg(long, alias = "count-only", conflicts_with_all = ["limit", "keys_only"])]
+    pub(super) count: bool,
+    /// Read the store as it was at this revision; 0 is the current one. JSON then has the revisions of
+    /// each key.
+    #[arg(long, alias = "rev", value_name = "N", value_parser = clap::value_parser!(i64).range(0..))]
+    pub(super) revision: Option<i64>,
     /// Read the state of any node, without asking the leader. It may be out of date.
     #[arg(long)]
     stale: bool,
 }
 
-type Pair = (Bytes, Bytes);
+/// The key, or the keys with this prefix. Unlike a deletion, a read accepts the empty prefix.
+pub(super) fn keys_to_read(key: Bytes, is_prefix: bool) -> Keys {
+    match (is_prefix, key.is_empty()) {
+        (true, true) => Keys::all(),
+        (true, false) => Keys::prefix(key),
+        (false, _) => Keys::one(key),
+    }
+}
+
+impl Selection {
+    pub(super) fn consistency(&self) -> Consistency {
+        if self.stale { Consistency::Stale } else { Consistency::Linearizable }
+    }
+
+    pub(super) fn read(&self, keys: Keys) -> Read {
+        let read = Read::new(keys).at(self.revision.unwrap_or(0));
+        if self.stale { read.stale() } else { read }
+    }
+
+    /// Prints keys that are all from the same revision.
+    pub(super) async fn print(&self, keys: Keys, context: &Context) -> Result<Done, Failure> {
+        let failed = |error| Failure::from(error).during("could not read the keys");
+        if self.count {
+            let found = context.client.read(self.read(keys).limit(0)).await.map_err(failed)?;
+            let fields = json!({ "count": found.count, "revision": found.revision });
+            return Ok(Done::with(match context.format {
+                Format::Json => line(&object("raft-count/1", fields, Value::Null)),
+                Format::Table => table(["COUNT"], [[found.count.to_string()]]).into(),
+                Format::Text | Format::Raw => format!("{}\n", found.count).into(),
+            }));
+        }
+        let read = self.read(keys).limit(self.limit.map_or(u64::MAX, u64::from));
+        let mut pages =
+            context.client.read_pages(if self.keys_only { read.keys_only() } else { read });
+        let mut printer = Printer { has_values: !self.keys_only, ..Printer::begin(context.format) };
+        let (mut rows, mut count) = (0, 0);
+        loop {
+            let page = match pages.next().await {
+                Ok(Some(page)) => page,
+                Ok(None) => return Ok(Done::with(printer.end(rows == count))),
+                Err(error) => {
+                    emit(&printer.end(false))?;
+                    return Err(failed(error));
+                }
+            };
+            (rows, count) = (rows + page.pairs.len() as u64, page.count);
+            printer.revision = Some(page.revision);
+            let row = |pair: &KeyValue| printer.row(&pair.key, &pair.value, || pair_json(pair));
+            if !emit(&page.pairs.iter().flat_map(row).collect::<Vec<_>>())? {
+                return Ok(Done::default());
+            }
+        }
+    }
+}
 
 impl Range {
-    /// Reads the keys page by page. Each page is consistent, but writes may happen between two
-    /// pages.
+    /// Reads the keys page by page. Without an option that needs revisions, the command works with all
+    /// servers. Each page is then consistent, but writes may happen between two pages.
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let consistency = if self.stale { Consistency::Stale } else { Consistency::Linearizable };
+        let Selection { limit, keys_only, count, revision, .. } = self.selection;
+        let consistency = self.selection.consistency();
         let (mut start, end) = match self.prefix {
             Some(prefix) => {
                 let prefix = bytes_of(prefix);
@@ -46,11 +117,15 @@ impl Range {
                 (start, end)
             }
         };
-        let mut left = self.limit.unwrap_or(u32::MAX);
+        if keys_only || count || revision.is_some() {
+            let start = if start.is_empty() { just_after(&start) } else { start };
+            return self.selection.print(Keys::range(start, end), context).await;
+        }
+        let mut left = limit.unwrap_or(u32::MAX);
         let mut printer = Printer::begin(context.format);
         let mut complete = false;
         while left > 0 {
-            let bound = if self.limit.is_some() { left } else { 0 };
+            let bound = if limit.is_some() { left } else { 0 };
             let page = context.client.range(start, end.clone(), bound, consistency).await;
             let page = match page {
                 Ok(found) => found.value,
@@ -61,7 +136,7 @@ impl Range {
             };
             left = left.saturating_sub(u32::try_from(page.pairs.len()).unwrap_or(u32::MAX));
             let last = page.pairs.last().map(|(key, _)| just_after(key));
-            let goes_on = emit(&printer.page(page.pairs))?;
+            let goes_on = emit(&printer.page(&page.pairs))?;
             match last {
                 Some(next) if goes_on && page.more => start = next,
                 Some(_) | None => {
@@ -80,39 +155,53 @@ struct Printer {
     format: Format,
     rows: Vec<[String; 2]>,
     is_first: bool,
+    has_values: bool,
+    /// The revision of all keys, if they have the same.
+    revision: Option<i64>,
 }
 
 impl Printer {
     fn begin(format: Format) -> Self {
-        Self { format, rows: Vec::new(), is_first: true }
+        Self { format, rows: Vec::new(), is_first: true, has_values: true, revision: None }
     }
 
-    fn page(&mut self, pairs: Vec<Pair>) -> Vec<u8> {
-        let mut data = Vec::new();
-        for (key, value) in pairs {
-            match self.format {
-                Format::Table => self.rows.push([cell(&key), cell(&value)]),
-                Format::Text => {
-                    data.extend(format!("{}\t{}\n", cell(&key), cell(&value)).into_bytes());
-                }
-                Format::Raw => data.extend([&key, &b"\t"[..], &value, b"\n"].concat()),
-                Format::Json => {
-                    data.extend(if self.is_first { HEAD } else { "," }.bytes());
-                    let pair = json!({ "key": bytes_json(&key), "value": bytes_json(&value) });
-                    data.extend(pair.to_string().into_bytes());
-                }
+    fn page(&mut self, pairs: &[(Bytes, Bytes)]) -> Vec<u8> {
+        let row = |(key, value): &(Bytes, Bytes)| {
+            self.row(key, value, || json!({ "key": bytes_json(key), "value": bytes_json(value) }))
+        };
+        pairs.iter().flat_map(row).collect()
+    }
+
+    fn row(&mut self, key: &Bytes, value: &Bytes, json: impl FnOnce() -> Value) -> Vec<u8> {
+        let is_first = std::mem::take(&mut self.is_first);
+        let tab = if self.has_values { "\t" } else { "" };
+        match self.format {
+            Format::Table => {
+                self.rows.push([cell(key), cell(value)]);
+                Vec::new()
             }
-            self.is_first = false;
+            Format::Text => format!("{}{tab}{}\n", cell(key), cell(value)).into(),
+            Format::Raw => [key, tab.as_bytes(), value, b"\n"].concat(),
+            Format::Json => {
+                let mut pair = json();
+                if let Some(fields) = pair.as_object_mut().filter(|_| !self.has_values) {
+                    fields.remove("value");
+                }
+                format!("{}{pair}", if is_first { HEAD } else { "," }).into()
+            }
         }
-        data
     }
 
     fn end(&mut self, complete: bool) -> Vec<u8> {
+        let rows = std::mem::take(&mut self.rows);
         match self.format {
-            Format::Table => table(["KEY", "VALUE"], std::mem::take(&mut self.rows)).into_bytes(),
+            Format::Table if self.has_values => table(["KEY", "VALUE"], rows).into_bytes(),
+            Format::Table => table(["KEY"], rows.into_iter().map(|[key, _]| [key])).into_bytes(),
             Format::Json => {
                 let head = if self.is_first { HEAD } else { "" };
-                format!("{head}],\"complete\":{complete}}}\n").into_bytes()
+                let revision =
+                    self.revision.map(|it| format!(",\"revision\":{it}")).unwrap_or_default();
+                format!("{head}],\"complete\":{complete}{revision}}}\n").into_bytes()
             }
             Format::Text | Format::Raw => Vec::new(),
         }

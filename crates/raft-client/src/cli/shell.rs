@@ -56,7 +56,7 @@ impl ShellCommand {
         let is_interactive = io::stdin().is_terminal();
         let history = if is_interactive { self.history.or_else(usual_history) } else { None };
         let mut editor = editor(history.as_deref())?;
-        let mut code = Verdict::Done;
+        let mut code = 0;
         loop {
             let (back, line) = read(editor).await?;
             editor = back;
@@ -90,7 +90,7 @@ impl ShellCommand {
         if let Some(path) = history {
             keep(&mut editor, &path);
         }
-        Ok(Done { code: if is_interactive { Verdict::Done } else { code }, ..Done::default() })
+        Ok(Done { exit_code: (!is_interactive).then_some(code), ..Done::default() })
     }
 }
 
@@ -132,7 +132,7 @@ async fn read(
 }
 
 /// Executes a line. Returns the exit code that the command would have.
-async fn execute(words: &[String], context: &Context) -> Result<Verdict, Failure> {
+async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     let mut line = parser();
     let parsed = line.try_get_matches_from_mut(words).and_then(|matches| {
         let line = ShellLine::from_arg_matches(&matches)?;
@@ -150,7 +150,7 @@ async fn execute(words: &[String], context: &Context) -> Result<Verdict, Failure
         }
         Err(help) => {
             emit(help.to_string().as_bytes())?;
-            return Ok(Verdict::Done);
+            return Ok(0);
         }
     };
     let format = match chosen {
@@ -171,8 +171,8 @@ async fn execute(words: &[String], context: &Context) -> Result<Verdict, Failure
     };
     let mut interrupts = signal(SignalKind::interrupt())
         .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))?;
-    // A benchmark handles signals itself and prints its report.
-    let handles_signals = matches!(command, Command::Bench(_));
+    // After a signal, a benchmark still prints its report, and `lock` still ends its command.
+    let handles_signals = matches!(command, Command::Bench(_) | Command::Lock(_));
     let writes = command.writes();
     let running = Box::pin(command.run(&context));
     if handles_signals {

@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod advice;
 #[cfg(test)]
+mod applications;
+#[cfg(test)]
 mod backup;
 #[cfg(test)]
 mod backup_pipes;
@@ -31,6 +33,8 @@ mod http_status;
 #[cfg(test)]
 mod identity;
 #[cfg(test)]
+mod locks;
+#[cfg(test)]
 mod membership;
 #[cfg(test)]
 mod pages;
@@ -57,6 +61,8 @@ mod shell;
 mod stages;
 #[cfg(test)]
 mod status;
+#[cfg(test)]
+mod store;
 #[cfg(test)]
 mod tls;
 #[cfg(test)]

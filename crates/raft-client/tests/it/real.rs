@@ -6,9 +6,12 @@ pub(crate) mod servers;
 use std::fs::File;
 use std::net::TcpListener;
 use std::process::{Command, Output, Stdio};
+use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
+use raft_api::cluster::ClusterSpec;
+use raft_client::{Client, Keys, Options};
 use tempfile::TempDir;
 
 pub(crate) use servers::{Node, built, cluster_yaml, free_ports, server};
@@ -70,6 +73,25 @@ impl Real {
         client.env_remove("RAFT_ENDPOINTS").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
         client.env_remove("RAFT_CERT");
         client.stdin(Stdio::null());
+        client
+    }
+
+    /// A shell that finds the client and the configuration of this cluster.
+    pub(crate) fn bash(&self, script: &str) -> Command {
+        let programs = assert_cmd::cargo::cargo_bin!("raft-client").parent().unwrap();
+        let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
+        let mut bash = Command::new("bash");
+        bash.current_dir(self.dir.path()).args(["-c", script]).env_clear().env("PATH", path);
+        bash.stdin(Stdio::null());
+        bash
+    }
+
+    /// A patient client of the library. Returns when the cluster serves requests.
+    pub(crate) async fn library(&self) -> Client {
+        let spec = ClusterSpec::load(&self.dir.path().join("cluster.yaml")).unwrap();
+        let options = Options::new(spec.nodes.iter().map(|node| &node.client));
+        let client = Client::new(Options { operation_timeout: Duration::from_secs(30), ..options });
+        client.count(Keys::all()).await.unwrap();
         client
     }
 

@@ -272,7 +272,9 @@ impl ManagementRpc for Node {
     ) -> Result<Response<pb::ProposeResponse>, Status> {
         let server = self.server_of(&request);
         let request = request.into_inner();
-        assert!(Command::decode(&request.data).is_ok(), "the client sends commands of the store");
+        let is_request = raft_kv::request::Request::has_tag(&request.data);
+        let is_command = is_request || Command::decode(&request.data).is_ok();
+        assert!(is_command, "the client sends commands of the store");
         let session = request.session.expect("writes come under a session");
         match server.write(session, &request.data) {
             Some(answer) => Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..answer })),

@@ -1,0 +1,120 @@
+//! The command `lease`.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use raft_console::numbers::micros;
+use raft_console::units::HumanDuration;
+use raft_sdk::{Lease, LeaseId, StoreError};
+use serde_json::{Value, json};
+
+use super::format::{Format, bytes_json, cell, line, object};
+use super::{Context, Done, Failure, time_to_wait};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum LeaseCommand {
+    /// Create a lease, and print its id for `put --lease`.
+    Grant {
+        /// How long the lease lasts after its grant and after each renewal, such as 30s or 1h.
+        #[arg(value_parser = time_to_live)]
+        ttl: Duration,
+    },
+    /// Renew a lease until this command is interrupted.
+    ///
+    /// Exits with 4 if the lease is revoked, or if the cluster does not renew it in time.
+    KeepAlive {
+        /// The id of the lease.
+        #[arg(value_parser = lease_id)]
+        id: LeaseId,
+        /// Renew the lease once, and exit.
+        #[arg(long)]
+        once: bool,
+    },
+    /// End a lease, and delete its keys.
+    Revoke {
+        /// The id of the lease.
+        #[arg(value_parser = lease_id)]
+        id: LeaseId,
+    },
+    /// Print the remaining time of a lease, and its keys.
+    #[command(alias = "timetolive")]
+    Ttl {
+        /// The id of the lease.
+        #[arg(value_parser = lease_id)]
+        id: LeaseId,
+    },
+    /// Print the ids of all leases.
+    List,
+}
+
+/// Parses the id of a lease.
+pub(crate) fn lease_id(text: &str) -> Result<LeaseId, &'static str> {
+    text.parse().or(Err("write the hexadecimal id that `lease grant` has printed"))
+}
+
+/// Parses a time to live. A plain number means seconds, as in `etcdctl`.
+pub(crate) fn time_to_live(text: &str) -> Result<Duration, String> {
+    let unit = if text.parse::<u64>().is_ok() { "s" } else { "" };
+    time_to_wait(&format!("{text}{unit}")).map(|HumanDuration(ttl)| ttl)
+}
+
+impl LeaseCommand {
+    pub(crate) fn writes(&self) -> bool {
+        !matches!(self, Self::Ttl { .. } | Self::List)
+    }
+
+    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let what = match self {
+            Self::Grant { .. } => "could not create a lease".to_owned(),
+            Self::KeepAlive { id, .. } => format!("could not renew lease {id}"),
+            Self::Revoke { id } => format!("could not revoke lease {id}"),
+            Self::Ttl { id } => format!("could not read lease {id}"),
+            Self::List => "could not list the leases".to_owned(),
+        };
+        let outcome = self.execute(context).await;
+        let (text, json) = outcome.map_err(|error| Failure::from(error).during(&what))?;
+        Ok(if context.format == Format::Json { Done::with(line(&json)) } else { Done::with(text) })
+    }
+
+    /// Returns the result as text and as JSON.
+    async fn execute(self, context: &Context) -> Result<(String, Value), StoreError> {
+        let client = &context.client;
+        let about =
+            |id: LeaseId, more| object("raft-lease/1", json!({ "id": id.to_string() }), more);
+        let renewed = |lease: Lease| about(lease.id, json!({ "ttl_us": micros(lease.ttl) }));
+        match self {
+            Self::Grant { ttl } => {
+                let lease = client.grant_lease(ttl).await?;
+                Ok((format!("{}\n", lease.id), renewed(lease)))
+            }
+            Self::KeepAlive { id, once: true } => {
+                Ok((String::new(), renewed(client.renew_lease(id).await?)))
+            }
+            Self::KeepAlive { id, once: false } => {
+                client.keep_alive(id).await?.lost().await;
+                Err(StoreError::LeaseLost)
+            }
+            Self::Revoke { id } => {
+                client.revoke_lease(id).await?;
+                Ok((String::new(), about(id, Value::Null)))
+            }
+            Self::Ttl { id } => {
+                let status = client.lease_status(id).await?;
+                let (remaining, ttl) = (status.remaining, status.ttl);
+                let mut text = format!("{}s of {}s left\n", remaining.as_secs(), ttl.as_secs());
+                for key in &status.keys {
+                    writeln!(text, "{}", cell(key)).expect("a string takes any text");
+                }
+                let keys: Vec<Value> = status.keys.iter().map(|key| bytes_json(key)).collect();
+                let more = json!({ "ttl_us": micros(ttl), "remaining_us": micros(remaining), "keys": keys });
+                Ok((text, about(id, more)))
+            }
+            Self::List => {
+                let ids: Vec<String> =
+                    client.leases().await?.iter().map(LeaseId::to_string).collect();
+                let text = ids.iter().flat_map(|id| [id, "\n"]).collect();
+                Ok((text, object("raft-leases/1", json!({ "ids": ids }), Value::Null)))
+            }
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! The command `lock`.
+
+mod job;
+
+use std::ffi::OsString;
+use std::io::IsTerminal as _;
+use std::pin::pin;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_console::exit::Verdict;
+use raft_console::units::HumanDuration;
+use raft_sdk::{Lock, StoreError};
+use serde_json::json;
+use tokio::time::{Instant, sleep, timeout};
+
+use self::job::{Job, JobSignals};
+use super::format::{Format, line, object, pair_json};
+use super::lease::time_to_live;
+use super::{Context, Done, Failure, bytes_of, quoted, say, time_to_wait, value_alone, value_of};
+
+/// After this time, a user at a terminal learns that the command waits.
+const QUIET: Duration = Duration::from_secs(1);
+
+#[derive(Debug, clap::Args)]
+#[command(
+    override_usage = "raft-client lock [OPTIONS] <NAME> -- <COMMAND>...\n       raft-client lock <NAME> --holder"
+)]
+#[command(after_help = "\
+The command gets the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. No process \
+that it starts outlives the lock: if the lock is lost or the command exits, they get SIGTERM, and soon \
+afterwards SIGKILL.
+
+Examples:
+  raft-client lock backup -- tar czf /backup/home.tgz /home
+  raft-client lock scheduler --value \"$HOSTNAME\" -- ./scheduler
+  raft-client lock scheduler --holder")]
+pub(crate) struct LockCommand {
+    /// The name of the lock. Its keys begin with NAME/, and no other key may begin so.
+    name: OsString,
+    /// How long the lock outlasts a holder that has died.
+    #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_live)]
+    ttl: Duration,
+    /// Exit with 124 if the lock is not free within this time [default: no limit].
+    #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
+    wait: Option<HumanDuration>,
+    /// Publish this value while holding the lock, as the leader of an election does.
+    #[arg(long)]
+    value: Option<OsString>,
+    /// Only print the value of the current holder. Exits with 7 if the lock is free.
+    #[arg(long, conflicts_with_all = ["ttl", "wait", "value", "command"])]
+    holder: bool,
+    /// The program and its arguments.
+    #[arg(last = true, required_unless_present = "holder")]
+    command: Vec<OsString>,
+}
+
+impl LockCommand {
+    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let name = bytes_of(self.name.clone());
+        if self.holder {
+            return holder(name, context).await;
+        }
+        let value = self.value.clone().map(|value| value_of(value, context)).transpose()?;
+        let mut signals = JobSignals::listen()?;
+        let acquired = tokio::select! {
+            lock = self.acquire(&name, value.unwrap_or_default(), context) => lock.map(Some),
+            _ = signals.next() => Ok(None),
+        };
+        // A client that has given up must not stay in the queue.
+        context.client.finish_releases().await;
+        let Some(lock) = acquired? else {
+            let note = Some("interrupted before the command began".to_owned());
+            return Ok(Done { note, code: Verdict::Interrupted, ..Done::default() });
+        };
+        let ended = self.supervise(&name, &lock, &mut signals).await;
+        if let Err(error) = lock.unlock().await
+            && ended.is_ok()
+        {
+            let line = format!("warning: the lock stays taken until its lease expires: {error}");
+            say(context.format, "warning", &line);
+        }
+        Ok(Done { exit_code: Some(ended?), ..Done::default() })
+    }
+
+    async fn acquire(
+        &self,
+        name: &Bytes,
+        value: Bytes,
+        context: &Context,
+    ) -> Result<Lock, Failure> {
+        let acquiring = async {
+            let mut lock = pin!(context.client.campaign(name.clone(), value, self.ttl));
+            if let Ok(lock) = timeout(QUIET, &mut lock).await {
+                return lock;
+            }
+            if std::io::stderr().is_terminal() {
+                say(context.format, "note", &format!("waiting for the lock {}", quoted(name)));
+            }
+            lock.await
+        };
+        let what = format!("could not get the lock {}", quoted(name));
+        tokio::select! {
+            lock = acquiring => lock.map_err(|error| Failure::from(error).during(&what)),
+            () = sleep(self.wait.map_or(Duration::MAX, |wait| wait.0)) => {
+                let hint = "the command has not run. `lock NAME --holder --json` shows the holder";
+                Err(Failure::new(Verdict::TimedOut, format!("{what} in time"), Some(hint)))
+            }
+        }
+    }
+
+    /// Runs the command, and returns its exit code when none of its processes is left.
+    async fn supervise(
+        &self,
+        name: &[u8],
+        lock: &Lock,
+        signals: &mut JobSignals,
+    ) -> Result<u8, Failure> {
+        let mut job = Job::start(&self.command, lock)?;
+        let exit_code = loop {
+            tokio::select! {
+                biased;
+                () = lock.lost() => break None,
+                code = job.exit_code() => break Some(code),
+                signal = signals.next() => job.forward(signal),
+            }
+        };
+        // Half of the remaining time is left for SIGKILL, and for clocks that run at different rates.
+        let now = Instant::now();
+        let left = Instant::from_std(lock.keep_alive().expires_at()).saturating_duration_since(now);
+        job.end(left.min(self.ttl / 5) / 2).await;
+        exit_code.ok_or_else(|| {
+            let what = format!("lost the lock {}, and ended the command", quoted(name));
+            Failure::from(StoreError::LeaseLost).during(&what).of_unknown_outcome()
+        })
+    }
+}
+
+async fn holder(name: Bytes, context: &Context) -> Result<Done, Failure> {
+    let what = format!("could not read the lock {}", quoted(&name));
+    let found = context.client.elected(name.clone()).await;
+    let found = found.map_err(|error| Failure::from(error).during(&what))?;
+    let code = if found.is_some() { Verdict::Done } else { Verdict::NotFound };
+    let done = match (found, context.format) {
+        (found, Format::Json) => {
+            let fields = json!({ "found": found.is_some() });
+            Done::with(line(&object("raft-lock/1", fields, found.as_ref().map(pair_json).into())))
+        }
+        (Some(found), _) => Done::with(value_alone(&found.value, context)),
+        (None, _) => Done { note: Some(format!("{} is free", quoted(&name))), ..Done::default() },
+    };
+    Ok(Done { code, ..done })
+}

@@ -1,0 +1,182 @@
+//! The processes of the command that runs under a lock.
+//!
+//! They stay in the process group of this program, so the terminal and Ctrl-Z work as usual. This program
+//! adopts orphans, so it finds all of them among its descendants, even those that change their group.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fs::File;
+use std::future::poll_fn;
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+use std::task::Poll;
+use std::time::Duration;
+
+use raft_console::signals::ignores_hangup;
+use raft_sdk::Lock;
+use rustix::process::{self, Pid, Signal, WaitOptions};
+use tokio::signal::unix::{self, SignalKind};
+use tokio::time::{Instant, sleep};
+
+use crate::cli::Failure;
+
+/// The interval at which the program looks whether the processes have ended.
+const LOOK: Duration = Duration::from_millis(10);
+
+/// How long the program waits after SIGKILL. A process can hang in the kernel, or belong to another user.
+const KILL_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// The signals that this program passes on.
+pub(super) struct JobSignals(Vec<(Signal, unix::Signal)>);
+
+fn listen(signal: Signal) -> Result<unix::Signal, Failure> {
+    unix::signal(SignalKind::from_raw(signal.as_raw()))
+        .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))
+}
+
+impl JobSignals {
+    pub(super) fn listen() -> Result<Self, Failure> {
+        let signals = [Signal::INT, Signal::TERM, Signal::QUIT, Signal::USR1, Signal::USR2];
+        let signals = signals.into_iter().chain((!ignores_hangup()).then_some(Signal::HUP));
+        signals.map(|signal| Ok((signal, listen(signal)?))).collect::<Result<_, _>>().map(Self)
+    }
+
+    pub(super) async fn next(&mut self) -> Signal {
+        poll_fn(|context| {
+            let mut all = self.0.iter_mut();
+            let arrived =
+                all.find_map(|(signal, it)| it.poll_recv(context).is_ready().then_some(*signal));
+            arrived.map_or(Poll::Pending, Poll::Ready)
+        })
+        .await
+    }
+}
+
+/// A running command with all processes that it has started.
+pub(super) struct Job {
+    main: Pid,
+    exit_code: Option<u8>,
+    /// Descendants from before the command, such as that of a shell's `>(tee log)`.
+    unrelated: Vec<Pid>,
+    exits: unix::Signal,
+}
+
+impl Job {
+    pub(super) fn start(words: &[OsString], lock: &Lock) -> Result<Self, Failure> {
+        let (program, arguments) = words.split_first().expect("the parser requires a program");
+        let exits = listen(Signal::CHILD)?;
+        process::set_child_subreaper(Some(process::getpid())).map_err(|error| {
+            Failure::internal(format!("could not adopt the command's processes: {error}"))
+        })?;
+        let unrelated = descendants(&[]);
+        let mut command = Command::new(program);
+        command.args(arguments).env("RAFT_LOCK_REVISION", lock.token().to_string());
+        command.env("RAFT_LOCK_KEY", OsStr::from_bytes(lock.key()));
+        die_with_parent(&mut command);
+        let child = command.spawn().map_err(|error| {
+            let hint = "write the program and its arguments as separate words after `--`. For a line of \
+                        shell code, write `-- sh -c 'LINE'`";
+            Failure::usage(format!("could not run `{}`: {error}", program.display()), Some(hint))
+        })?;
+        Ok(Self { main: Pid::from_child(&child), exit_code: None, unrelated, exits })
+    }
+
+    /// Waits for the end of the main process. A signal gives the code 128 plus its number, as in a shell.
+    pub(super) async fn exit_code(&mut self) -> u8 {
+        loop {
+            self.reap();
+            if let Some(code) = self.exit_code {
+                return code;
+            }
+            self.exits.recv().await;
+        }
+    }
+
+    /// Passes a request to stop on to all processes, and other signals to the main process.
+    pub(super) fn forward(&self, signal: Signal) {
+        // The terminal has sent the signals of its keys to the whole group. Many programs take a second
+        // interrupt as the order to skip their cleanup.
+        if matches!(signal, Signal::INT | Signal::QUIT) && is_in_foreground() {
+            return;
+        }
+        let is_for_all = matches!(signal, Signal::INT | Signal::TERM);
+        send(&if is_for_all { descendants(&self.unrelated) } else { vec![self.main] }, signal);
+    }
+
+    /// Ends all remaining processes: with SIGTERM, and after `grace` with SIGKILL.
+    pub(super) async fn end(mut self, grace: Duration) {
+        let (kill_at, mut signal) = (Instant::now() + grace, Some(Signal::TERM));
+        while Instant::now() < kill_at + KILL_TIME_MAX {
+            // A process that forks and exits during the search stays visible until the next round.
+            self.reap();
+            let left = descendants(&self.unrelated);
+            if left.is_empty() {
+                return;
+            }
+            if kill_at <= Instant::now() {
+                signal = Some(Signal::KILL);
+            }
+            if let Some(signal) = signal.take() {
+                send(&left, signal);
+            }
+            sleep(LOOK).await;
+        }
+    }
+
+    fn reap(&mut self) {
+        while let Ok(Some((pid, status))) = process::wait(WaitOptions::NOHANG) {
+            if pid == self.main {
+                let code = status.exit_status().or(status.terminating_signal().map(|it| 128 + it));
+                self.exit_code = Some(code.and_then(|code| code.try_into().ok()).unwrap_or(1));
+            }
+        }
+    }
+}
+
+/// If this program is killed, nothing renews the lease, so the main process must not continue.
+#[expect(unsafe_code, reason = "only the child itself can ask for this signal")]
+fn die_with_parent(command: &mut Command) {
+    let ask = || Ok(process::set_parent_process_death_signal(Some(Signal::KILL))?);
+    // SAFETY: the closure makes a single system call, and allocates nothing.
+    unsafe { command.pre_exec(ask) };
+}
+
+fn send(processes: &[Pid], signal: Signal) {
+    for &pid in processes {
+        // The process may have ended meanwhile.
+        process::kill_process(pid, signal).ok();
+    }
+}
+
+fn is_in_foreground() -> bool {
+    let foreground =
+        File::open("/dev/tty").ok().and_then(|tty| rustix::termios::tcgetpgrp(tty).ok());
+    foreground == Some(process::getpgrp())
+}
+
+/// The descendants of this process, parents first, without the `unrelated` ones and their descendants.
+fn descendants(unrelated: &[Pid]) -> Vec<Pid> {
+    let mut children = BTreeMap::<i32, Vec<Pid>>::new();
+    for entry in std::fs::read_dir("/proc").into_iter().flatten().flatten() {
+        let pid = entry.file_name().to_str().and_then(|name| Pid::from_raw(name.parse().ok()?));
+        if let Some(pid) = pid.filter(|pid| !unrelated.contains(pid))
+            && let Some(parent) = parent_of(pid)
+        {
+            children.entry(parent).or_default().push(pid);
+        }
+    }
+    let (mut found, mut visited) = (vec![process::getpid()], 0);
+    while let Some(pid) = found.get(visited) {
+        found.extend(children.remove(&pid.as_raw_pid()).unwrap_or_default());
+        visited += 1;
+    }
+    found.split_off(1)
+}
+
+fn parent_of(pid: Pid) -> Option<i32> {
+    let stat = std::fs::read(format!("/proc/{}/stat", pid.as_raw_pid())).ok()?;
+    // The name in parentheses can contain any bytes. The state and the parent follow it.
+    let after_name = stat.rsplit(|&byte| byte == b')').next()?;
+    str::from_utf8(after_name).ok()?.split_whitespace().nth(1)?.parse().ok()
+}

@@ -1,0 +1,178 @@
+//! The command `txn`.
+
+use std::ffi::OsString;
+
+use bytes::Bytes;
+use clap::Parser;
+use raft_console::exit::Verdict;
+use raft_sdk::{Condition, Keys, LeaseId, Op, OpResult, Relation, Txn};
+use serde_json::{Value, json};
+
+use super::format::{Format, cell, line, object, pair_json, receipt_json};
+use super::lease::lease_id;
+use super::{Context, Done, Failure, bytes_of, value_of};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Conditions:
+  exists KEY                 missing KEY
+  value KEY = VALUE          version KEY = N            (also !=, < and >)
+  mod-revision KEY = N       create-revision KEY = N
+
+Operations:
+  put KEY VALUE [--lease ID]     get [--prefix] KEY     del [--prefix] KEY
+
+Words are split as in `sh`, so quote a value with spaces again. @FILE reads a value from a file.
+
+Examples:
+  raft-client txn --then 'put a 1' --then 'put b \"two words\"'
+  raft-client txn --if 'missing owner' --then 'put owner me' --else 'get owner'
+  raft-client txn --if 'value a = 1' --then 'put a 2' --then 'del --prefix cache/'")]
+#[command(arg_required_else_help = true)]
+pub(crate) struct TxnCommand {
+    /// A condition. Can be repeated, and then all conditions must hold.
+    #[arg(long = "if", value_name = "CONDITION")]
+    conditions: Vec<String>,
+    /// An operation that runs if the conditions hold. Can be repeated.
+    #[arg(long, value_name = "OPERATION")]
+    then: Vec<String>,
+    /// An operation that runs otherwise. Can be repeated.
+    #[arg(long = "else", value_name = "OPERATION")]
+    otherwise: Vec<String>,
+}
+
+/// An operation, with the options of the command of the same name.
+#[derive(Debug, Parser)]
+#[command(no_binary_name = true, disable_help_flag = true, disable_help_subcommand = true)]
+enum Operation {
+    Put {
+        key: OsString,
+        #[arg(allow_negative_numbers = true)]
+        value: OsString,
+        #[arg(long, value_parser = lease_id)]
+        lease: Option<LeaseId>,
+    },
+    Get(Operand),
+    #[command(alias = "delete")]
+    Del(Operand),
+}
+
+#[derive(Debug, clap::Args)]
+struct Operand {
+    key: OsString,
+    #[arg(long)]
+    prefix: bool,
+}
+
+const CONDITIONS: &str = "write `exists KEY`, `missing KEY`, or a comparison such as `value KEY = VALUE`, \
+    `version KEY > 3` or `mod-revision KEY = 17`";
+
+const OPERATIONS: &str = "write `put KEY VALUE [--lease ID]`, `get [--prefix] KEY` or `del [--prefix] KEY`, \
+    and quote a value with spaces again: 'put KEY \"two words\"'";
+
+impl TxnCommand {
+    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let mut inputs = 0;
+        let mut value = |word: OsString| {
+            inputs += usize::from(word == "-");
+            if inputs > 1 {
+                let message = "only one value can come from standard input".to_owned();
+                return Err(Failure::usage(message, Some("read the others with @FILE")));
+            }
+            value_of(word, context)
+        };
+        let mut txn = Txn::new();
+        for text in &self.conditions {
+            txn = txn.when(condition(text, &mut value)?);
+        }
+        for text in &self.then {
+            txn = txn.then(operation(text, &mut value)?);
+        }
+        for text in &self.otherwise {
+            txn = txn.otherwise(operation(text, &mut value)?);
+        }
+        let outcome = context.client.txn(txn).await;
+        let done = outcome
+            .map_err(|error| Failure::from(error).during("could not run the transaction"))?;
+        let (result, mut note) = (done.value, None);
+        let data = if context.format == Format::Json {
+            let results: Vec<Value> = result.results.iter().map(result_json).collect();
+            let fields = json!({ "succeeded": result.succeeded, "revision": result.revision, "results": results });
+            line(&object("raft-txn/1", fields, receipt_json(&done.receipt)))
+        } else {
+            let ran = if self.otherwise.is_empty() { "nothing was done" } else { "--else has run" };
+            note = (!result.succeeded).then(|| format!("a condition does not hold, so {ran}"));
+            let pairs = result.results.iter().flat_map(|result| match result {
+                OpResult::Read(pairs) => &pairs[..],
+                _ => &[],
+            });
+            pairs
+                .flat_map(|it| format!("{}\t{}\n", cell(&it.key), cell(&it.value)).into_bytes())
+                .collect()
+        };
+        let code = if result.succeeded { Verdict::Done } else { Verdict::NotFound };
+        let may_have_changed = !self.otherwise.is_empty();
+        Ok(Done { note, code, may_have_changed, ..Done::with(data) })
+    }
+}
+
+fn result_json(result: &OpResult) -> Value {
+    match result {
+        OpResult::Read(pairs) => {
+            json!({ "op": "get", "pairs": pairs.iter().map(pair_json).collect::<Vec<_>>() })
+        }
+        OpResult::Deleted(count) => json!({ "op": "del", "deleted": count }),
+        _ => json!({ "op": "put" }),
+    }
+}
+
+fn condition(
+    text: &str,
+    value: &mut impl FnMut(OsString) -> Result<Bytes, Failure>,
+) -> Result<Condition, Failure> {
+    let invalid = || Failure::usage(format!("`{text}` is not a condition"), Some(CONDITIONS));
+    let words = shell_words::split(text).map_err(|_unclosed| invalid())?;
+    let (target, key, relation, operand) = match &words[..] {
+        [word, key] if word == "exists" => return Ok(Condition::exists(key.clone())),
+        [word, key] if word == "missing" => return Ok(Condition::missing(key.clone())),
+        [target, key, relation, operand] => (target, key.clone(), relation, operand),
+        _ => return Err(invalid()),
+    };
+    let relation = match relation.as_str() {
+        "=" | "==" => Relation::Equal,
+        "!=" => Relation::NotEqual,
+        "<" => Relation::Less,
+        ">" => Relation::Greater,
+        _ => return Err(invalid()),
+    };
+    let number = || operand.parse().map_err(|_no_number| invalid());
+    Ok(match target.as_str() {
+        "value" => Condition::value(key, relation, value(operand.into())?),
+        "version" => Condition::version(key, relation, number()?),
+        "mod-revision" | "mod_revision" => Condition::mod_revision(key, relation, number()?),
+        "create-revision" | "create_revision" => {
+            Condition::create_revision(key, relation, number()?)
+        }
+        _ => return Err(invalid()),
+    })
+}
+
+fn operation(
+    text: &str,
+    read: &mut impl FnMut(OsString) -> Result<Bytes, Failure>,
+) -> Result<Op, Failure> {
+    let words = shell_words::split(text).ok();
+    let operation = words.and_then(|words| Operation::try_parse_from(words).ok());
+    let invalid = || Failure::usage(format!("`{text}` is not an operation"), Some(OPERATIONS));
+    let keys = |Operand { key, prefix }| {
+        if prefix { Keys::prefix(bytes_of(key)) } else { Keys::one(bytes_of(key)) }
+    };
+    Ok(match operation.ok_or_else(invalid)? {
+        Operation::Put { key, value, lease: None } => Op::put(bytes_of(key), read(value)?),
+        Operation::Put { key, value, lease: Some(lease) } => {
+            Op::put_with_lease(bytes_of(key), read(value)?, lease)
+        }
+        Operation::Get(operand) => Op::get(keys(operand)),
+        Operation::Del(operand) => Op::delete(keys(operand)),
+    })
+}

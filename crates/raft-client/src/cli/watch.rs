@@ -1,0 +1,93 @@
+//! The command `watch`.
+
+use std::ffi::OsString;
+
+use raft_sdk::{Event, KeyValue, StoreError};
+use serde_json::json;
+
+use super::format::{Format, bytes_json, cell, line, object, pair_json};
+use super::range::keys_to_read;
+use super::{Context, Done, Failure, bytes_of, emit, quoted, say};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct WatchCommand {
+    /// The key. Write `--` before a key that begins with a dash.
+    key: OsString,
+    /// Watch all keys that begin with KEY.
+    #[arg(long)]
+    prefix: bool,
+    /// First print the current keys, as puts. No change between them and the watch is lost.
+    #[arg(long)]
+    initial: bool,
+    /// Begin with the changes of this revision [default: the next revision].
+    #[arg(long, alias = "rev", value_name = "REVISION", conflicts_with = "initial",
+        value_parser = clap::value_parser!(i64).range(1..))]
+    from: Option<i64>,
+    /// End after this many lines.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    limit: Option<u64>,
+}
+
+impl WatchCommand {
+    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let key = bytes_of(self.key);
+        let what = format!("could not watch {}", quoted(&key));
+        let failed = |error: StoreError| Failure::from(error).during(&what);
+        let (client, keys) = (&context.client, keys_to_read(key, self.prefix));
+        let mut left = self.limit.unwrap_or(u64::MAX);
+        // Returns whether the watch goes on.
+        let mut print = |events: Vec<Event>| {
+            let mut data = Vec::new();
+            for event in events.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
+                data.extend(event_line(event, context.format));
+                left -= 1;
+            }
+            emit(&data).map(|is_open| is_open && left > 0)
+        };
+        let mut from = self.from;
+        if self.initial {
+            let mut pages = client.read_pages(keys.clone());
+            while let Some(page) = pages.next().await.map_err(failed)? {
+                from = Some(page.revision + 1);
+                if !print(page.pairs.into_iter().map(Event::Put).collect())? {
+                    return Ok(Done::default());
+                }
+            }
+        }
+        let watch = match from {
+            Some(revision) => client.watch_from(keys, revision).await,
+            None => client.watch(keys).await,
+        };
+        let (mut watch, mut warned_at) = (watch.map_err(failed)?, None);
+        loop {
+            match watch.next().await {
+                Ok(events) => {
+                    if !print(events)? {
+                        return Ok(Done::default());
+                    }
+                }
+                Err(error) if !error.is_transient() => return Err(failed(error)),
+                Err(error) if warned_at.replace(watch.revision()) != Some(watch.revision()) => {
+                    let line = format!("warning: the watch waits for the cluster: {error}");
+                    say(context.format, "warning", &line);
+                }
+                Err(_) => (),
+            }
+        }
+    }
+}
+
+fn event_line(event: &Event, format: Format) -> Vec<u8> {
+    let (revision, key) = (event.revision(), event.key());
+    let json = |op, fields| {
+        line(&object("raft-watch/1", json!({ "revision": revision, "op": op }), fields))
+    };
+    match (event, format) {
+        (Event::Put(pair), Format::Json) => json("put", pair_json(pair)),
+        (_, Format::Json) => json("del", json!({ "key": bytes_json(key) })),
+        (Event::Put(KeyValue { value, .. }), _) => {
+            format!("{revision}\tput\t{}\t{}\n", cell(key), cell(value)).into()
+        }
+        _ => format!("{revision}\tdel\t{}\n", cell(key)).into(),
+    }
+}

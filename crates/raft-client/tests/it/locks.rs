@@ -1,0 +1,115 @@
+//! Locks of the library and of the command `lock`, against real servers.
+
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::process::{Child, ChildStdout, Stdio};
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use raft_client::{Client, Keys, Op, Txn};
+use tokio::time::sleep;
+
+use crate::real::Real;
+
+/// So long that only a release can free a lock during a test.
+const LONG: Duration = Duration::from_hours(1);
+
+async fn until_queue_has(client: &Client, keys: u64) {
+    let began = Instant::now();
+    while client.count(Keys::prefix("job/")).await.unwrap() != keys {
+        assert!(began.elapsed() < Duration::from_secs(30), "the queue never had {keys} keys");
+        sleep(Duration::from_millis(5)).await;
+    }
+}
+
+/// Starts a script under the lock, and waits for its first line. The output ends when all its processes
+/// have ended.
+fn hold(real: &Real, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
+    let mut command =
+        real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);
+    let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut output = BufReader::new(child.stdout.take().unwrap());
+    assert_ne!(output.read_line(&mut String::new()).unwrap(), 0);
+    (child, output)
+}
+
+fn signal(child: &Child, signal: Signal) {
+    kill(Pid::from_raw(child.id().cast_signed()), signal).unwrap();
+}
+
+#[tokio::test]
+async fn lock_passes_to_the_next_contender_with_a_higher_token() {
+    let mut real = Real::start();
+    let client = real.library().await;
+    let first = client.lock("job", LONG).await.unwrap();
+    // A contender that gives up leaves the queue.
+    tokio::select! {
+        lock = client.lock("job", LONG) => panic!("two holders: {lock:?}"),
+        () = until_queue_has(&client, 2) => (),
+    }
+    until_queue_has(&client, 1).await;
+    let (old_token, old_write) =
+        (first.token(), Txn::new().when(first.held()).then(Op::put("k", "")));
+    let release = async {
+        until_queue_has(&client, 2).await;
+        real.kill(client.get_leader().await.unwrap().node.try_into().unwrap());
+        assert!(client.txn(old_write.clone()).await.unwrap().value.succeeded);
+        first.unlock().await.unwrap();
+    };
+    let acquire = async {
+        let lock = client.lock("job", LONG).await.unwrap();
+        assert!(!client.txn(old_write.clone()).await.unwrap().value.succeeded);
+        lock
+    };
+    let (second, ()) = tokio::join!(acquire, release);
+    assert!(old_token < second.token() && !second.keep_alive().is_lost());
+    client.delete(second.key().clone()).await.unwrap();
+    tokio::time::timeout(Duration::from_secs(30), second.lost()).await.unwrap();
+}
+
+#[tokio::test]
+async fn lock_command_passes_on_signals_and_the_exit_code() {
+    let real = Real::start();
+    let client = real.library().await;
+    let script =
+        "trap 'echo first >> order; exit 42' TERM; echo $RAFT_LOCK_REVISION; sleep 600 & wait";
+    let (mut first, _output) = hold(&real, "1h", script);
+    let contender = |script| {
+        real.client(&["lock", "job", "--ttl", "1h", "--", "sh", "-c", script]).spawn().unwrap()
+    };
+    let mut interrupted = contender("echo interrupted >> order");
+    until_queue_has(&client, 2).await;
+    let mut second = contender("echo second >> order; sleep 600 & kill -KILL $$");
+    until_queue_has(&client, 3).await;
+    signal(&interrupted, Signal::SIGTERM);
+    assert_eq!(interrupted.wait().unwrap().code(), Some(130));
+    signal(&first, Signal::SIGTERM);
+    assert_eq!([first.wait(), second.wait()].map(|it| it.unwrap().code()), [Some(42), Some(137)]);
+    assert_eq!(std::fs::read_to_string(real.dir.path().join("order")).unwrap(), "first\nsecond\n");
+    assert_eq!(client.leases().await, Ok(Vec::new()));
+
+    let (mut killed, mut output) = hold(&real, "1h", "echo; exec sleep 600");
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+    assert_eq!(output.read_to_end(&mut Vec::new()).unwrap(), 0);
+}
+
+/// The processes ignore SIGTERM, and one of them is an orphan in a session of its own.
+#[tokio::test]
+async fn holder_without_a_majority_ends_its_command_before_the_lease() {
+    let mut real = Real::start();
+    let leader = real.library().await.get_leader().await.unwrap().node;
+    let (mut holder, mut output) =
+        hold(&real, "4s", "trap '' TERM; (setsid sleep 600 &); echo; sleep 600");
+    for follower in (1..=3).filter(|&node| node != leader) {
+        real.kill(follower.try_into().unwrap());
+    }
+    let cut_off = Instant::now();
+    let children = format!("/proc/{0}/task/{0}/children", holder.id());
+    while !std::fs::read_to_string(&children).unwrap().is_empty() {
+        assert!(cut_off.elapsed() < Duration::from_secs(4), "the command outlives the lease");
+        sleep(Duration::from_millis(10)).await;
+    }
+    assert_eq!(holder.wait().unwrap().code(), Some(4));
+    assert_eq!(output.read_to_end(&mut Vec::new()).unwrap(), 0);
+}

@@ -1,0 +1,188 @@
+//! Transactions, reads at a revision, watches and leases, against real servers.
+
+use std::fmt::Write as _;
+use std::process::Stdio;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use raft_client::{Client, Condition, Event, KeyValue, Keys, Op, Read, StoreError, Txn};
+use tokio::time::sleep;
+
+use crate::real::Real;
+
+async fn leader(client: &Client) -> usize {
+    client.put("probe".into(), "".into()).await.unwrap().receipt.leader.try_into().unwrap()
+}
+
+async fn write_pairs(client: Client, count: usize) {
+    for _ in 0..count {
+        client.txn(Txn::new().then(Op::put("w/a", "")).then(Op::put("w/b", ""))).await.unwrap();
+    }
+}
+
+fn two_puts(events: &[Event]) -> (&KeyValue, &KeyValue) {
+    let [Event::Put(a), Event::Put(b)] = events else { panic!("{events:?}") };
+    (a, b)
+}
+
+/// Each node is killed once while clients write, so both the watch and the writers lose their node.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn watch_and_transactions_survive_killed_nodes() {
+    const WRITERS: usize = 4;
+    const WRITES: usize = 25;
+    let mut real = Real::start();
+    let client = real.library().await;
+    let mut watch = client.watch(Keys::prefix("w/")).await.unwrap();
+    let (mut versions, mut revision) = (0, 0);
+    for node in 1..=3 {
+        let mut writers = tokio::task::JoinSet::new();
+        for client in vec![client.clone(); WRITERS] {
+            writers.spawn(write_pairs(client, WRITES));
+        }
+        let mut victim = Some(node);
+        while versions < i64::try_from(node * WRITERS * WRITES).unwrap() {
+            for pair in watch.next().await.unwrap().chunks(2) {
+                let (a, b) = two_puts(pair);
+                versions += 1;
+                assert_eq!((a.version, b.version), (versions, versions));
+                assert!(revision < a.mod_revision && a.mod_revision == b.mod_revision);
+                revision = a.mod_revision;
+            }
+            victim.take().into_iter().for_each(|node| real.kill(node));
+        }
+        writers.join_all().await;
+        real.start_node(node);
+    }
+    assert_eq!(client.read(Keys::one("w/a")).await.unwrap().pairs[0].version, versions);
+}
+
+#[tokio::test]
+async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
+    let mut real = Real::start();
+    let client = real.library().await;
+    let leader = leader(&client).await;
+    let txn = Txn::new().when(Condition::missing("owner")).then(Op::put("owner", "me"));
+    let session = client.session_state().await.unwrap();
+    let first = client.txn(txn.clone()).await.unwrap();
+    real.kill(leader);
+    client.resume(session);
+    let repeated = client.txn(txn.clone()).await.unwrap();
+    assert!(repeated.receipt.duplicate && repeated.value.succeeded);
+    assert_eq!(repeated.value, first.value);
+    assert!(!client.txn(txn).await.unwrap().value.succeeded);
+}
+
+/// The large values do not fit into one message, so the client must also find the size of the pages.
+#[tokio::test]
+async fn pages_are_from_one_revision() {
+    let real = Real::start();
+    let client = real.library().await;
+    let small = (0..1500).map(|key| Op::put(format!("k/{key:04}"), "old"));
+    client.txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
+    let mut pages = client.read_pages(Keys::prefix("k/"));
+    let first = pages.next().await.unwrap().unwrap();
+    assert_eq!(client.delete_keys(Keys::prefix("k/")).await.unwrap().value, 1500);
+    let second = pages.next().await.unwrap().unwrap();
+    assert_eq!((first.pairs.len() + second.pairs.len(), second.count), (1500, 1500));
+    assert_eq!((second.revision, pages.next().await), (first.revision, Ok(None)));
+    assert_eq!(client.count(Keys::all()).await, Ok(0));
+    let old = Read::new(Keys::all()).at(first.revision).limit(1200).keys_only();
+    let old = client.read(old).await.unwrap();
+    assert_eq!((old.pairs.len(), old.count, old.pairs[0].value.len()), (1200, 1500, 0));
+
+    for key in 0..6 {
+        client.put(format!("large/{key}").into(), vec![7; 3 << 20].into()).await.unwrap();
+    }
+    assert_eq!(client.read(Keys::prefix("large/")).await.unwrap().pairs.len(), 6);
+}
+
+#[tokio::test]
+async fn compacted_revision_is_a_typed_error() {
+    let real = Real::start();
+    let client = real.library().await;
+    for written in join_all((0..4).map(|_| client.put("k".into(), "".into()))).await {
+        written.unwrap();
+    }
+    let compact = raft_kv::messages::CompactionRequest { revision: 4, physical: false };
+    client.propose(raft_kv::request::Request::Compact(compact).encode()).await.unwrap();
+    let found = client.read(Read::new(Keys::all()).at(2)).await;
+    assert!(matches!(found, Err(StoreError::Compacted { .. })), "{found:?}");
+    // The watch may be at a follower, which applies the compaction a moment later.
+    let error = loop {
+        match client.watch_from(Keys::all(), 2).await.unwrap().next().await {
+            Ok(events) => assert_eq!(events[0].revision(), 2),
+            Err(error) => break error,
+        }
+    };
+    assert!(matches!(error, StoreError::Compacted { oldest: Some(4), .. }), "{error:?}");
+}
+
+/// Compares the output of each command with tests/screens/store.txt.
+#[tokio::test]
+async fn commands_for_keys_print_their_results_and_errors() {
+    let real = Real::start();
+    let lease =
+        real.library().await.grant_lease(Duration::from_hours(1)).await.unwrap().id.to_string();
+    let mut transcript = String::new();
+    for line in include_str!("../screens/store.txt").lines().filter(|line| line.starts_with("$ ")) {
+        let words = shell_words::split(&line[2..].replace("LEASE", &lease)).unwrap();
+        let output = real.run(&words[1..].iter().map(String::as_str).collect::<Vec<_>>());
+        let mut printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        if let Ok(serde_json::Value::Object(mut fields)) = serde_json::from_str(&printed) {
+            // These fields depend on the election and on the time.
+            for name in ["index", "term", "node", "leader", "attempts", "duplicate", "remaining_us"]
+            {
+                fields.remove(name);
+            }
+            printed = serde_json::Value::Object(fields).to_string();
+        }
+        writeln!(transcript, "{line}").unwrap();
+        for line in printed.replace(&lease, "LEASE").lines() {
+            writeln!(transcript, "{line}").unwrap();
+        }
+        if !output.status.success() {
+            writeln!(transcript, "exit {}", output.status.code().unwrap()).unwrap();
+        }
+    }
+    let mut mint = goldenfile::Mint::new("tests/screens");
+    std::fs::write(mint.new_goldenpath("store.txt").unwrap(), transcript).unwrap();
+}
+
+#[tokio::test]
+async fn bench_cleans_only_its_own_keys() {
+    let real = Real::start();
+    let client = real.library().await;
+    let endpoints = client.options().endpoints.join(",");
+    // The first key has the form of the bench's keys, and lies among those that it reads.
+    let others = ["bench/0000009999", "bench/other"];
+    for key in others {
+        client.put(key.into(), "kept".into()).await.unwrap();
+    }
+    let bench = ["bench", "--clean", "--no-files", "-c", "2", "--key-dist", "seq"];
+    let left = async || client.read(Keys::all()).await.unwrap().pairs.into_iter().map(|it| it.key);
+    let loads: [&[&str]; 3] = [
+        &["--mix", "put,get,cas"],
+        &["--verify"],
+        &["--system", "etcd", "--endpoints", &endpoints],
+    ];
+    for load in loads {
+        let before = client.read(Keys::all()).await.unwrap().revision;
+        let output = real.run(&[&bench[..], &["-n", "40"], load].concat());
+        assert!(output.status.success(), "{output:?}");
+        assert!(before < client.read(Keys::all()).await.unwrap().revision);
+        assert!(left().await.eq(others), "{load:?}");
+    }
+    for phase in ["--duration", "--warmup"] {
+        let mut command = real.client(&[&bench[..], &["--rate", "100", phase, "1m"]].concat());
+        let mut running = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        while left().await.len() == others.len() {
+            assert_eq!(running.try_wait().unwrap(), None);
+            sleep(Duration::from_millis(10)).await;
+        }
+        kill(Pid::from_raw(running.id().cast_signed()), Signal::SIGINT).unwrap();
+        assert_eq!(running.wait().unwrap().code(), Some(130));
+        assert!(left().await.eq(others), "{phase}");
+    }
+}
