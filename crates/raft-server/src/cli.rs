@@ -2,6 +2,7 @@
 
 mod certs;
 mod dev;
+mod etcd;
 mod inspect;
 mod probe;
 mod recover;
@@ -185,12 +186,20 @@ const DEV: &str = "`raft-server --dev` runs a single node without a cluster file
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
-    command_line::parse::<Cli>(&HEADINGS).run::<S>()
+    let done = etcd::run::<S>().unwrap_or_else(|| command_line::parse::<Cli>(&HEADINGS).run::<S>());
+    done.unwrap_or_else(|Failure { code, error, hint }| {
+        fatal::report_exit(fatal::Cause::Other, &error);
+        report("error", error);
+        if let Some(hint) = hint {
+            report("hint", hint);
+        }
+        code.into()
+    })
 }
 
 impl Cli {
-    fn run<S: StateMachine + Default>(self) -> ExitCode {
-        let done = match self.command {
+    fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
+        match self.command {
             Some(Command::Certs(certs)) => certs.run(),
             Some(Command::Replay(replay)) => replay.run(),
             Some(Command::Inspect(inspect)) => inspect.run::<S>(),
@@ -204,66 +213,78 @@ impl Cli {
                 pages.run(Self::command()).and_then(|page| emit(&page)).map(|()| ExitCode::SUCCESS)
             }
             None => self.serve.run::<S>(),
-        };
-        match done {
-            Ok(code) => code,
-            Err(Failure { code, error, hint }) => {
-                fatal::report_exit(fatal::Cause::Other, &error);
-                report("error", error);
-                if let Some(hint) = hint {
-                    report("hint", hint);
-                }
-                code.into()
-            }
         }
     }
 }
 
 impl Serve {
     fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
-        let exit_file = fatal::open_exit_file();
+        let process = NodeProcess::new();
         let id = if self.dev { Some(1) } else { self.id };
         let id = id.map_or_else(id_from_environment, |id| Ok(NodeId(id)))?;
-        let (stop, serving) = (CancellationToken::new(), CancellationToken::new());
-        listen_to_signals(stop.clone(), serving.clone())?;
-        logging::init(self.log_level, self.log_format).map_err(Failure::usage)?;
-        if let Err(error) = exit_file {
-            tracing::warn!(%error, "cannot use the file of RAFT_EXIT_FILE: continuing without it");
-        }
+        process.begin(self.log_level, self.log_format)?;
         let dial = dial_overrides(id, self.dial)?;
         let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
         let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
+        let options = ServerBuilder {
+            joins: self.join,
+            join_address: self.addr,
+            record: self.record,
+            distrust: self.distrust.into_iter().map(NodeId).collect(),
+            dial,
+            debug_faults: self.debug_faults,
+            ..ServerBuilder::new(config, id)
+        };
+        process.serve::<S>(options, if self.dev { dev::failure } else { Failure::from })
+    }
+}
+
+/// The parts of a node's process that do not depend on the kind of its command line.
+struct NodeProcess {
+    exit_file: io::Result<()>,
+    stop: CancellationToken,
+    serving: CancellationToken,
+}
+
+impl NodeProcess {
+    /// Opens the exit file first, so that it gets every later error.
+    fn new() -> Self {
+        let (stop, serving) = (CancellationToken::new(), CancellationToken::new());
+        Self { exit_file: fatal::open_exit_file(), stop, serving }
+    }
+
+    /// Begins to handle signals and to log.
+    fn begin(&self, level: Option<LogLevel>, format: LogFormat) -> Result<(), Failure> {
+        listen_to_signals(self.stop.clone(), self.serving.clone())?;
+        logging::init(level, format).map_err(Failure::usage)?;
+        if let Err(error) = &self.exit_file {
+            tracing::warn!(%error, "cannot use the file of RAFT_EXIT_FILE: continuing without it");
+        }
+        Ok(())
+    }
+
+    /// Runs the node until it stops.
+    fn serve<S: StateMachine + Default>(
+        self,
+        options: ServerBuilder,
+        failure: fn(ServerError) -> Failure,
+    ) -> Result<ExitCode, Failure> {
         raise_file_limit();
         // One thread runs both the network and the replica. On a small machine, passing a request
         // to another core and back costs more than all the work for a small request.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::usage(format!("could not start: {error}")))?;
-        if matches!(config.tls, TlsMode::On(_)) {
+        if matches!(options.config.tls, TlsMode::On(_)) {
             drop(runtime.spawn(survive_hangups()));
         }
-        let distrust = self.distrust.into_iter().map(NodeId).collect();
-        let options = ServerBuilder {
-            config,
-            id,
-            joins: self.join,
-            join_address: self.addr,
-            record: self.record,
-            distrust,
-            dial,
-            debug_faults: self.debug_faults,
-        };
-        drop(runtime.spawn(service_manager::report_ready(serving.clone())));
-        let ended = runtime.block_on(start::run::<S>(options, stop, serving));
+        drop(runtime.spawn(service_manager::report_ready(self.serving.clone())));
+        let ended = runtime.block_on(start::run::<S>(options, self.stop, self.serving));
         runtime.shutdown_background();
         if let Err(error) = &ended {
             fatal::report_exit(error.into(), error);
         }
-        ended.map(|()| ExitCode::SUCCESS).map_err(if self.dev {
-            dev::failure
-        } else {
-            Failure::from
-        })
+        ended.map(|()| ExitCode::SUCCESS).map_err(failure)
     }
 }
 

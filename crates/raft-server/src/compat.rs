@@ -45,8 +45,8 @@ pub async fn run<S: StateMachine + Default>(
         StartError::of(ServerError::Settings { reason, hint }, &address)
     })?;
     let (joins, join_address) = (join.is_some(), join.flatten());
-    let node =
-        ServerBuilder { config, id, joins, join_address, record, distrust, dial, debug_faults };
+    let node = ServerBuilder::new(config, id);
+    let node = ServerBuilder { joins, join_address, record, distrust, dial, debug_faults, ..node };
     node.run::<S>(stop).await.map_err(|error| StartError::of(error, &address))
 }
 

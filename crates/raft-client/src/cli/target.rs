@@ -91,7 +91,8 @@ impl ClusterTarget {
             }
         };
         let nodes = config.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
-        let nodes = nodes.collect();
+        // The cluster knows the addresses that its nodes announce.
+        let nodes = nodes.filter(|(_, addr)| !addr.is_empty()).collect();
         let events = Some(discovery::home(&config).join("events.jsonl"));
         let cluster = Some(config.name.clone());
         Ok(Self {
@@ -109,7 +110,8 @@ impl ClusterTarget {
 
     /// The differences between the members and the configured nodes, with a line for each.
     pub(super) fn differences(&self, members: &[u64]) -> Vec<String> {
-        let configured: Vec<u64> = self.nodes.iter().filter_map(|(id, _)| *id).collect();
+        let configured: Vec<u64> =
+            self.spec.iter().flat_map(|spec| &spec.nodes).map(|node| node.id.0).collect();
         let Some(source) = self.source.as_ref().filter(|_| !members.is_empty()) else {
             return Vec::new();
         };

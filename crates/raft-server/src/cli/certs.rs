@@ -137,7 +137,7 @@ fn hosts(node: &NodeConfig) -> BTreeSet<String> {
         let host = address.rsplit_once(':').map_or(&**address, |(host, _)| host);
         host.trim_matches(['[', ']']).to_ascii_lowercase()
     };
-    [&node.peer, &node.client].into_iter().map(host).collect()
+    [&node.peer, &node.client].into_iter().filter(|it| !it.is_empty()).map(host).collect()
 }
 
 /// Describes what was done, and what the operator must do with the files.

@@ -94,7 +94,7 @@ const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
 /// can work without health checks and monitoring.
 pub(crate) fn start(
     node: NodeId,
-    address: String,
+    addresses: Vec<String>,
     instruments: Arc<OnceLock<Instruments>>,
 ) -> io::Result<(DropGuard, mpsc::Receiver<HealthQuery>)> {
     let (driver, health_queries) = mpsc::channel(CONNECTIONS_MAX + 1);
@@ -110,14 +110,17 @@ pub(crate) fn start(
             host: HostStats::of_this_process(),
         };
         runtime.block_on(stop.run_until_cancelled(async {
-            tokio::join!(serve(node, &address, &service), service.watch());
+            tokio::join!(serve(node, &addresses, &service), service.watch());
         }));
     })?;
     Ok((guard, health_queries))
 }
 
-async fn serve(node: NodeId, address: &str, service: &HealthService) {
-    let listener = listen(node, address).await;
+async fn serve(node: NodeId, addresses: &[String], service: &HealthService) {
+    if addresses.is_empty() {
+        return;
+    }
+    let listener = listen(node, addresses).await;
     let limit = ConnectionLimit::with_grace(CONNECTIONS_MAX, REQUEST_GRACE);
     let accepted = stream::repeat(()).then(|()| accept(&listener, &limit));
     let connections = accepted.for_each_concurrent(None, async |(stream, slot)| {
@@ -149,10 +152,11 @@ async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream
 }
 
 /// Opens the port, and tries again until it succeeds.
-async fn listen(node: NodeId, address: &str) -> OpenPort {
+async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
+    let address = addresses.join(", ");
     let (began, mut has_warned) = (Instant::now(), false);
     loop {
-        match OpenPort::bind(address).await {
+        match OpenPort::bind(addresses).await {
             Ok(listener) => {
                 if has_warned {
                     tracing::info!(%node, address, "serving health checks and metrics");

@@ -23,13 +23,26 @@ pub struct ServerBuilder {
     pub(crate) distrust: BTreeSet<NodeId>,
     pub(crate) dial: BTreeMap<NodeId, String>,
     pub(crate) debug_faults: Option<PathBuf>,
+    /// Whether the cluster file was written from etcd's flags.
+    pub(crate) has_etcd_flags: bool,
 }
 
 impl ServerBuilder {
     /// Begins with the node `id` of this cluster.
     pub fn new(config: ClusterSpec, id: NodeId) -> Self {
         let (join_address, record, distrust, dial, debug_faults) = Default::default();
-        Self { config, id, joins: false, join_address, record, distrust, dial, debug_faults }
+        let (joins, has_etcd_flags) = (false, false);
+        Self {
+            config,
+            id,
+            joins,
+            join_address,
+            record,
+            distrust,
+            dial,
+            debug_faults,
+            has_etcd_flags,
+        }
     }
 
     /// Uses TLS with these certificates. The running node notices when they are renewed.

@@ -249,6 +249,22 @@ impl AddressBook {
         self.members.contains(&id)
     }
 
+    /// Returns the members whose addresses for clients or health checks differ from those in the log,
+    /// with their present addresses. Only a process at a member's address for peers counts.
+    pub(crate) fn unpublished(&self, me: NodeId) -> Vec<(NodeId, NodeAddresses)> {
+        let changed = self.members.iter().filter_map(|&id| {
+            let Known { log, file, announced } = self.known.get(&id)?;
+            let now = if id == me { file } else { announced };
+            (now.peer == log.peer && now != log).then(|| (id, now.clone()))
+        });
+        changed.collect()
+    }
+
+    /// Whether the log contains the address for clients that the cluster file has for a node.
+    pub(crate) fn is_published(&self, id: NodeId) -> bool {
+        self.known.get(&id).is_some_and(|known| known.log.client == known.file.client)
+    }
+
     /// Returns the addresses at which to dial a peer, the most likely address first.
     pub(crate) fn peer_addresses(&self, id: NodeId) -> Vec<String> {
         if let Some(address) = self.dialed.get(&id) {

@@ -1,6 +1,6 @@
 //! The ports on which a node listens. A node binds them first and opens them last.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
 use std::io;
 use std::net::SocketAddr;
@@ -15,10 +15,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::error::ServerError;
 
+/// Bound sockets. Two host names can have the same address, but only one socket can listen there.
+type Sockets = BTreeMap<SocketAddr, TcpSocket>;
+
 /// A bound port that does not accept connections yet. The system refuses connections to it.
 #[derive(Debug)]
 pub(crate) struct Port {
-    sockets: Vec<(SocketAddr, TcpSocket)>,
+    sockets: Sockets,
     whom: &'static str,
     address: String,
 }
@@ -41,23 +44,34 @@ const PAUSE: Duration = Duration::from_millis(50);
 const BACKLOG: u32 = 8192;
 
 impl Port {
-    /// Binds a port of `node`, and waits for a while if it is in use.
+    /// Binds a port of `node` at all these addresses.
     pub(crate) async fn bind(
+        whom: &'static str,
+        addresses: &[String],
+        node: NodeId,
+    ) -> Result<Self, ServerError> {
+        let mut sockets = Sockets::new();
+        for address in addresses {
+            sockets.extend(Self::bind_one(whom, address, node).await?);
+        }
+        Ok(Self { sockets, whom, address: addresses.join(", ") })
+    }
+
+    /// Binds to one address, and waits for a while if it is in use.
+    async fn bind_one(
         whom: &'static str,
         address: &str,
         node: NodeId,
-    ) -> Result<Self, ServerError> {
+    ) -> Result<Sockets, ServerError> {
         let give_up = Instant::now() + TIME_LIMIT;
         loop {
             let is_last = give_up <= Instant::now();
             let error = match bind(address).await {
-                Ok(Bound { sockets, taken: None }) => {
-                    return Ok(Self { sockets, whom, address: address.to_owned() });
-                }
+                Ok(Bound { sockets, taken: None }) => return Ok(sockets),
                 Ok(Bound { sockets, taken: Some((taken, error)) }) => {
                     if is_last && !sockets.is_empty() {
                         tracing::warn!(%node, %taken, %error, "could not listen for {whom} at one of the addresses");
-                        return Ok(Self { sockets, whom, address: address.to_owned() });
+                        return Ok(sockets);
                     }
                     error
                 }
@@ -72,7 +86,7 @@ impl Port {
 
     /// Returns the bound addresses of the host name.
     pub(crate) fn bound(&self) -> Vec<SocketAddr> {
-        self.sockets.iter().map(|(address, _)| *address).collect()
+        self.sockets.keys().copied().collect()
     }
 
     /// Starts to accept connections.
@@ -83,17 +97,21 @@ impl Port {
 }
 
 impl OpenPort {
-    /// Binds and opens a port at those addresses of a host name at which it is free.
-    pub(crate) async fn bind(address: &str) -> io::Result<Self> {
-        let Bound { sockets, taken } = bind(address).await?;
-        match taken {
-            Some((_, error)) if sockets.is_empty() => Err(error),
-            _ => Self::open(sockets),
+    /// Binds and opens a port at those addresses of each host name at which it is free.
+    pub(crate) async fn bind(addresses: &[String]) -> io::Result<Self> {
+        let mut all = Sockets::new();
+        for address in addresses {
+            let Bound { sockets, taken } = bind(address).await?;
+            match taken {
+                Some((_, error)) if sockets.is_empty() => return Err(error),
+                _ => all.extend(sockets),
+            }
         }
+        Self::open(all)
     }
 
-    fn open(sockets: Vec<(SocketAddr, TcpSocket)>) -> io::Result<Self> {
-        let listeners = sockets.into_iter().map(|(_, socket)| socket.listen(BACKLOG));
+    fn open(sockets: Sockets) -> io::Result<Self> {
+        let listeners = sockets.into_values().map(|socket| socket.listen(BACKLOG));
         Ok(Self { listeners: listeners.collect::<io::Result<_>>()?, next: AtomicUsize::new(0) })
     }
 
@@ -111,7 +129,7 @@ impl OpenPort {
 
 /// The sockets for a port at the addresses of a host name.
 struct Bound {
-    sockets: Vec<(SocketAddr, TcpSocket)>,
+    sockets: Sockets,
     /// An address at which another process uses the port, with the error.
     taken: Option<(SocketAddr, io::Error)>,
 }
@@ -124,11 +142,11 @@ async fn bind(name: &str) -> io::Result<Bound> {
 /// address, binding fails, although the address may be reused.
 fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<Bound> {
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
-    let mut bound = Bound { sockets: Vec::new(), taken: None };
+    let mut bound = Bound { sockets: Sockets::new(), taken: None };
     let mut failed = None;
     for address in addresses {
         match bind_to(address, has_ipv4) {
-            Ok(socket) => bound.sockets.push((address, socket)),
+            Ok(socket) => drop(bound.sockets.insert(address, socket)),
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
                 bound.taken = Some((address, error));
             }

@@ -1,0 +1,190 @@
+//! etcd's flags, its `ETCD_` variables and its configuration file.
+//!
+//! They become a cluster file in the data directory. So the settings have a single path of validation,
+//! and all programs that read a cluster file work with such a member.
+
+mod cluster_file;
+mod sources;
+mod table;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use raft_console::exit::Failure;
+
+pub use self::cluster_file::StoredMember;
+use self::table::Treatment;
+
+/// The environment variables of a process.
+pub type Environment = BTreeMap<OsString, OsString>;
+
+const HELP: &str = "\
+Run one member of a cluster with etcd's flags. This program is raft-server.
+
+Usage: etcd [FLAGS]
+
+Member:
+  --name NAME                          [default: default]
+  --data-dir DIR                       [default: NAME.etcd]
+  --listen-client-urls URLS            [default: http://localhost:2379]
+  --advertise-client-urls URLS         [default: the first of --listen-client-urls]
+  --listen-peer-urls URLS              [default: http://localhost:2380]
+  --listen-metrics-urls URLS           Serve /metrics, /livez and /readyz there
+  --log-level LEVEL                    debug, info, warn or error [default: info]
+  --log-format FORMAT                  console or json [default: console]
+  --config-file FILE                   Read all settings from this YAML file of etcd
+
+New cluster:
+  --initial-cluster NAME=URL,...       All members [default: only this member]
+  --initial-advertise-peer-urls URLS   [default: this member's URL in --initial-cluster]
+  --initial-cluster-token TOKEN        [default: etcd-cluster]
+
+Timing and limits:
+  --heartbeat-interval MS              [default: 100]
+  --election-timeout MS                [default: 1000]
+  --quota-backend-bytes N              [default: a third of the memory]
+  --max-request-bytes N                [default: 1572864]
+  --max-txn-ops N                      [default: 128]
+  --auto-compaction-mode MODE          periodic or revision [default: periodic]
+  --auto-compaction-retention N        Hours, a duration, or revisions [default: 0, which is off]
+  --watch-progress-notify-interval D   [default: 5s]
+
+Each flag is also a variable, such as ETCD_DATA_DIR. Flags that only tune etcd are ignored. The flags
+for TLS and for joining a cluster are refused: use a cluster file, see `raft-server --help`.
+";
+
+/// What the command line asks for.
+#[derive(Debug)]
+pub enum Invocation {
+    /// The program prints this text and exits.
+    Print(String),
+    /// The program runs a member.
+    Start(Flags),
+}
+
+/// The settings of a member.
+#[derive(Debug)]
+pub struct Flags {
+    /// The values of the flags that take effect, by their names without dashes.
+    values: BTreeMap<String, String>,
+    /// The flags and variables without effect.
+    ignored: Vec<String>,
+}
+
+/// Whether a process with these arguments, which begin with the program, wants to be etcd. A variable
+/// alone decides only if the process could not start otherwise, because Kubernetes sets variables
+/// such as `ETCD_PORT` by itself.
+pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
+    let Some((program, arguments)) = arguments.split_first() else { return false };
+    if Path::new(program).file_name().is_some_and(|name| name == "etcd") {
+        return true;
+    }
+    let names: Vec<_> =
+        arguments.iter().map(|word| Some(sources::split(word.to_str()?)?.0)).collect();
+    match names.first() {
+        None => {
+            environment.get(&OsString::from("RAFT_ID")).is_none_or(|id| id.is_empty())
+                && sources::variables(environment).any(|(_, name, _)| table::find(&name).is_some())
+        }
+        // The first word is a command of raft-server.
+        Some(None) => false,
+        Some(Some(_)) => {
+            let mut names = names.iter().flatten();
+            !names.clone().any(|name| ["id", "dev", "config", "f"].contains(name))
+                && names.any(|name| {
+                    !["log-level", "log-format"].contains(name) && table::find(name).is_some()
+                })
+        }
+    }
+}
+
+/// Reads the arguments after the name of the program, the variables and the configuration file.
+pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invocation, Failure> {
+    let from_command_line = sources::command_line(arguments)?;
+    let is_given = |name: &str| from_command_line.contains_key(name);
+    if is_given("help") || is_given("h") {
+        return Ok(Invocation::Print(HELP.to_owned()));
+    }
+    if is_given("version") {
+        let (etcd, own) = (crate::admin::VERSION, env!("CARGO_PKG_VERSION"));
+        let text = format!("etcd Version: {etcd}\nThis program is raft-server {own}\n");
+        return Ok(Invocation::Print(text));
+    }
+    let mut flags = Flags { values: BTreeMap::new(), ignored: Vec::new() };
+    let mut given = sources::environment(environment, &mut flags.ignored)?;
+    given.extend(from_command_line);
+    flags.add(given)?;
+    if let Some(path) = flags.values.remove("config-file") {
+        // Like etcd, the program then reads only the file.
+        let replaced = std::mem::take(&mut flags.values).into_keys();
+        flags.ignored.extend(replaced.map(|name| format!("--{name} (because of --config-file)")));
+        flags.add(sources::file(Path::new(&path))?)?;
+    }
+    flags.choice("log-level", &["info", "debug", "warn", "error", "panic", "fatal"])?;
+    flags.choice("log-format", &["console", "json"])?;
+    Ok(Invocation::Start(flags))
+}
+
+impl Flags {
+    /// The directory of the node's log and snapshots.
+    pub fn node_dir(&self) -> PathBuf {
+        self.data_dir().join(cluster_file::NODE_DIR)
+    }
+
+    /// The value of `--log-level`.
+    pub fn log_level(&self) -> Option<&str> {
+        self.value("log-level")
+    }
+
+    /// Whether the log has the format JSON.
+    pub fn logs_json(&self) -> bool {
+        self.value("log-format") == Some("json")
+    }
+
+    /// The flags and variables that have no effect.
+    pub fn ignored(&self) -> &[String] {
+        &self.ignored
+    }
+
+    fn add(&mut self, given: sources::Given) -> Result<(), Failure> {
+        for (name, sources::Setting { shown, value }) in given {
+            match table::find(&name).map(|flag| flag.treatment) {
+                Some(_) if value.is_empty() => (),
+                Some(Treatment::Used) => drop(self.values.insert(name, value)),
+                Some(Treatment::Ignored) => self.ignored.push(shown),
+                Some(Treatment::Refused(_)) if table::is_off(&name, &value) => (),
+                Some(Treatment::Refused(hint)) => {
+                    return Err(Failure::usage(format!("{shown} is not supported")).hint(hint));
+                }
+                None => return Err(sources::unknown(&shown)),
+            }
+        }
+        Ok(())
+    }
+
+    fn value(&self, name: &str) -> Option<&str> {
+        self.values.get(name).map(String::as_str)
+    }
+
+    fn name(&self) -> &str {
+        self.value("name").unwrap_or("default")
+    }
+
+    fn data_dir(&self) -> PathBuf {
+        self.value("data-dir").map_or_else(|| format!("{}.etcd", self.name()).into(), PathBuf::from)
+    }
+
+    /// Returns the value of a flag that has one of these values. The first one is the default.
+    fn choice(&self, name: &str, values: &[&'static str]) -> Result<&'static str, Failure> {
+        let value = self.value(name).unwrap_or(values[0]);
+        let known = values.iter().copied().find(|known| *known == value);
+        known.ok_or_else(|| invalid(name, value, &format!("one of {}", values.join(", "))))
+    }
+}
+
+fn invalid(name: &str, value: &str, expected: &str) -> Failure {
+    Failure::usage(format!("--{name}: `{}` is not {expected}", value.escape_debug()))
+}

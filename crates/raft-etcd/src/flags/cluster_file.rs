@@ -1,0 +1,315 @@
+//! Turns the flags into the file `cluster.yaml` in the data directory.
+
+use std::collections::BTreeMap;
+use std::fs::{self, DirBuilder};
+use std::io;
+use std::net::IpAddr;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::Path;
+use std::time::Duration;
+
+use raft_api::cluster::TlsMode;
+use raft_api::{ClusterSpec, NodeId, address};
+use raft_console::exit::Failure;
+use raft_console::files::write_whole;
+use raft_console::units::{ByteSize, HumanDuration, parse_duration};
+
+use super::{Flags, invalid, table};
+
+/// The directory of the node inside etcd's data directory.
+pub(super) const NODE_DIR: &str = "raft";
+
+const FILE: &str = "cluster.yaml";
+
+const FIRST_LINE: &str = "# raft-server writes this file from etcd's flags at each start.\n";
+
+/// A command has at most 16 MiB, and is slightly longer than its request.
+const REQUEST_BYTES_MAX: u64 = 15 << 20;
+
+/// Who a member is. After the first start, this comes from its directory, and not from the flags.
+#[derive(Debug)]
+pub struct StoredMember {
+    /// The name of the cluster.
+    pub cluster: String,
+    /// The id of the member.
+    pub id: NodeId,
+    /// The initial members, and their addresses for peers.
+    pub peers: BTreeMap<NodeId, String>,
+}
+
+impl Flags {
+    /// Writes the cluster file, and returns its content and the id of the member. `stored` is `None` at
+    /// the first start.
+    pub fn write_cluster_file(
+        &self,
+        stored: Option<StoredMember>,
+    ) -> Result<(ClusterSpec, NodeId), Failure> {
+        let dir = self.data_dir();
+        refuse_foreign_files(&dir)?;
+        let path = dir.join(FILE);
+        let state = self.choice("initial-cluster-state", &["new", "existing"])?;
+        let (member, names) = match stored {
+            Some(stored) => {
+                let names = self.names_at_restart(&stored, &path);
+                (stored, names)
+            }
+            None if state == "new" => self.new_member()?,
+            None => {
+                let error =
+                    "--initial-cluster-state existing: a member cannot join with etcd's flags";
+                return Err(Failure::usage(error).hint(
+                    "start the new node with `raft-server --join`, and a copy of the cluster.yaml in \
+                     the data directory of a member: see docs/etcd.md",
+                ));
+            }
+        };
+        let text = [FIRST_LINE, &self.nodes(&member, &names)?, &self.settings()?].concat();
+        let unwritable = |error: io::Error| {
+            Failure::usage(format!("could not write to {}: {error}", dir.display()))
+        };
+        DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(unwritable)?;
+        // Invalid settings must not replace the previous file.
+        let new = dir.join("cluster.new.yaml");
+        write_whole(&new, text.as_bytes()).map_err(unwritable)?;
+        ClusterSpec::load(&new)?;
+        fs::rename(&new, &path).map_err(unwritable)?;
+        Ok((ClusterSpec::load(&path)?, member.id))
+    }
+
+    /// Returns a member of a new cluster, and the names of all members. The ids follow the order of the
+    /// names, and the cluster's name is a hash of all of them. So members with different lists refuse
+    /// each other.
+    fn new_member(&self) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
+        let (listed, name) = (self.initial_cluster()?, self.name());
+        let numbered = || (1..).map(NodeId).zip(&listed);
+        let Some((id, (_, peer))) = numbered().find(|(_, (listed, _))| *listed == name) else {
+            let error = format!("--initial-cluster has no member with the name `{name}`");
+            return Err(Failure::usage(error).hint("set --name to the name of this member"));
+        };
+        let advertised = self.addresses("initial-advertise-peer-urls")?;
+        if !advertised.is_empty() && !advertised.iter().any(|it| may_be_same(it, peer)) {
+            return Err(Failure::usage(format!(
+                "--initial-cluster has http://{peer} for {name}, but --initial-advertise-peer-urls \
+                 does not"
+            )));
+        }
+        let token = self.value("initial-cluster-token").unwrap_or("etcd-cluster");
+        let parts = listed.iter().flat_map(|(name, peer)| [&**name, &**peer]).chain([token]);
+        // FNV-1a. Members of different versions must compute the same name.
+        let mix = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+        let hash = parts.flat_map(|part| part.bytes().chain([0])).fold(0xcbf2_9ce4_8422_2325, mix);
+        let peers = numbered().map(|(id, (_, peer))| (id, peer.clone())).collect();
+        let names = numbered().map(|(id, (name, _))| (id, name.clone())).collect();
+        Ok((StoredMember { cluster: format!("etcd-{hash:016x}"), id, peers }, names))
+    }
+
+    /// The names of the members with their first addresses for peers.
+    fn initial_cluster(&self) -> Result<BTreeMap<String, String>, Failure> {
+        let Some(list) = self.value("initial-cluster") else {
+            return Ok([(self.name().to_owned(), self.own_peer_address()?)].into());
+        };
+        let mut members = BTreeMap::new();
+        for item in items(list) {
+            let parts = item.split_once('=');
+            let (name, url) = parts.ok_or_else(|| invalid("initial-cluster", item, "NAME=URL"))?;
+            members.entry(name.to_owned()).or_insert(address_of("initial-cluster", url)?);
+        }
+        Ok(members)
+    }
+
+    /// Finds the names of the members in `--initial-cluster`, or else in the previous file. As in etcd,
+    /// a restart needs no valid `--initial-cluster`.
+    fn names_at_restart(&self, stored: &StoredMember, path: &Path) -> BTreeMap<NodeId, String> {
+        let listed = self.initial_cluster().unwrap_or_default();
+        let previous = ClusterSpec::load(path).ok();
+        let names = stored.peers.iter().filter_map(|(&id, peer)| {
+            let listed = listed.iter().find(|(_, it)| *it == peer).map(|(name, _)| name.clone());
+            Some((id, listed.or_else(|| Some(previous.as_ref()?.node_name(id)))?))
+        });
+        names.collect()
+    }
+
+    /// The address for peers of a member that no list contains.
+    fn own_peer_address(&self) -> Result<String, Failure> {
+        let advertised = self.addresses("initial-advertise-peer-urls")?;
+        let listen = self.addresses("listen-peer-urls")?;
+        Ok(match advertised.first().or(listen.first()) {
+            Some(address) if advertised.is_empty() && is_unspecified(address) => {
+                format!("localhost:{}", host_and_port(address).1)
+            }
+            Some(address) => address.clone(),
+            None => DEFAULT_PEER.to_owned(),
+        })
+    }
+
+    /// Returns the sections `cluster` and `nodes`.
+    fn nodes(
+        &self,
+        member: &StoredMember,
+        names: &BTreeMap<NodeId, String>,
+    ) -> Result<String, Failure> {
+        let listen = |flag, default: &str| {
+            let given = self.addresses(flag)?;
+            Ok::<_, Failure>(if given.is_empty() { vec![default.to_owned()] } else { given })
+        };
+        let (peers, clients) = (
+            listen("listen-peer-urls", DEFAULT_PEER)?,
+            listen("listen-client-urls", DEFAULT_CLIENT)?,
+        );
+        let http = self.addresses("listen-metrics-urls")?;
+        let client = match self.addresses("advertise-client-urls")?.first() {
+            Some(address) => address.clone(),
+            None if is_unspecified(&clients[0]) => {
+                let error = format!("clients cannot connect to http://{}", clients[0]);
+                return Err(Failure::usage(error).hint("set --advertise-client-urls"));
+            }
+            None => clients[0].clone(),
+        };
+        let peer = member.peers.get(&member.id).cloned();
+        let peer = peer.map_or_else(|| self.own_peer_address(), Ok)?;
+        let mut lines = vec![
+            format!("cluster: {{name: {}}}\nnodes:", quoted(&member.cluster)),
+            format!("  - id: {}\n    name: {}", member.id.0, quoted(self.name())),
+            format!("    peer: {}\n    client: {}", quoted(&peer), quoted(&client)),
+            format!("    http: {}", quoted(http.first().map_or("off", String::as_str))),
+            format!("    listen: {{peer: {peers:?}, client: {clients:?}, http: {http:?}}}"),
+        ];
+        for (id, peer) in member.peers.iter().filter(|(id, _)| **id != member.id) {
+            let name = names.get(id).map(|name| format!(" name: {},", quoted(name)));
+            let (id, name, peer) = (id.0, name.unwrap_or_default(), quoted(peer));
+            lines.push(format!(
+                "  - {{id: {id},{name} peer: {peer}, client: announced, http: 'off'}}"
+            ));
+        }
+        Ok(lines.join("\n") + "\n")
+    }
+
+    /// Returns the sections `raft`, `storage` and `etcd`.
+    fn settings(&self) -> Result<String, Failure> {
+        let heartbeat = self.positive("heartbeat-interval", 100)?;
+        let timeout = self.positive("election-timeout", 1000)?;
+        if timeout / 3 < heartbeat {
+            return Err(Failure::usage(format!(
+                "--election-timeout {timeout} is less than three times --heartbeat-interval {heartbeat}"
+            )));
+        }
+        let request = self.positive("max-request-bytes", 3 << 19)?.min(REQUEST_BYTES_MAX);
+        let command = ByteSize((request + (1 << 20)).max(4 << 20));
+        let mut lines = vec![
+            format!("raft:\n  heartbeat: {heartbeat}ms"),
+            format!("  election_timeout: {timeout}-{}ms", timeout.saturating_mul(2)),
+            format!("  command_max: {}", command.0),
+            "  snapshot: {entries: 1g} # A snapshot with much history follows only the log's size."
+                .to_owned(),
+            format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB"),
+        ];
+        if let Some(value) = self.value("quota-backend-bytes") {
+            let bytes = value.parse::<i64>().ok();
+            let bytes = bytes.ok_or_else(|| invalid("quota-backend-bytes", value, "a number"))?;
+            // 0 asks for the default, and a negative number for no quota.
+            lines
+                .extend((bytes > 0).then(|| format!("  quota: {}", bytes.clamp(4 << 10, 1 << 50))));
+        }
+        lines.push(format!("etcd:\n  request_max: {request}"));
+        lines.push(format!("  operations_max: {}", self.positive("max-txn-ops", 128)?));
+        lines.extend(self.duration("watch-progress-notify-interval", "progress_interval")?);
+        lines.extend(self.retention()?);
+        Ok(lines.join("\n") + "\n")
+    }
+
+    /// Returns the line for automatic compaction, if it is on.
+    fn retention(&self) -> Result<Option<String>, Failure> {
+        const FLAG: &str = "auto-compaction-retention";
+        let mode = self.choice("auto-compaction-mode", &["periodic", "revision"])?;
+        let value = self.value(FLAG).unwrap_or("0");
+        match (mode, value.parse::<u64>()) {
+            (_, Ok(0)) => Ok(None),
+            ("revision", Ok(count)) => Ok(Some(format!("  keep_revisions: {count}"))),
+            ("revision", Err(_)) => Err(invalid(FLAG, value, "a number of revisions")),
+            (_, Ok(hours)) => Ok(Some(format!("  keep_age: {hours}h"))),
+            (_, Err(_)) => self.duration(FLAG, "keep_age"),
+        }
+    }
+
+    /// Returns the line with this key for a flag with a duration, unless the duration is 0.
+    fn duration(&self, flag: &str, key: &str) -> Result<Option<String>, Failure> {
+        let Some(value) = self.value(flag).filter(|value| *value != "0") else { return Ok(None) };
+        let time = parse_duration(value).ok();
+        let time = time.ok_or_else(|| invalid(flag, value, "a duration such as 30s or 1h30m"))?;
+        let raised = HumanDuration(time.max(Duration::from_millis(100)));
+        Ok((!time.is_zero()).then(|| format!("  {key}: {raised}")))
+    }
+
+    fn positive(&self, flag: &str, default: u64) -> Result<u64, Failure> {
+        let Some(value) = self.value(flag) else { return Ok(default) };
+        let number = value.parse().ok().filter(|&number| number > 0);
+        number.ok_or_else(|| invalid(flag, value, "a number from 1 on"))
+    }
+
+    /// The addresses in a flag with URLs, as `host:port`.
+    fn addresses(&self, flag: &str) -> Result<Vec<String>, Failure> {
+        items(self.value(flag).unwrap_or_default()).map(|url| address_of(flag, url)).collect()
+    }
+}
+
+const DEFAULT_PEER: &str = "localhost:2380";
+const DEFAULT_CLIENT: &str = "localhost:2379";
+
+/// Refuses a directory with etcd's own data, or with a cluster file that must not be replaced.
+fn refuse_foreign_files(dir: &Path) -> Result<(), Failure> {
+    if dir.join("member").exists() {
+        let error =
+            format!("{} contains data of etcd, which this program cannot read", dir.display());
+        return Err(Failure::usage(error).hint(
+            "start a new cluster with another --data-dir, and copy the keys with `etcdctl make-mirror`",
+        ));
+    }
+    // The file is not synced, so it can be empty or zeroed after a power loss.
+    let text = fs::read(dir.join(FILE)).unwrap_or_default();
+    if text.first().is_some_and(|&byte| byte != 0) && !text.starts_with(FIRST_LINE.as_bytes()) {
+        let error = format!("{} was not written from etcd's flags", dir.join(FILE).display());
+        return Err(Failure::usage(error).hint("move this file away, or use another --data-dir"));
+    }
+    // `raft-server certs` adds TLS to the file. A new file would switch it off again.
+    if ClusterSpec::load(&dir.join(FILE)).is_ok_and(|it| matches!(it.tls, TlsMode::On(_))) {
+        let file = dir.join(FILE);
+        let error = format!("{} switches TLS on, which etcd's flags cannot do", file.display());
+        let hint = format!("start the node with `raft-server --id N --config {}`", file.display());
+        return Err(Failure::usage(error).hint(hint));
+    }
+    Ok(())
+}
+
+fn items(list: &str) -> impl Iterator<Item = &str> {
+    list.split(',').map(str::trim).filter(|item| !item.is_empty())
+}
+
+fn address_of(flag: &str, url: &str) -> Result<String, Failure> {
+    if url.starts_with("https://") {
+        let error = format!("--{flag}: https is not supported");
+        return Err(Failure::usage(error).hint(table::TLS));
+    }
+    let address = url.strip_prefix("http://").filter(|address| address::check(address).is_ok());
+    address
+        .map(str::to_owned)
+        .ok_or_else(|| invalid(flag, url, "a URL such as http://10.0.0.1:2379"))
+}
+
+fn host_and_port(address: &str) -> (Option<IpAddr>, &str) {
+    let (host, port) = address.rsplit_once(':').unwrap_or_default();
+    (host.trim_matches(['[', ']']).parse().ok(), port)
+}
+
+fn is_unspecified(address: &str) -> bool {
+    host_and_port(address).0.is_some_and(|ip| ip.is_unspecified())
+}
+
+/// Whether two addresses can be equal after a lookup of their host names.
+fn may_be_same(one: &str, other: &str) -> bool {
+    let ((ip, port), (other_ip, other_port)) = (host_and_port(one), host_and_port(other));
+    port == other_port && (ip == other_ip || ip.is_none() || other_ip.is_none())
+}
+
+fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}

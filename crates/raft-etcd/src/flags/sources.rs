@@ -1,0 +1,112 @@
+//! Reads the command line, the variables and the configuration file in the ways that etcd does.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
+
+use raft_console::exit::Failure;
+use raft_console::yaml::Source;
+use serde_yaml::Value;
+
+use super::{Environment, table};
+
+/// The settings of one source, by the canonical names of their flags.
+pub(super) type Given = BTreeMap<String, Setting>;
+
+#[derive(Debug)]
+pub(super) struct Setting {
+    /// The flag, the variable or the key, for messages.
+    pub(super) shown: String,
+    pub(super) value: String,
+}
+
+/// Splits `-name`, `--name` or `--name=value`.
+pub(super) fn split(word: &str) -> Option<(&str, Option<&str>)> {
+    let flag = word.strip_prefix("--").or_else(|| word.strip_prefix('-'))?;
+    Some(flag.split_once('=').map_or((flag, None), |(name, value)| (name, Some(value))))
+}
+
+/// Reads the arguments after the name of the program. The last value of a flag counts.
+pub(super) fn command_line(arguments: &[OsString]) -> Result<Given, Failure> {
+    let words: Result<Vec<_>, _> = arguments.iter().map(|word| text(word)).collect();
+    let mut words = words?.into_iter();
+    let mut given = Given::new();
+    while let Some(word) = words.next() {
+        let (name, value) = split(word).ok_or_else(|| {
+            Failure::usage(format!("`{}` is not a flag", word.escape_debug())).hint(
+                "with etcd's flags, there are no commands, and a switch is written --name=false",
+            )
+        })?;
+        let shown = format!("--{}", name.escape_debug());
+        let is_switch = ["help", "h", "version"].contains(&name)
+            || table::find(name).ok_or_else(|| unknown(&shown))?.is_switch;
+        let value = value.or_else(|| if is_switch { Some("true") } else { words.next() });
+        let value = value.ok_or_else(|| Failure::usage(format!("{shown} needs a value")))?;
+        given.insert(table::canonical(name).to_owned(), Setting { shown, value: value.to_owned() });
+    }
+    Ok(given)
+}
+
+/// Lists the `ETCD_` variables that are not empty: their names, their flags and their values.
+pub(super) fn variables(environment: &Environment) -> impl Iterator<Item = (&str, String, &OsStr)> {
+    environment.iter().filter(|(_, value)| !value.is_empty()).filter_map(|(variable, value)| {
+        let variable = variable.to_str()?;
+        let name = variable.strip_prefix("ETCD_")?.to_ascii_lowercase().replace('_', "-");
+        Some((variable, name, &**value))
+    })
+}
+
+/// Reads the variables of known flags, and adds the other `ETCD_` variables to `ignored`.
+pub(super) fn environment(
+    environment: &Environment,
+    ignored: &mut Vec<String>,
+) -> Result<Given, Failure> {
+    let mut given = Given::new();
+    for (variable, name, value) in variables(environment) {
+        if table::find(&name).is_some() {
+            let setting = Setting { shown: variable.to_owned(), value: text(value)?.to_owned() };
+            given.insert(table::canonical(&name).to_owned(), setting);
+        } else {
+            ignored.push(variable.to_owned());
+        }
+    }
+    Ok(given)
+}
+
+/// Reads the file of `--config-file`. Its keys are the names of the flags.
+pub(super) fn file(path: &Path) -> Result<Given, Failure> {
+    let keys: Option<BTreeMap<String, Value>> = Source::read(path)?.parse()?;
+    let settings = keys.into_iter().flatten().map(|(key, value)| {
+        let shown = format!("`{}` in {}", key.escape_debug(), path.display());
+        (table::canonical(&key).to_owned(), Setting { shown, value: flag_value(&value) })
+    });
+    Ok(settings.collect())
+}
+
+/// Writes a value as on the command line. The two sections for TLS are empty if they switch nothing on.
+fn flag_value(value: &Value) -> String {
+    let list = |items: Vec<&Value>| {
+        let texts = items.into_iter().map(flag_value).filter(|text| !text.is_empty());
+        texts.collect::<Vec<_>>().join(",")
+    };
+    match value {
+        Value::Null => String::new(),
+        Value::Bool(value) => value.to_string(),
+        Value::Number(value) => value.to_string(),
+        Value::String(value) => value.clone(),
+        Value::Sequence(items) => list(items.iter().collect()),
+        Value::Mapping(keys) => {
+            list(keys.values().filter(|it| it.as_bool() != Some(false)).collect())
+        }
+        Value::Tagged(tagged) => flag_value(&tagged.value),
+    }
+}
+
+pub(super) fn unknown(shown: &str) -> Failure {
+    Failure::usage(format!("{shown} is not a flag of etcd that this program knows"))
+        .hint("docs/etcd.md lists the flags, and so does `etcd --help`")
+}
+
+fn text(word: &OsStr) -> Result<&str, Failure> {
+    word.to_str().ok_or_else(|| Failure::usage(format!("`{}` is not UTF-8", word.display())))
+}

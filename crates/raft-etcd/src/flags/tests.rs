@@ -1,0 +1,218 @@
+//! Flags, variables and files, and the cluster files that they become.
+
+use std::fs;
+use std::time::Duration;
+
+use raft_api::cluster::Retention;
+use raft_api::{ClusterSpec, NodeId};
+
+use super::*;
+
+const THREE: &str = "--initial-cluster c=http://h3:2380,a=http://h1:2380,b=http://h2:2380";
+
+fn words(line: &str) -> Vec<OsString> {
+    line.split_whitespace().map(OsString::from).collect()
+}
+
+fn variables(line: &str) -> Environment {
+    let pairs = line.split_whitespace().filter_map(|pair| pair.split_once('='));
+    pairs.map(|(name, value)| (name.into(), value.into())).collect()
+}
+
+fn flags(line: &str, environment: &str) -> Result<Flags, Failure> {
+    match parse(&words(line), &variables(environment))? {
+        Invocation::Start(flags) => Ok(flags),
+        Invocation::Print(text) => panic!("{text}"),
+    }
+}
+
+fn start_in(
+    dir: &Path,
+    line: &str,
+    stored: Option<StoredMember>,
+) -> Result<(ClusterSpec, NodeId), Failure> {
+    flags(&format!("--data-dir {} {line}", dir.display()), "")?.write_cluster_file(stored)
+}
+
+fn start(line: &str) -> Result<(ClusterSpec, NodeId), Failure> {
+    start_in(tempfile::tempdir().unwrap().path(), line, None)
+}
+
+fn stored(config: &ClusterSpec, id: NodeId) -> StoredMember {
+    let peers = config.nodes.iter().map(|node| (node.id, node.peer.clone())).collect();
+    StoredMember { cluster: config.name.clone(), id, peers }
+}
+
+#[test]
+fn only_the_name_a_flag_or_a_needed_variable_selects_etcd() {
+    for (line, environment, is_etcd) in [
+        ("/usr/bin/etcd", "RAFT_ID=1", true),
+        ("raft-server --name a", "", true),
+        ("raft-server --log-level warn -data-dir=d", "", true),
+        ("raft-server", "ETCD_NAME=a RAFT_ID=", true),
+        ("raft-server", "ETCD_NAME=a RAFT_ID=1", false),
+        ("raft-server", "ETCD_PORT=tcp://10.0.0.1:2379 ETCD_NAME=", false),
+        ("raft-server --help", "ETCD_NAME=a", false),
+        ("raft-server --log-level warn", "RAFT_ID=1", false),
+        ("raft-server --id 1 --name a", "", false),
+        ("raft-server restore --name a", "ETCD_NAME=a", false),
+    ] {
+        assert_eq!(is_selected(&words(line), &variables(environment)), is_etcd, "{line}");
+    }
+}
+
+#[test]
+fn member_without_flags_has_the_defaults_of_etcd() {
+    assert_eq!(flags("", "").unwrap().node_dir(), Path::new("default.etcd/raft"));
+    let (config, id) = start("").unwrap();
+    let node = config.node(id).unwrap();
+    assert_eq!([&node.peer, &node.client, &node.http], ["localhost:2380", "localhost:2379", ""]);
+    assert_eq!((config.nodes.len(), config.node_name(id)), (1, "default".to_owned()));
+    assert_eq!(config.raft.heartbeat, Duration::from_millis(100));
+    assert_eq!(config.raft.election_timeout.to_string(), "1-2s");
+    assert_eq!((config.etcd.request_bytes_max, config.etcd.retention), (Some(1_572_864), None));
+    assert_eq!((config.history.bytes_max, config.history.saved_bytes_max), (1 << 30, 64 << 20));
+}
+
+#[test]
+fn members_agree_on_the_cluster_only_with_equal_lists_and_tokens() {
+    let (a, a_id) = start(&format!("--name a {THREE} --listen-client-urls http://h1:1")).unwrap();
+    let reordered = "--initial-cluster a=http://h1:2380,b=http://h2:2380,c=http://h3:2380";
+    let (c, c_id) = start(&format!("--name c {reordered}")).unwrap();
+    assert_eq!((a_id, c_id), (NodeId(1), NodeId(3)));
+    assert_eq!((&a.name, a.membership()), (&c.name, c.membership()));
+    assert_eq!(a.client_endpoints(), ["h1:1"]);
+    for other in [format!("{THREE} --initial-cluster-token t"), THREE.replace("h3", "h4")] {
+        assert_ne!(start(&format!("--name a {other}")).unwrap().0.name, a.name);
+    }
+}
+
+#[test]
+fn limits_and_listen_addresses_reach_the_cluster_file() {
+    let (config, id) = start(
+        "-name=it's -heartbeat-interval 10 --election-timeout=100 --quota-backend-bytes 8589934592 \
+         --max-txn-ops 7 --max-request-bytes 33554432 --auto-compaction-retention 1h30m \
+         --experimental-watch-progress-notify-interval 200ms --listen-peer-urls http://0.0.0.0:9 \
+         --listen-client-urls http://[::1]:1,http://localhost:2 --listen-metrics-urls http://h:3",
+    )
+    .unwrap();
+    let node = config.node(id).unwrap();
+    assert_eq!([&node.peer, &node.client, &node.http], ["localhost:9", "[::1]:1", "h:3"]);
+    let listen = config.listen_lists(node);
+    assert_eq!([listen.peer, listen.client].concat(), ["0.0.0.0:9", "[::1]:1", "localhost:2"]);
+    assert_eq!(
+        (config.node_name(id), config.memory_limits.quota),
+        ("it's".to_owned(), Some(8 << 30))
+    );
+    assert_eq!((config.etcd.operations_max, config.etcd.request_bytes_max), (7, Some(15 << 20)));
+    assert_eq!(config.etcd.progress_interval, Duration::from_millis(200));
+    assert_eq!(config.etcd.retention, Some(Retention::Age(Duration::from_mins(90))));
+    for (line, retention) in [
+        ("2", Some(Retention::Age(Duration::from_hours(2)))),
+        ("2 --auto-compaction-mode revision", Some(Retention::Revisions(2))),
+        ("0s", None),
+    ] {
+        let (config, _) = start(&format!("--auto-compaction-retention {line}")).unwrap();
+        assert_eq!(config.etcd.retention, retention);
+    }
+}
+
+#[test]
+fn flag_replaces_variable_and_file_replaces_both() {
+    let given = flags("--name a --pre-vote --enable-v2=false", "ETCD_NAME=b ETCD_PORT=1").unwrap();
+    assert_eq!(given.name(), "a");
+    assert_eq!(given.ignored(), ["ETCD_PORT", "--pre-vote"]);
+    assert_eq!(flags("", "ETCD_DATA_DIR=d").unwrap().node_dir(), Path::new("d/raft"));
+
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("etcd.yml");
+    let line = format!("--data-dir d --config-file {}", file.display());
+    let text = "name: c\nwal-dir:\nproxy: 'off'\nmax-txn-ops: 9\nlog-outputs: [stderr]\n\
+                client-transport-security: {cert-file: , client-cert-auth: false}\n";
+    fs::write(&file, text).unwrap();
+    let given = flags(&line, "").unwrap();
+    assert_eq!((given.data_dir(), given.value("max-txn-ops")), ("c.etcd".into(), Some("9")));
+    assert!(flags(&line, "ETCD_CERT_FILE=f").is_err());
+    for (text, error) in [
+        (text.replace("auth: false", "auth: true"), "is not supported"),
+        (text.replace("client-transport", "clients-transport"), "is not a flag"),
+    ] {
+        fs::write(&file, text).unwrap();
+        assert!(flags(&line, "").unwrap_err().error.contains(error));
+    }
+}
+
+#[test]
+fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
+    for (line, error) in [
+        ("--client-cert-auth", "--client-cert-auth is not supported"),
+        ("--peer-cert-file false", "--peer-cert-file is not supported"),
+        ("--auth-token jwt", "--auth-token is not supported"),
+        ("--force-new-cluster", "--force-new-cluster is not supported"),
+        ("--listen-client-urls https://h:1", "https is not supported"),
+        ("--listen-client-urls unix://h:1", "`unix://h:1` is not a URL"),
+        ("--listen-client-urls http://0.0.0.0:1", "clients cannot connect"),
+        ("--initial-cluster-state existing", "cannot join"),
+        ("--initial-cluster a=http://h:1", "no member with the name `default`"),
+        (
+            "--initial-cluster default=http://h:1 --initial-advertise-peer-urls http://h:2",
+            "does not",
+        ),
+        ("--election-timeout 200", "less than three times"),
+        ("--max-txn-ops -1", "is not a number"),
+        ("--log-level loud", "is not one of"),
+        ("--pre-vote false", "`false` is not a flag"),
+        ("--nmae a", "--nmae is not a flag"),
+        ("--name", "--name needs a value"),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let found = start_in(dir.path(), line, None).unwrap_err().error;
+        assert!(found.contains(error), "{line}: {found}");
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0, "{line}");
+    }
+}
+
+#[test]
+fn restart_keeps_the_cluster_and_ignores_the_initial_flags() {
+    let dir = tempfile::tempdir().unwrap();
+    let (first, id) = start_in(dir.path(), &format!("--name b {THREE}"), None).unwrap();
+    let invalid = "--name b --election-timeout 999999999";
+    assert!(start_in(dir.path(), invalid, Some(stored(&first, id))).is_err());
+    let line = "--name b --initial-cluster-state existing --initial-cluster-token other";
+    let (second, second_id) = start_in(dir.path(), line, Some(stored(&first, id))).unwrap();
+    assert_eq!((&second.name, &second.nodes, second_id), (&first.name, &first.nodes, id));
+    assert_eq!(second.node_name(NodeId(3)), "c");
+}
+
+#[test]
+fn data_of_etcd_and_foreign_cluster_file_are_refused() {
+    for (name, error) in [("member", "data of etcd"), ("cluster.yaml", "was not written from")] {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join(name), "nodes: [{id: 1}]").unwrap();
+        assert!(start_in(dir.path(), "", None).unwrap_err().error.contains(error));
+        assert_eq!(fs::read_to_string(dir.path().join(name)).unwrap(), "nodes: [{id: 1}]");
+    }
+}
+
+#[test]
+fn restart_does_not_switch_tls_off() {
+    let dir = tempfile::tempdir().unwrap();
+    let (config, id) = start_in(dir.path(), "", None).unwrap();
+    let with_tls = fs::read_to_string(&config.path).unwrap() + "tls: {dir: certs}\n";
+    fs::write(&config.path, &with_tls).unwrap();
+    let error = start_in(dir.path(), "", Some(stored(&config, id))).unwrap_err().error;
+    assert!(error.contains("switches TLS on"), "{error}");
+    assert_eq!(fs::read_to_string(&config.path).unwrap(), with_tls);
+}
+
+#[test]
+fn help_names_only_known_flags() {
+    let named = HELP.lines().filter_map(|line| line.strip_prefix("  --")?.split(' ').next());
+    for name in named {
+        assert!(matches!(table::find(name).unwrap().treatment, Treatment::Used), "{name}");
+    }
+    let Ok(Invocation::Print(text)) = parse(&words("-version"), &Environment::new()) else {
+        panic!("the version is printed");
+    };
+    assert!(text.starts_with("etcd Version: 3.5."), "{text}");
+}

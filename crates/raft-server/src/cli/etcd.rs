@@ -1,0 +1,53 @@
+//! Runs a node with etcd's flags.
+
+use std::process::ExitCode;
+
+use raft_api::NodeAddresses;
+use raft_console::exit::Failure;
+use raft_etcd::flags::{self, Environment, Flags, Invocation, StoredMember};
+use raft_replica::{Identity, ReadOnlyDisk, StateMachine};
+
+use super::{NodeProcess, emit};
+use crate::logging::{LogFormat, LogLevel};
+use crate::service::Services;
+use crate::start::ServerBuilder;
+
+/// Returns `None` if the command line is not for etcd.
+pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failure>> {
+    let arguments: Vec<_> = std::env::args_os().collect();
+    let environment: Environment = std::env::vars_os().collect();
+    if Services::of::<S>() != Services::WithKv || !flags::is_selected(&arguments, &environment) {
+        return None;
+    }
+    Some(flags::parse(&arguments[1..], &environment).and_then(|invocation| match invocation {
+        Invocation::Print(text) => emit(&text).map(|()| ExitCode::SUCCESS),
+        Invocation::Start(flags) => serve::<S>(&flags),
+    }))
+}
+
+fn serve<S: StateMachine + Default>(flags: &Flags) -> Result<ExitCode, Failure> {
+    let level = flags.log_level().map(|level| match level {
+        "debug" => LogLevel::Debug,
+        "info" => LogLevel::Info,
+        "warn" => LogLevel::Warn,
+        _ => LogLevel::Error,
+    });
+    let format = if flags.logs_json() { LogFormat::Json } else { LogFormat::Text };
+    let process = NodeProcess::new();
+    process.begin(level, format)?;
+    if !flags.ignored().is_empty() {
+        tracing::info!("these settings of etcd have no effect: {}", flags.ignored().join(", "));
+    }
+    let identity = Identity::load(&ReadOnlyDisk, &flags.node_dir());
+    let identity = identity.map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
+    let (config, id) = flags.write_cluster_file(identity.map(stored_member))?;
+    let options = ServerBuilder { has_etcd_flags: true, ..ServerBuilder::new(config, id) };
+    process.serve::<S>(options, Failure::from)
+}
+
+fn stored_member(identity: Identity) -> StoredMember {
+    let Identity { cluster_name, node, bootstrap, .. } = identity;
+    let peer = |id| (id, NodeAddresses::decode(&bootstrap.contact(id)).peer);
+    let peers = bootstrap.members().into_iter().map(peer).collect();
+    StoredMember { cluster: cluster_name, id: node, peers }
+}
