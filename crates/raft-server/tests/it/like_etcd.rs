@@ -1,0 +1,74 @@
+//! The program in the place of etcd: with etcd's flags, with `etcdctl`, and beside a real etcd.
+
+mod comparison;
+mod etcdctl;
+mod flags;
+mod requests;
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use raft_api::etcd::RangeRequest;
+use raft_api::etcd::kv_client::KvClient;
+
+use crate::support::{Cluster, connect, until};
+
+fn raft_server() -> &'static Path {
+    Path::new(env!("CARGO_BIN_EXE_raft-server"))
+}
+
+/// Finds `etcd` or `etcdctl`. With `RAFT_ETCD_BIN`, the program must be in that directory. Otherwise the
+/// function searches `PATH`, and says on standard error if the test is skipped.
+fn installed(name: &str) -> Option<PathBuf> {
+    if let Some(dir) = std::env::var_os("RAFT_ETCD_BIN").filter(|dir| !dir.is_empty()) {
+        let program = Path::new(&dir).join(name);
+        assert!(program.is_file(), "{} is missing: run scripts/install-etcd", program.display());
+        return Some(program);
+    }
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let found = std::env::split_paths(&path).map(|dir| dir.join(name)).find(|it| it.is_file());
+    if found.is_none() {
+        writeln!(std::io::stderr(), "SKIPPED: {name} is not installed").unwrap();
+    }
+    found
+}
+
+/// Returns the command of a member, without the flags that only its first start needs. Its name is `m` and
+/// its id.
+fn restarted_member(program: &Path, cluster: &Cluster, id: u64) -> Command {
+    let mut command = Command::new(program);
+    command.env_clear().stdin(Stdio::null()).stdout(Stdio::null());
+    command.args(["--name", &format!("m{id}"), "--data-dir"]).arg(cluster.data_dir(id));
+    command.arg(format!("--listen-peer-urls=http://{}", cluster.peer_address(id)));
+    for flag in ["listen", "advertise"] {
+        command.arg(format!("--{flag}-client-urls=http://{}", cluster.client_address(id)));
+    }
+    command.args(["--heartbeat-interval=50", "--election-timeout=500"]);
+    command
+}
+
+/// Returns the command of a member of a new cluster.
+fn member(program: &Path, cluster: &Cluster, id: u64) -> Command {
+    let all = cluster.ids().map(|id| format!("m{id}=http://{}", cluster.peer_address(id)));
+    let mut command = restarted_member(program, cluster, id);
+    command.arg(format!("--initial-cluster={}", all.collect::<Vec<_>>().join(",")));
+    command.arg(format!("--initial-advertise-peer-urls=http://{}", cluster.peer_address(id)));
+    command
+}
+
+/// Starts a new cluster of this program or of etcd, and waits until all members answer reads.
+async fn start(program: &Path, size: usize, more: &[&str]) -> Cluster {
+    let mut cluster = Cluster::new(size);
+    for id in cluster.ids() {
+        let mut command = member(program, &cluster, id);
+        command.args(more);
+        cluster.run(id, command);
+    }
+    for id in cluster.ids() {
+        let kv = KvClient::new(connect(&cluster.client_address(id)).await);
+        let read = RangeRequest { key: "a".into(), ..RangeRequest::default() };
+        until("a read", async || kv.clone().range(read.clone()).await.is_ok()).await;
+    }
+    cluster
+}

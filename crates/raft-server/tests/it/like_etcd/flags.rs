@@ -1,0 +1,93 @@
+//! Members that start with etcd's flags.
+
+use std::process::{Command, Stdio};
+
+use raft_api::etcd::cluster_client::ClusterClient;
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::{MemberListRequest, PutRequest, RangeRequest};
+
+use super::{member, raft_server, restarted_member, start};
+use crate::support::{Cluster, connect, until};
+
+/// The names and the URLs of all members, as one of them lists them.
+async fn members(cluster: &Cluster, id: u64) -> Vec<String> {
+    let mut client = ClusterClient::new(connect(&cluster.client_address(id)).await);
+    let listed = client.member_list(MemberListRequest { linearizable: true }).await;
+    let listed = listed.map(|it| it.into_inner().members).unwrap_or_default();
+    let line = |it: &raft_api::etcd::Member| {
+        format!("{} {} {}", it.name, it.peer_ur_ls.join(","), it.client_ur_ls.join(","))
+    };
+    listed.iter().map(line).collect()
+}
+
+fn expected(cluster: &Cluster, id: u64, client: &str) -> String {
+    format!("m{id} http://{} http://{client}", cluster.peer_address(id))
+}
+
+/// Only the log can tell the restarted members the address of the member that stays down.
+#[tokio::test]
+async fn restarted_members_keep_data_and_addresses_without_the_initial_flags() {
+    let mut cluster = start(raft_server(), 3, &[]).await;
+    for id in cluster.ids() {
+        until("its address in the log", async || cluster.log(id).contains("published")).await;
+    }
+    let mut kv = KvClient::new(connect(&cluster.client_address(3)).await);
+    let put = PutRequest { key: "k".into(), value: "v".into(), ..PutRequest::default() };
+    assert_eq!(kv.put(put).await.unwrap().into_inner().header.unwrap().revision, 2);
+    assert!(cluster.ids().any(|id| cluster.log(id).contains(" became leader at term ")));
+    for id in cluster.ids() {
+        cluster.kill(id);
+    }
+
+    for id in [1, 2] {
+        let mut command = restarted_member(raft_server(), &cluster, id);
+        command.arg("--initial-cluster-state=existing");
+        if id == 2 {
+            command.arg("--advertise-client-urls=http://moved.example:1");
+        }
+        cluster.run(id, command);
+    }
+    let clients = [&cluster.client_address(1), "moved.example:1", &cluster.client_address(3)];
+    let all: Vec<_> = (1..).zip(clients).map(|(id, it)| expected(&cluster, id, it)).collect();
+    until("the list of members", async || members(&cluster, 1).await == all).await;
+    let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
+    let read = kv.range(RangeRequest { key: "k".into(), ..RangeRequest::default() }).await;
+    assert_eq!(read.unwrap().into_inner().kvs[0].value, "v");
+}
+
+#[tokio::test]
+async fn link_with_the_name_etcd_reads_variables_and_listens_at_all_urls() {
+    let mut cluster = Cluster::new(2);
+    let link = cluster.dir.path().join("etcd");
+    std::os::unix::fs::symlink(raft_server(), &link).unwrap();
+    let version = Command::new(&link).arg("--version").output().unwrap();
+    assert!(version.stdout.starts_with(b"etcd Version: 3.5."), "{version:?}");
+
+    let [first, second] = [1, 2].map(|id| cluster.client_address(id));
+    let by_name = first.replace("127.0.0.1", "localhost");
+    let mut command = Command::new(link);
+    command.env_clear().current_dir(cluster.dir.path()).stdin(Stdio::null());
+    command.env("ETCD_NAME", "m1").env("ETCD_SNAPSHOT_COUNT", "5");
+    command.env("ETCD_LISTEN_PEER_URLS", format!("http://{}", cluster.peer_address(1)));
+    command.env("ETCD_LISTEN_METRICS_URLS", format!("http://{}", cluster.http_address(1)));
+    command
+        .env("ETCD_LISTEN_CLIENT_URLS", format!("http://{by_name},http://{first},http://{second}"));
+    cluster.run(1, command);
+    for port_of in [1, 2] {
+        let all = [expected(&cluster, 1, &by_name)];
+        until("the member", async || members(&cluster, port_of).await == all).await;
+    }
+    let http = cluster.http_address(1);
+    until("the port for metrics", async || std::net::TcpStream::connect(&http).is_ok()).await;
+    assert!(cluster.log(1).contains("no effect: ETCD_SNAPSHOT_COUNT"), "{}", cluster.log(1));
+    assert!(cluster.dir.path().join("m1.etcd/raft/IDENTITY").is_file());
+}
+
+#[test]
+fn flag_for_tls_stops_the_start() {
+    let cluster = Cluster::new(1);
+    let output = member(raft_server(), &cluster, 1).arg("--client-cert-auth").output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.starts_with("error: --client-cert-auth is not supported\nhint: "), "{error}");
+    assert_eq!((output.status.code(), cluster.data_dir(1).exists()), (Some(2), false));
+}
