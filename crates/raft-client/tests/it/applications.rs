@@ -1,7 +1,6 @@
 //! Runs the examples of docs/applications.md against real servers.
 
 use std::collections::BTreeMap;
-use std::process::Command;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -93,11 +92,13 @@ async fn examples_in_rust_work() {
 async fn examples_in_the_shell_work() {
     let real = Real::start();
     let address = real.library().await.options().endpoints[0].clone();
-    let has_etcdctl = Command::new("etcdctl").arg("version").output().is_ok();
+    let etcd = std::env::var("RAFT_ETCD_BIN").ok();
+    let has_etcdctl = etcd.is_some();
     if !has_etcdctl {
-        println!("skipped: the commands with etcdctl, which is not installed");
+        println!("skipped: the commands with etcdctl, because RAFT_ETCD_BIN is not set");
     }
     let mut script = vec!["set -e; trap 'kill $started; wait' EXIT".to_owned()];
+    script.extend(etcd.map(|dir| format!("PATH='{dir}':$PATH")));
     let mut shown = Vec::new();
     for line in blocks("console").concat().lines() {
         match line.strip_prefix("$ ") {
