@@ -37,6 +37,7 @@ pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Val
         "memory": {
             "process": memory.process_bytes,
             "state": memory.state_bytes,
+            "history": management.context.node.budget.history(),
             "log": memory.log_bytes,
             "snapshot": memory.snapshot_bytes,
             "budget": memory.budget_bytes,
