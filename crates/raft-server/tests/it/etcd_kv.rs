@@ -305,7 +305,11 @@ async fn stopping_node_answers_its_open_calls() {
         release.send(()).unwrap();
     };
     let (answer, ()) = tokio::join!(call, stop);
-    assert_eq!(answer.unwrap().into_inner().header.unwrap().revision, 3);
+    match answer {
+        Ok(written) => assert_eq!(written.into_inner().header.unwrap().revision, 3),
+        // The node waits only a short time for a slow leader, but it never just disconnects.
+        late => assert_error(late, Code::Unavailable, "etcdserver: request timed out"),
+    }
     assert!(cluster.ended(follower).await.success());
 }
 
