@@ -13,8 +13,10 @@
 
 include!("../generated/raft.v1.rs");
 
-/// The part of etcd's API that the tools use to compare etcd with this store.
+/// A small part of etcd's API.
 #[cfg(feature = "etcd")]
+#[deprecated(note = "use a client library of etcd, or `raft_sdk`")]
+#[expect(deprecated, reason = "the generated code uses its own items")]
 pub mod etcd {
     include!("../generated/etcdserverpb.rs");
 }

@@ -1,5 +1,7 @@
 //! Runs the benchmark against a test server with etcd's API.
 
+#![expect(deprecated, reason = "the test server needs only these few methods")]
+
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufReader, Read as _, Write as _};
