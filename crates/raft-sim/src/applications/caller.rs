@@ -20,6 +20,9 @@ const PATIENCE_US: u64 = 1_000_000;
 const BACKOFF_US: u64 = 40_000;
 /// The minimum time that a caller waits after a call has failed.
 const FAILURE_US: u64 = 100_000;
+/// The time that a caller waits after a timeout when the faults are over. Otherwise the callers could
+/// overload a slow cluster for ever.
+const OVERLOAD_US: u64 = 3_000_000;
 
 /// The subject of a call.
 pub(super) enum Intent {
@@ -166,7 +169,11 @@ impl Caller {
         let pause_us = self.role.on_end(env, common, &intent, ending);
         let has_failed =
             matches!(ending, Reply::Failed | Reply::Done(Err(StoreError::NotUpgraded)));
-        if has_failed { pause_us.max(FAILURE_US) } else { pause_us }
+        match ending {
+            Reply::Unknown if !env.faulty => OVERLOAD_US,
+            _ if has_failed => pause_us.max(FAILURE_US),
+            _ => pause_us,
+        }
     }
 }
 

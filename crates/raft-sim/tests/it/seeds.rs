@@ -57,6 +57,13 @@ fn a_drawn_snapshot_can_arrive_in_time() {
     batch(&seeds);
 }
 
+/// This seed draws slow disks, messages with a single entry, and many applications. Their timeouts must not
+/// keep the cluster overloaded after the faults.
+#[test]
+fn applications_let_a_slow_cluster_recover() {
+    batch(&[2_541]);
+}
+
 #[test]
 fn the_same_seed_gives_the_same_run() {
     let has_holders = |seed: &u64| Plan::draw(*seed).to_string().contains("holders 3");
