@@ -38,6 +38,8 @@ pub(crate) struct ClusterIdentity {
     /// Whether processes on other machines can connect without a certificate, although the cluster file
     /// does not confirm this.
     is_open: AtomicBool,
+    /// Whether clients of this process wait for entries to be applied.
+    has_watchers: AtomicBool,
 }
 
 /// Information about another node.
@@ -49,6 +51,8 @@ struct Peer {
     /// The reason why this node does not accept the process at the peer's address, if the last
     /// attempt found such a process.
     mismatch: Option<String>,
+    /// Whether clients of the node wait for entries to be applied.
+    is_watched: bool,
 }
 
 /// The highest level of formats, and the newest version of the state machine's rules.
@@ -81,7 +85,7 @@ impl ClusterIdentity {
         let (cluster_id, level) = (AtomicU64::new(0), AtomicU32::new(1));
         let (rules, rules_max) = (AtomicU32::new(1), AtomicU32::new(1));
         let (peers, unmet) = (Mutex::default(), Mutex::default());
-        let (is_copy, is_open) = Default::default();
+        let (is_copy, is_open, has_watchers) = Default::default();
         let (process, logged_id) = (rand::random(), AtomicU64::new(0));
         Self {
             process,
@@ -95,6 +99,7 @@ impl ClusterIdentity {
             unmet,
             is_copy,
             is_open,
+            has_watchers,
         }
     }
 
@@ -150,6 +155,26 @@ impl ClusterIdentity {
     /// does not confirm this.
     pub(crate) fn is_open(&self) -> bool {
         self.is_open.load(Ordering::Relaxed)
+    }
+
+    /// Stores whether clients of this process wait for entries to be applied.
+    pub(crate) fn note_watchers(&self, has_watchers: bool) {
+        self.has_watchers.store(has_watchers, Ordering::Relaxed);
+    }
+
+    /// Whether clients of this process wait for entries to be applied.
+    pub(crate) fn has_watchers(&self) -> bool {
+        self.has_watchers.load(Ordering::Relaxed)
+    }
+
+    /// Stores the same for a peer.
+    pub(crate) fn note_watched(&self, peer: NodeId, is_watched: bool) {
+        self.peers().entry(peer).or_default().is_watched = is_watched;
+    }
+
+    /// Whether clients of this peer wait for entries to be applied.
+    pub(crate) fn is_watched(&self, peer: NodeId) -> bool {
+        self.peers().get(&peer).is_some_and(|peer| peer.is_watched)
     }
 
     /// Stores the initial members that have never taken part in the cluster.

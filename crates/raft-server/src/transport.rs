@@ -175,7 +175,12 @@ impl LocalNode {
             cluster_id: self.identity.cluster_id(),
             in_use_at: String::new(),
         };
-        WithSender { message, process, machine: self.identity.machine.to_owned() }
+        WithSender {
+            message,
+            process,
+            machine: self.identity.machine.to_owned(),
+            is_watched: self.identity.has_watchers(),
+        }
     }
 
     /// Checks that a peer runs the same state machine, unless its program is too old to say so.

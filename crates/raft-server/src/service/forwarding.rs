@@ -16,13 +16,12 @@ use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::{Index, NodeId};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
-use raft_rpc::{Received, Reservation, ResponseBudget, timeout_of};
+use raft_rpc::{Reservation, ResponseBudget};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
-use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::{MetadataMap, MetadataValue};
-use tonic::{Code, Request, Status};
+use tonic::{Code, Status};
 
 use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::{OwnSessions, Ticket};
@@ -30,21 +29,8 @@ use super::owners::{Forwarded, NODES};
 use super::{ServiceContext, command, mismatch};
 use crate::handle::Rejection;
 
-const PROPOSE: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose");
-const OPEN_SESSION: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/OpenSession");
-
 /// The trailing metadata of a request that was not served: a [`pb::Header`].
 const HEADER_KEY: &str = "raft-header-bin";
-
-/// How long the node tries a request without a timeout.
-const TIME_LIMIT: Duration = Duration::from_secs(10);
-
-/// The maximum time for a request with a longer timeout.
-const TIMEOUT_MAX: Duration = Duration::from_hours(1);
-
-/// The node gives up a request this time before its timeout, or a tenth of the timeout before it,
-/// so that the caller still learns the reason.
-const MARGIN_MAX: Duration = Duration::from_millis(100);
 
 /// How long the node still tries requests when it is stopping.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
@@ -101,17 +87,6 @@ pub(super) struct ForwardError {
     reason: Reason,
     /// Whether the request is a write that may still take effect.
     in_doubt: bool,
-}
-
-/// The time at which the node gives up the call.
-pub(super) fn until_of<T>(request: &Request<T>) -> Instant {
-    let received = request.extensions().get::<Received>();
-    let received = received.map_or_else(Instant::now, |received| received.0.into());
-    let time_limit = timeout_of(request.metadata().as_ref()).map_or(TIME_LIMIT, |timeout| {
-        let timeout = timeout.min(TIMEOUT_MAX);
-        timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
-    });
-    received + time_limit
 }
 
 impl Forwarder {
@@ -412,14 +387,14 @@ impl Forwarder {
         let Task::Write { command, session, .. } = task else {
             let request = Forwarded::new(client, Bytes::new(), None);
             let opened: pb::OpenSessionResponse =
-                open.channel.unary(OPEN_SESSION, &request, max).await?;
+                open.channel.unary(open.paths.open_session.clone(), &request, max).await?;
             let header = opened.header.unwrap_or_default();
             let index = Index(header.index);
             let served = Served { index, session: opened.session_id, ..Served::default() };
             return Ok((header, Reason::Other, served));
         };
         let request = Forwarded::new(client, command.clone(), Some(*session));
-        let answer: ProposeAnswer = open.channel.unary(PROPOSE, &request, max).await?;
+        let answer: ProposeAnswer = open.channel.unary(open.paths.propose.clone(), &request, max).await?;
         let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
         let (header, result) = answer.into_header_and_result();
         let served = Served { index: Index(header.index), result, duplicate, session: 0 };

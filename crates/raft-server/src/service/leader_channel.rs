@@ -1,9 +1,12 @@
 //! The connection over which a node forwards requests to the leader.
+//!
+//! It leads to the leader's port for peers, which every member can reach. A cluster that may still
+//! have older programs uses the port for clients.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{FutureExt as _, select_ok};
+use futures_util::future::select_ok;
 use raft_api::pb;
 use raft_core::NodeId;
 use raft_rpc::client::{self, Channel};
@@ -11,17 +14,40 @@ use tokio::time::{sleep, timeout};
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 use tonic::{Code, Status};
 
-use super::ServiceContext;
+use super::{ServiceContext, peer};
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
-const GET_IDENTITY: PathAndQuery = PathAndQuery::from_static("/raft.v1.ClusterRpc/GetIdentity");
+/// The methods for forwarding on one of the leader's ports.
+#[derive(Debug)]
+pub(super) struct ForwardPaths {
+    pub(super) propose: PathAndQuery,
+    pub(super) open_session: PathAndQuery,
+    get_identity: PathAndQuery,
+}
+
+static AT_PEER_PORT: ForwardPaths = ForwardPaths {
+    propose: PathAndQuery::from_static(peer::PROPOSE),
+    open_session: PathAndQuery::from_static(peer::OPEN_SESSION),
+    get_identity: PathAndQuery::from_static(peer::GET_IDENTITY),
+};
+
+static AT_CLIENT_PORT: ForwardPaths = ForwardPaths {
+    propose: PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose"),
+    open_session: PathAndQuery::from_static("/raft.v1.ManagementRpc/OpenSession"),
+    get_identity: PathAndQuery::from_static("/raft.v1.ClusterRpc/GetIdentity"),
+};
+
+/// From this level on, all members serve forwarded writes on their ports for peers.
+const LEVEL_OF_PEER_PORT: u32 = 4;
+
 const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/GetLeader");
 
 /// The time limit for connecting to the leader and checking its identity.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// After this time, the node also tries the IP address from which the leader has connected.
-const NAME_ALONE: Duration = Duration::from_millis(100);
+/// After this time, the node also tries the leader's other addresses, and the IP address from which it
+/// has connected.
+const FIRST_ALONE: Duration = Duration::from_millis(100);
 
 /// The maximum size of a response with a node's identity.
 const IDENTITY_BYTES_MAX: usize = 1 << 20;
@@ -36,7 +62,7 @@ pub(super) struct LeaderChannel {
 #[derive(Debug)]
 pub(super) struct LeaderConnection {
     leader: NodeId,
-    address: String,
+    pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
 }
 
@@ -48,20 +74,20 @@ impl LeaderChannel {
         context: &ServiceContext,
         leader: NodeId,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let address = context.client_address(Some(leader));
-        if address.is_empty() {
-            return Err(format!("the client address of {leader} is unknown"));
-        }
         let mut open = self.open.lock().await;
-        if let Some(open) = &*open
-            && (open.leader, &open.address) == (leader, &address)
-        {
+        if let Some(open) = open.as_ref().filter(|open| open.leader == leader) {
             return Ok(Arc::clone(open));
         }
-        let connecting = timeout(CONNECT_TIMEOUT, reach(context, leader, &address));
+        let (paths, addresses) = if context.node.identity.used().level < LEVEL_OF_PEER_PORT {
+            (&AT_CLIENT_PORT, vec![context.client_address(Some(leader))])
+        } else {
+            (&AT_PEER_PORT, context.node.address_book.peer_addresses(leader))
+        };
+        let connecting = timeout(CONNECT_TIMEOUT, reach(context, leader, &addresses, paths));
         let channel = connecting.await.unwrap_or_else(|_| Err("timeout".to_owned()));
-        let channel = channel.map_err(|why| format!("{leader} at {address}: {why}"))?;
-        let opened = Arc::new(LeaderConnection { leader, address, channel });
+        let channel =
+            channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;
+        let opened = Arc::new(LeaderConnection { leader, paths, channel });
         *open = Some(Arc::clone(&opened));
         Ok(opened)
     }
@@ -72,24 +98,37 @@ impl LeaderChannel {
     }
 }
 
-/// Connects to the leader, even if DNS does not know its present IP address.
-async fn reach(context: &ServiceContext, leader: NodeId, address: &str) -> Result<Channel, String> {
-    let by_name = Box::pin(connect(context, leader, address));
-    let Some((detour, _)) = context.node.address_book.detour(leader, address) else {
-        return by_name.await;
-    };
-    let by_detour = Box::pin(async {
-        sleep(NAME_ALONE).await;
-        connect(context, leader, &detour.to_string()).await
-    });
-    let reached = select_ok([by_name.left_future(), by_detour.right_future()]).await;
-    reached.map(|(channel, _slower)| channel)
+/// Connects to the leader at one of its addresses, even if DNS does not know its present IP address.
+async fn reach(
+    context: &ServiceContext,
+    leader: NodeId,
+    addresses: &[String],
+    paths: &ForwardPaths,
+) -> Result<Channel, String> {
+    let known = addresses.iter().filter(|address| !address.is_empty());
+    let detours = known.clone().filter_map(|it| context.node.address_book.detour(leader, it));
+    let all = known.cloned().chain(detours.map(|(detour, _)| detour.to_string()));
+    let attempts: Vec<_> = (all.enumerate())
+        .map(|(rank, address)| {
+            Box::pin(async move {
+                if rank > 0 {
+                    sleep(FIRST_ALONE).await;
+                }
+                connect(context, leader, &address, paths).await
+            })
+        })
+        .collect();
+    if attempts.is_empty() {
+        return Err("the address is unknown".to_owned());
+    }
+    select_ok(attempts).await.map(|(channel, _slower)| channel)
 }
 
 async fn connect(
     context: &ServiceContext,
     leader: NodeId,
     address: &str,
+    paths: &ForwardPaths,
 ) -> Result<Channel, String> {
     let connecting = context.node.security.connect(address, Some(leader));
     let socket = connecting.await.map_err(|error| error.to_string())?;
@@ -102,15 +141,20 @@ async fn connect(
     };
     let channel = Channel::open(socket, authority, options).await;
     let channel = channel.map_err(|error| error.to_string())?;
-    check(context, leader, &channel).await?;
+    check(context, leader, &channel, paths).await?;
     Ok(channel)
 }
 
 /// Checks that the process at the leader's address is the leader. Another node, or a node of
 /// another cluster, may have taken over the address.
-async fn check(context: &ServiceContext, leader: NodeId, channel: &Channel) -> Result<(), String> {
+async fn check(
+    context: &ServiceContext,
+    leader: NodeId,
+    channel: &Channel,
+    paths: &ForwardPaths,
+) -> Result<(), String> {
     let request = pb::GetIdentityRequest {};
-    let answer = channel.unary(GET_IDENTITY, &request, IDENTITY_BYTES_MAX).await;
+    let answer = channel.unary(paths.get_identity.clone(), &request, IDENTITY_BYTES_MAX).await;
     let (node_id, cluster, cluster_id) = match answer {
         Ok(pb::GetIdentityResponse { node_id, cluster, cluster_id, .. }) => {
             (node_id, cluster, cluster_id)

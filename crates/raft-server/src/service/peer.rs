@@ -1,61 +1,132 @@
-//! Serves the streams of peers.
-
-use std::convert::Infallible;
+//! Serves the port for peers: their streams, and the writes that they forward to the leader.
+//!
+//! The calls of `raft.v1.Forward` have the messages of the calls with the same names on the port for
+//! clients. Their paths differ, so that a client at the wrong port still gets an explanation.
 
 use bytes::{Bytes, BytesMut};
+use prost::Message as _;
+use raft_api::pb;
+use raft_replica::{Outcome, Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
 use raft_rpc::server::{Handler, Responder};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
+use super::owners::{Forwarded, NODES};
+use super::{ServiceContext, command};
+use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::Remote;
 
-/// `raft.v1.PeerRpc` for one connection.
+const STREAM: &str = "/raft.v1.PeerRpc/Stream";
+pub(super) const PROPOSE: &str = "/raft.v1.Forward/Propose";
+pub(super) const OPEN_SESSION: &str = "/raft.v1.Forward/OpenSession";
+pub(super) const GET_IDENTITY: &str = "/raft.v1.Forward/GetIdentity";
+
+/// The services for one connection of a peer.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerService {
+    pub(crate) context: ServiceContext,
     pub(crate) inbound: Inbound,
     pub(crate) remote: Remote,
     /// Ends the stream, so that the peer opens a new connection.
     pub(crate) stop: CancellationToken,
 }
 
-/// The stream is the only call of this service, so the other methods are never called.
+/// A call of `raft.v1.Forward`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ForwardMethod {
+    Propose,
+    OpenSession,
+    GetIdentity,
+}
+
 impl Handler for PeerService {
-    type Method = Infallible;
-    type Ended = Infallible;
-    type Held = Infallible;
+    type Method = ForwardMethod;
+    type Ended = ReplyMessage;
+    /// The memory that the request occupies, or `None` if the call has already ended.
+    type Held = Option<OwnedSemaphorePermit>;
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
-        (path == "/raft.v1.PeerRpc/Stream").then(|| {
-            let Self { inbound, remote, stop } = self.clone();
+        (path == STREAM).then(|| {
+            let Self { inbound, remote, stop, .. } = self.clone();
             StreamHandler::new(move |stream| inbound.receive(stream, remote, stop))
         })
     }
 
-    fn permit(&self, _path: &str) -> Result<(), Status> {
-        self.inbound.permit(&self.remote)
+    /// Any node of the cluster may open a stream, because it may have to learn that it was added or
+    /// removed. Only a member may write.
+    fn permit(&self, path: &str) -> Result<(), Status> {
+        self.inbound.permit(&self.remote)?;
+        if path == STREAM {
+            Ok(())
+        } else {
+            self.context.access_of(&self.remote).check_method(path)
+        }
     }
 
-    fn method(&self, _path: &str) -> Option<Infallible> {
-        None
+    fn method(&self, path: &str) -> Option<ForwardMethod> {
+        match path {
+            PROPOSE => Some(ForwardMethod::Propose),
+            OPEN_SESSION => Some(ForwardMethod::OpenSession),
+            GET_IDENTITY => Some(ForwardMethod::GetIdentity),
+            _ => None,
+        }
     }
 
     fn take_up(
         &self,
-        method: Infallible,
-        _message: Bytes,
-        _responder: Responder<Infallible>,
-    ) -> Result<Infallible, Status> {
-        match method {}
+        method: ForwardMethod,
+        message: Bytes,
+        responder: Responder<ReplyMessage>,
+    ) -> Result<Self::Held, Status> {
+        let request = Forwarded::decode(message).map_err(|it| Status::internal(it.to_string()))?;
+        let sender = if self.remote.names.is_some() { NODES } else { Owner::ANONYMOUS };
+        let client = request.owner(&sender);
+        let kind = match method {
+            ForwardMethod::Propose => command(request.data, request.session).map_err(Err),
+            ForwardMethod::OpenSession => Ok(RequestKind::OpenSession),
+            ForwardMethod::GetIdentity => Err(Ok(Outcome::Done)),
+        };
+        Ok(match kind {
+            Ok(kind) => self.context.handle.call(Operation::Propose(kind, client), responder),
+            Err(ended) => {
+                responder.tell(ReplyMessage { ended, applied: None });
+                None
+            }
+        })
     }
 
     fn answer(
         &self,
-        method: Infallible,
-        _ended: Option<Infallible>,
-        _out: &mut BytesMut,
+        method: ForwardMethod,
+        reply: Option<ReplyMessage>,
+        out: &mut BytesMut,
     ) -> Result<(), Status> {
-        match method {}
+        // If the answer of the replica is lost, it is unknown whether the command takes effect.
+        let ended = reply.map_or(Err(Rejection::Replica(Refused::OutcomeUnknown)), |it| it.ended);
+        let (context, node) = (&self.context, &self.context.node);
+        let count = || context.handle.answers().count(OperationKind::Write, ended.as_ref().err());
+        match method {
+            ForwardMethod::Propose => {
+                count();
+                raft_rpc::put(&context.proposed(ended)?, out);
+            }
+            ForwardMethod::OpenSession => {
+                count();
+                raft_rpc::put(&context.opened(ended)?, out);
+            }
+            ForwardMethod::GetIdentity => {
+                let identity = pb::GetIdentityResponse {
+                    cluster: node.config.name.clone(),
+                    cluster_id: node.identity.probable_cluster_id(),
+                    node_id: node.id.0,
+                    ..pb::GetIdentityResponse::default()
+                };
+                raft_rpc::put(&identity, out);
+            }
+        }
+        Ok(())
     }
 }

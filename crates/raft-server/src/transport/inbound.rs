@@ -131,19 +131,23 @@ impl Inbound {
             let decoded = message.and_then(|message| {
                 WithSender::decode(message).map_err(|error| Status::internal(error.to_string()))
             });
-            let WithSender { message: frame, process, machine } = match decoded {
+            let WithSender { message: frame, process, machine, is_watched } = match decoded {
                 Ok(received) => received,
                 Err(status) => {
                     self.on_broken(&status);
                     return None;
                 }
             };
+            let describes_sender = process.process != 0;
             if let Err(refusal) = self.admit(&frame, process, &machine, &mut caller, remote).await {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
                 self.log_refusal(&frame, remote.ip(), &refusal.why);
                 return Some(self.notice(refusal));
             }
             let from = NodeId(frame.from);
+            if describes_sender {
+                self.me.identity.note_watched(from, is_watched);
+            }
             match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() => (),
                 // If the channel is closed, the node is stopping.

@@ -292,10 +292,9 @@ impl Dialer {
         self.me.identity.note_peer(self.peer, Supported::announced(&process));
         self.outbox.open();
         stream.put(&self.first_frame());
-        let announced_cluster_id = self.me.identity.cluster_id();
+        let announced = changing_values(&self.me);
         let (me, peer) = (self.me.clone(), self.peer);
-        self.send(Sending { stream, batches, me, peer, fenced, process, announced_cluster_id })
-            .await
+        self.send(Sending { stream, batches, me, peer, fenced, process, announced }).await
     }
 
     /// Opens a stream to this address, and checks that the peer answers there.
@@ -411,7 +410,7 @@ impl Dialer {
     /// Checks that the answering process is the dialled peer.
     fn check(
         &self,
-        WithSender { message: greeting, process, machine }: &WithSender<pb::PeerNotice>,
+        WithSender { message: greeting, process, machine, .. }: &WithSender<pb::PeerNotice>,
     ) -> Result<(), String> {
         if !greeting.refusal.is_empty() {
             return Err(greeting.refusal.clone());
@@ -448,8 +447,13 @@ struct Sending {
     /// The process at the other end, while it is accepted as the peer.
     fenced: FencedStream,
     process: pb::PeerProcess,
-    /// The cluster's random number that was announced to the peer.
-    announced_cluster_id: u64,
+    /// The [`changing_values`] that were announced to the peer.
+    announced: (u64, bool),
+}
+
+/// The cluster's random number, and whether this node has watchers.
+fn changing_values(me: &LocalNode) -> (u64, bool) {
+    (me.identity.cluster_id(), me.identity.has_watchers())
 }
 
 impl Sending {
@@ -492,15 +496,15 @@ impl Sending {
     }
 
     /// Checks before each batch that the peer is still accepted and supports the cluster's formats.
-    /// If the cluster's number has changed, announces it.
+    /// Announces the values that have changed.
     fn check(&mut self) -> Result<(), Broken> {
         if !self.fenced.is_current() {
             return Err(Broken::Lost("another process speaks for the peer now".to_owned()));
         }
         self.me.check(self.peer, self.peer, &self.process).map_err(Broken::Refused)?;
-        let known = self.me.identity.cluster_id();
-        if self.announced_cluster_id != known {
-            self.announced_cluster_id = known;
+        let known = changing_values(&self.me);
+        if self.announced != known {
+            self.announced = known;
             let message = introduction(&self.me, self.peer);
             self.stream.put(&self.me.with_sender(message));
         }

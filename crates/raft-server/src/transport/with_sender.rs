@@ -1,7 +1,7 @@
 //! A message together with the process that sent it.
 
 use prost::bytes::{Buf, BufMut};
-use prost::encoding::{DecodeContext, WireType, string};
+use prost::encoding::{self, DecodeContext, WireType, string};
 use prost::{DecodeError, Message};
 use raft_api::pb;
 
@@ -15,13 +15,16 @@ pub(crate) struct WithSender<M> {
     pub(crate) process: pb::PeerProcess,
     /// The name of the sender's state machine. Empty if the sender has not announced it.
     pub(crate) machine: String,
+    /// Whether the sender has watchers, so that it wants to hear of each commit at once.
+    pub(crate) is_watched: bool,
 }
 
 /// The first field number of `PeerProcess`.
 const PROCESS_TAG_MIN: u32 = 101;
 
-/// The field number of `machine`, which `PeerProcess` reserves.
+/// The field numbers of `machine` and `is_watched`, which `PeerProcess` reserves.
 const MACHINE_TAG: u32 = 106;
+const IS_WATCHED_TAG: u32 = 107;
 
 impl<M: Message> Message for WithSender<M> {
     fn encode_raw(&self, buffer: &mut impl BufMut) {
@@ -29,6 +32,9 @@ impl<M: Message> Message for WithSender<M> {
         self.process.encode_raw(buffer);
         if !self.machine.is_empty() {
             string::encode(MACHINE_TAG, &self.machine, buffer);
+        }
+        if self.is_watched {
+            encoding::bool::encode(IS_WATCHED_TAG, &true, buffer);
         }
     }
 
@@ -43,6 +49,8 @@ impl<M: Message> Message for WithSender<M> {
             self.message.merge_field(tag, wire_type, buffer, context)
         } else if tag == MACHINE_TAG {
             string::merge(wire_type, &mut self.machine, buffer, context)
+        } else if tag == IS_WATCHED_TAG {
+            encoding::bool::merge(wire_type, &mut self.is_watched, buffer, context)
         } else {
             self.process.merge_field(tag, wire_type, buffer, context)
         }
@@ -54,13 +62,16 @@ impl<M: Message> Message for WithSender<M> {
         } else {
             string::encoded_len(MACHINE_TAG, &self.machine)
         };
-        self.message.encoded_len() + self.process.encoded_len() + machine
+        let flag =
+            usize::from(self.is_watched) * encoding::bool::encoded_len(IS_WATCHED_TAG, &true);
+        self.message.encoded_len() + self.process.encoded_len() + machine + flag
     }
 
     fn clear(&mut self) {
         self.message.clear();
         self.process.clear();
         self.machine.clear();
+        self.is_watched = false;
     }
 }
 
@@ -73,7 +84,12 @@ mod tests {
     fn older_programs_skip_the_process() {
         let message = pb::PeerNotice { node_id: 3, incarnation: 7, ..pb::PeerNotice::default() };
         let process = pb::PeerProcess { process: 9, in_use_at: "a:1".into(), ..Default::default() };
-        let received = WithSender { message: message.clone(), process, machine: "bank".into() };
+        let received = WithSender {
+            message: message.clone(),
+            process,
+            machine: "bank".into(),
+            is_watched: true,
+        };
         let bytes = received.encode_to_vec();
         assert_eq!(WithSender::decode(bytes.as_slice()).unwrap(), received);
         assert_eq!(pb::PeerNotice::decode(bytes.as_slice()).unwrap(), message);
