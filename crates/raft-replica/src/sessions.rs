@@ -50,6 +50,9 @@ pub(crate) struct Sessions {
     table: Table,
     /// Totals of the answers in all sessions. They follow from the table.
     kept: Kept,
+    /// Whether a session has room for the results that a node awaits for many clients. `true` from
+    /// level 4 on.
+    is_roomy: bool,
 }
 
 /// The part of the sessions that snapshots contain.
@@ -130,6 +133,11 @@ impl Sessions {
         self.drop_oldest_results();
     }
 
+    /// Raises the limit for the results of each session from now on.
+    pub(crate) fn raise_limit(&mut self) {
+        self.is_roomy = true;
+    }
+
     /// Opens a session of `owner` for the entry at `index`. Uses this id, or another id if this one is
     /// taken.
     pub(crate) fn open(&mut self, owner: &Owner, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
@@ -198,7 +206,8 @@ impl Sessions {
     pub(crate) fn remember(&mut self, header: &SessionHeader, at: LogId, result: Bytes) {
         let Some(session) = self.table.open.get_mut(&header.id) else { return };
         let session = Arc::make_mut(session);
-        let fits = !self.table.is_limited || kept::fits(session.long_bytes, result.len());
+        let fits =
+            !self.table.is_limited || kept::fits(session.long_bytes, result.len(), self.is_roomy);
         let fate = Fate { at, result: fits.then_some(result) };
         session.long_bytes += self.kept.add(header, &fate);
         session.answers.insert(header.sequence, fate);

@@ -19,8 +19,12 @@ const LONG: usize = 64;
 /// Scale of the limits below. Unit tests use smaller limits, because they reach them often.
 const SCALE: usize = if cfg!(test) { 1 } else { 1 << 10 };
 
-/// The most bytes of long results that a session keeps. A single result may be longer.
+/// The most bytes of long results that a session keeps below level 4. A single result may be longer.
 const SESSION_BYTES_MAX: usize = SCALE << 10;
+
+/// The same from level 4 on. A node writes for many clients in one session, and each of their
+/// transactions can return a large value.
+const ROOMY_SESSION_BYTES_MAX: usize = 8 * SESSION_BYTES_MAX;
 
 /// The most bytes of long results that all sessions keep together.
 const BYTES_MAX: usize = 16 * SESSION_BYTES_MAX;
@@ -41,8 +45,9 @@ pub(super) struct Kept {
 }
 
 /// Whether a session with this many bytes of long results has room for a result of this length.
-pub(super) fn fits(long_bytes: usize, len: usize) -> bool {
-    len < LONG || long_bytes == 0 || long_bytes.saturating_add(len) <= SESSION_BYTES_MAX
+pub(super) fn fits(long_bytes: usize, len: usize, is_roomy: bool) -> bool {
+    let max = if is_roomy { ROOMY_SESSION_BYTES_MAX } else { SESSION_BYTES_MAX };
+    len < LONG || long_bytes == 0 || long_bytes.saturating_add(len) <= max
 }
 
 impl Kept {

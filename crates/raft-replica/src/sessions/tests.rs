@@ -141,6 +141,21 @@ fn results_have_a_limit_in_bytes_for_a_session() {
     assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 13), Verdict::Repeat(at(12), long(100)));
 }
 
+/// A node repeats the writes of several clients after a failover, and each has a result of 1.5 MiB.
+#[test]
+fn session_keeps_several_large_results_from_level_4_on() {
+    let mut sessions = opened();
+    sessions.limit();
+    sessions.raise_limit();
+    for sequence in 1..=6 {
+        sessions.remember(&header(sequence, 1), at(10 + sequence), long(1536));
+    }
+    let is_kept = |sequence| {
+        matches!(sessions.recall(ANYONE, &header(sequence, 1)), Some(Verdict::Repeat(..)))
+    };
+    assert_eq!([1, 2, 3, 4, 5, 6].map(is_kept), [true, true, true, true, true, false]);
+}
+
 /// At level 1, older programs keep all results, and a cluster with old and new programs must give
 /// the same answers.
 #[test]
