@@ -1,7 +1,6 @@
-//! Measures the watches of any cluster with etcd's API, without TLS, and prints the result as JSON.
-//!
-//! Puts go to the leader at a fixed rate, to each key in turn. The watchers are at the followers. The
-//! program fails if a put fails, if a watcher misses or repeats an event, or if the term changes.
+//! Measures the puts or the watches of any cluster with etcd's API, without TLS, and prints the result
+//! as JSON. The program fails if a put fails, if a watcher misses or repeats an event, or if the term
+//! changes.
 
 use std::error::Error;
 use std::pin::pin;
@@ -9,8 +8,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
-use clap::Parser;
-use futures_util::future::join_all;
+use clap::{Args, Parser, Subcommand};
+use futures_util::future::try_join_all;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use hdrhistogram::Histogram;
 use prost::Message;
@@ -37,30 +36,52 @@ const PUTS_MAX: usize = 1_000;
 
 const MESSAGE_BYTES_MAX: usize = 1 << 30;
 
-/// Measures the time from a put to its events, and checks that no event is lost.
+/// Measures a cluster through etcd's API.
 #[derive(Debug, Parser)]
 struct Arguments {
     /// The client addresses of all members, as HOST:PORT or http://HOST:PORT.
     #[arg(required = true, value_delimiter = ',')]
     endpoints: Vec<String>,
+    /// The number of keys.
+    #[arg(long, global = true, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
+    keys: u32,
+    /// The duration of the puts.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
+    seconds: u32,
+    /// The size of a value in bytes. It begins with the time of its put.
+    #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(8..))]
+    value_size: u32,
+    #[command(subcommand)]
+    load: Load,
+}
+
+#[derive(Clone, Copy, Debug, Subcommand)]
+enum Load {
+    /// Measures the rate of puts. Each client sends its next put when it has the answer.
+    Puts {
+        /// The number of clients. They share one connection to each member.
+        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+        clients: u32,
+        /// Sends the puts to all members in turn, as etcd's clients do, and not only to the leader.
+        #[arg(long)]
+        spread: bool,
+    },
+    /// Puts at the leader at a fixed rate, and measures the time until the events reach the watchers at
+    /// the followers.
+    Watches(WatchLoad),
+}
+
+#[derive(Clone, Copy, Debug, Args)]
+struct WatchLoad {
     /// The number of watchers. Each watches one key.
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
     watchers: u32,
-    /// The number of keys.
-    #[arg(long, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
-    keys: u32,
     /// The number of streams for the watchers. Each has its own connection.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
     streams: u32,
     /// Puts per second.
     #[arg(long, default_value_t = 5_000, value_parser = clap::value_parser!(u32).range(1..))]
     rate: u32,
-    /// The duration of the puts at this rate.
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
-    seconds: u32,
-    /// The size of a value in bytes. It begins with the time of its put.
-    #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(8..))]
-    value_size: u32,
 }
 
 /// What all parts of a run share.
@@ -123,13 +144,17 @@ fn percentiles(latency: &Histogram<u64>) -> Value {
     json!({ "p50": at(0.5), "p99": at(0.99), "p999": at(0.999), "max": latency.max() })
 }
 
+fn per_second(count: u64, duration: Duration) -> u128 {
+    u128::from(count) * 1_000_000 / duration.as_micros().max(1)
+}
+
 impl Run {
     fn key(&self, number: u64) -> Bytes {
         format!("{}{}", self.prefix, number % u64::from(self.arguments.keys)).into()
     }
 
-    fn puts(&self) -> u64 {
-        u64::from(self.arguments.rate) * u64::from(self.arguments.seconds)
+    fn puts(&self, load: WatchLoad) -> u64 {
+        u64::from(load.rate) * u64::from(self.arguments.seconds)
     }
 
     fn micros(&self) -> u64 {
@@ -137,8 +162,8 @@ impl Run {
     }
 
     /// Opens a stream with its share of the watchers. The watchers of a key are in different streams.
-    async fn open(&self, endpoint: &str, number: u32) -> Result<Reader, Failure> {
-        let Arguments { watchers, keys, streams, .. } = self.arguments;
+    async fn open(&self, load: WatchLoad, endpoint: &str, number: u32) -> Result<Reader, Failure> {
+        let (WatchLoad { watchers, streams, .. }, keys) = (load, self.arguments.keys);
         let path = "/etcdserverpb.Watch/Watch".parse()?;
         let mut stream = connect(endpoint).await?.open_stream(path, MESSAGE_BYTES_MAX).await?;
         let first = |number: u32| u64::from(watchers) * u64::from(number) / u64::from(streams);
@@ -152,18 +177,22 @@ impl Run {
                 return Err(format!("unexpected answer to a create request: {response:?}").into());
             }
             versions.push(0);
-            missing += self.puts() / keys + u64::from(watcher % keys < self.puts() % keys);
+            missing += self.puts(load) / keys + u64::from(watcher % keys < self.puts(load) % keys);
         }
         Ok(Reader { stream, versions, missing, latency: histogram() })
     }
 
     /// Sends all puts. Returns the microseconds until their answers, and the time for all of them.
-    async fn write(&self, leader: &Channel) -> Result<(Histogram<u64>, Duration), Failure> {
+    async fn write(
+        &self,
+        load: WatchLoad,
+        leader: &Channel,
+    ) -> Result<(Histogram<u64>, Duration), Failure> {
         let (mut open, mut latency, start) = (FuturesUnordered::new(), histogram(), Instant::now());
         let mut next = 0;
-        while next < self.puts() || !open.is_empty() {
-            let due = start + Duration::from_secs(next) / self.arguments.rate;
-            let may_send = next < self.puts() && open.len() < PUTS_MAX;
+        while next < self.puts(load) || !open.is_empty() {
+            let due = start + Duration::from_secs(next) / load.rate;
+            let may_send = next < self.puts(load) && open.len() < PUTS_MAX;
             if may_send && due <= Instant::now() {
                 open.push(self.put(leader, next));
                 next += 1;
@@ -204,35 +233,61 @@ impl Run {
     }
 
     async fn measure(&self) -> Result<Value, Failure> {
-        let Arguments { endpoints, watchers, keys, streams, .. } = &self.arguments;
+        let endpoints = &self.arguments.endpoints;
         let before = statuses(endpoints).await?;
         let leads = |it: &StatusResponse| it.header.is_some_and(|head| head.member_id == it.leader);
-        let leader =
-            &endpoints[before.iter().position(leads).ok_or("no endpoint is the leader")?];
-        let followers = endpoints.iter().filter(|&it| it != leader || endpoints.len() == 1);
-        let opening = followers.cycle().zip(0..*streams).map(|(it, number)| self.open(it, number));
-        let mut readers = join_all(opening).await.into_iter().collect::<Result<Vec<_>, _>>()?;
-
-        let leader = connect(leader).await?;
-        let (put_latency, duration, ends) = self.exchange(&leader, &mut readers).await?;
-        let after = statuses(endpoints).await?;
+        let at = before.iter().position(leads).ok_or("no endpoint is the leader")?;
+        let mut result = match self.arguments.load {
+            Load::Puts { clients, spread: true } => self.measure_puts(clients, endpoints).await?,
+            Load::Puts { clients, .. } => self.measure_puts(clients, &endpoints[at..=at]).await?,
+            Load::Watches(load) => self.measure_watches(load, &endpoints[at]).await?,
+        };
+        let term = |all: &[StatusResponse]| all.iter().map(|status| status.raft_term).max();
+        if term(&before) != term(&statuses(endpoints).await?) {
+            (result["passed"], result["term_changed"]) = (false.into(), true.into());
+        }
         let (key, range_end) = (self.prefix.clone().into(), prefix_end(self.prefix.as_bytes()));
         let clean = DeleteRangeRequest { key, range_end, prev_kv: false };
+        let leader = connect(&endpoints[at]).await?;
+        call::<DeleteRangeResponse>(&leader, "/etcdserverpb.KV/DeleteRange", clean).await?;
+        Ok(result)
+    }
+
+    async fn measure_puts(&self, clients: u32, endpoints: &[String]) -> Result<Value, Failure> {
+        let channels = try_join_all(endpoints.iter().map(|endpoint| connect(endpoint))).await?;
+        let mut puts = channels.iter().cycle().zip(0..).map(|(it, number)| self.put(it, number));
+        let mut open: FuturesUnordered<_> = puts.by_ref().take(clients as usize).collect();
+        let (mut latency, start) = (histogram(), Instant::now());
+        while let Some(micros) = open.next().await {
+            latency.record(micros?)?;
+            if start.elapsed().as_secs() < self.arguments.seconds.into() {
+                open.extend(puts.next());
+            }
+        }
+        Ok(json!({
+            "passed": true, "puts": latency.len(),
+            "puts_per_second": per_second(latency.len(), start.elapsed()),
+            "put_latency_us": percentiles(&latency),
+        }))
+    }
+
+    async fn measure_watches(&self, load: WatchLoad, leader: &str) -> Result<Value, Failure> {
+        let endpoints = &self.arguments.endpoints;
+        let followers = endpoints.iter().filter(|&it| it != leader || endpoints.len() == 1);
+        let streams = followers.cycle().zip(0..load.streams);
+        let mut readers = try_join_all(streams.map(|(it, at)| self.open(load, it, at))).await?;
+        let leader = connect(leader).await?;
+        let (put_latency, duration, ends) = self.exchange(load, &leader, &mut readers).await?;
         let (mut latency, mut missing) = (histogram(), 0);
         for reader in readers {
             latency.add(reader.latency)?;
             missing += reader.missing;
         }
-        call::<DeleteRangeResponse>(&leader, "/etcdserverpb.KV/DeleteRange", clean).await?;
-
-        let term = |all: &[StatusResponse]| all.iter().map(|status| status.raft_term).max();
         let errors: Vec<_> = ends.iter().map(Failure::to_string).collect();
         Ok(json!({
-            "passed": missing == 0 && errors.is_empty() && term(&before) == term(&after),
-            "watchers": watchers, "keys": keys, "streams": streams, "puts": self.puts(),
-            "puts_per_second": u128::from(self.puts()) * 1_000_000 / duration.as_micros().max(1),
+            "passed": missing == 0 && errors.is_empty(), "puts": self.puts(load),
+            "puts_per_second": per_second(self.puts(load), duration),
             "events": latency.len(), "missing_events": missing, "errors": errors,
-            "term_before": term(&before), "term_after": term(&after),
             "put_latency_us": percentiles(&put_latency), "event_latency_us": percentiles(&latency),
         }))
     }
@@ -240,12 +295,13 @@ impl Run {
     /// Writes and reads at the same time. Returns the result of [`Run::write`], and the errors of streams.
     async fn exchange(
         &self,
+        load: WatchLoad,
         leader: &Channel,
         readers: &mut [Reader],
     ) -> Result<(Histogram<u64>, Duration, Vec<Failure>), Failure> {
         let mut errors = Vec::new();
         let mut streams: FuturesUnordered<_> = readers.iter_mut().map(|it| self.read(it)).collect();
-        let mut writing = pin!(self.write(leader));
+        let mut writing = pin!(self.write(load, leader));
         let (latency, duration) = loop {
             tokio::select! {
                 written = &mut writing => break written?,
@@ -271,7 +327,7 @@ async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
 #[tokio::main(flavor = "current_thread")]
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line")]
 async fn main() -> ExitCode {
-    let prefix = format!("bench-watches/{:016x}/", rand::random::<u64>());
+    let prefix = format!("etcd-load/{:016x}/", rand::random::<u64>());
     match (Run { arguments: Arguments::parse(), prefix, origin: Instant::now() }).measure().await {
         Ok(result) => {
             println!("{result}");
