@@ -18,14 +18,15 @@ pub(crate) enum Key {
 
 impl Key {
     pub(crate) fn from_slice(key: &[u8]) -> Self {
+        Self::short(key).unwrap_or_else(|| Self::Long(key.into()))
+    }
+
+    /// The key, if it needs no memory of its own. The tree finds it faster than a slice.
+    #[inline]
+    pub(crate) fn short(key: &[u8]) -> Option<Self> {
         let mut bytes = [0; SHORT_MAX];
-        match (u8::try_from(key.len()), bytes.get_mut(..key.len())) {
-            (Ok(len), Some(used)) => {
-                used.copy_from_slice(key);
-                Self::Short(len, bytes)
-            }
-            _ => Self::Long(key.into()),
-        }
+        bytes.get_mut(..key.len())?.copy_from_slice(key);
+        Some(Self::Short(u8::try_from(key.len()).ok()?, bytes))
     }
 
     #[inline]
@@ -45,8 +46,19 @@ impl Borrow<[u8]> for Key {
 }
 
 impl Ord for Key {
+    #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
-        self.as_slice().cmp(other.as_slice())
+        // Numbers have the same order as the bytes, and need no call of `memcmp`.
+        let numbers = |len: u8, bytes: &[u8; SHORT_MAX]| {
+            let number = |half: Option<&[u8; 16]>| half.map(|half| u128::from_be_bytes(*half));
+            (number(bytes.first_chunk()), number(bytes.last_chunk()), len)
+        };
+        match (self, other) {
+            (Self::Short(len, bytes), Self::Short(other_len, other_bytes)) => {
+                numbers(*len, bytes).cmp(&numbers(*other_len, other_bytes))
+            }
+            _ => self.as_slice().cmp(other.as_slice()),
+        }
     }
 }
 
@@ -66,6 +78,11 @@ mod tests {
         assert_eq!(size_of::<Key>(), 32);
         let keys: Vec<Key> = (0..300).map(|len| Key::from_slice(&vec![0; len])).collect();
         assert!(keys.is_sorted_by(|one, next| one < next && one != next));
+        let changed = |at: usize, byte: u8| [vec![0; at], vec![byte]].concat();
+        let words: Vec<_> = (0..33).flat_map(|at| [0, 1, 255].map(|it| changed(at, it))).collect();
+        for (one, other) in words.iter().flat_map(|one| words.iter().map(move |it| (one, it))) {
+            assert_eq!(Key::from_slice(one).cmp(&Key::from_slice(other)), one.cmp(other));
+        }
         let clones = keys.clone();
         assert_eq!(clones[299].as_slice().as_ptr(), keys[299].as_slice().as_ptr());
     }

@@ -249,7 +249,10 @@ impl Store {
         let kept = memory.and_then(|memory| shared(value, memory));
         // The map and the history share a long value.
         let kept = kept.or_else(|| History::shares(value).then(|| Bytes::copy_from_slice(value)));
-        let place = self.pairs.get_mut(key);
+        let place = match Key::short(key) {
+            Some(short) => self.pairs.get_mut(&short),
+            None => self.pairs.get_mut(key),
+        };
         let mut info = KeyInfo::FIRST;
         if self.rules > 1 {
             let (revision, old) = (self.base_revision + 1, place.as_deref().map(Entry::version));

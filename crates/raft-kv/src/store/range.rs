@@ -22,8 +22,9 @@ pub struct ReadBudget {
     pub bytes: u64,
 }
 
-/// More than the numbers of a key need in an encoded response.
-const KEY_VALUE_OVERHEAD: usize = 64;
+/// The memory that a key in a response needs besides its data, until the response is encoded. The rules
+/// depend on this number.
+const KEY_VALUE_OVERHEAD: usize = 192;
 
 /// The search for a revision in the history takes about as long as this many steps.
 const SEARCH_STEPS: u64 = 256;
