@@ -26,7 +26,7 @@ const QUIET: Duration = Duration::from_secs(1);
 #[command(
     override_usage = "raft-client lock [OPTIONS] <NAME> -- <COMMAND>...\n       raft-client lock <NAME> --holder"
 )]
-#[command(after_help = "\
+#[command(after_long_help = "\
 The command gets the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. No process \
 that it starts outlives the lock: if the lock is lost or the command exits, they get SIGTERM, and soon \
 afterwards SIGKILL.

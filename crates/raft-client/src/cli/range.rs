@@ -38,6 +38,7 @@ pub(super) struct Selection {
     /// Read the store as it was at this revision; 0 is the current one. JSON then has the revisions of
     /// each key.
     #[arg(long, alias = "rev", value_name = "N", value_parser = clap::value_parser!(i64).range(0..))]
+    #[arg(hide_short_help = true)]
     pub(super) revision: Option<i64>,
     /// Read the state of any node, without asking the leader. It may be out of date.
     #[arg(long)]

@@ -13,7 +13,7 @@ use super::lease::lease_id;
 use super::{Context, Done, Failure, bytes_of, value_of};
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = "\
+#[command(after_long_help = "\
 Conditions:
   exists KEY                 missing KEY
   value KEY = VALUE          version KEY = N            (also !=, < and >)
@@ -22,12 +22,18 @@ Conditions:
 Operations:
   put KEY VALUE [--lease ID]     get [--prefix] KEY     del [--prefix] KEY
 
-Words are split as in `sh`, so quote a value with spaces again. @FILE reads a value from a file.
+Words are split as in `sh`, so quote a value with spaces again.
+@FILE reads a value from a file.
 
 Examples:
   raft-client txn --then 'put a 1' --then 'put b \"two words\"'
-  raft-client txn --if 'missing owner' --then 'put owner me' --else 'get owner'
-  raft-client txn --if 'value a = 1' --then 'put a 2' --then 'del --prefix cache/'")]
+  raft-client txn --if 'missing boss' --then 'put boss me' --else 'get boss'
+  raft-client txn --if 'value a = 1' --then 'put a 2' --then 'del --prefix b/'")]
+#[command(after_help = "\
+Example:
+  raft-client txn --if 'missing boss' --then 'put boss me' --else 'get boss'
+
+`raft-client txn --help` lists all conditions and operations.")]
 #[command(arg_required_else_help = true)]
 pub(crate) struct TxnCommand {
     /// A condition. Can be repeated, and then all conditions must hold.
