@@ -5,9 +5,10 @@ use raft_api::etcd::auth_server::Auth;
 use raft_api::etcd::cluster_server::Cluster;
 use raft_api::etcd::maintenance_server::Maintenance;
 use raft_api::etcd::{
-    AlarmRequest, AlarmResponse, AuthStatusRequest, AuthStatusResponse, AuthenticateRequest,
-    AuthenticateResponse, DefragmentRequest, DefragmentResponse, HashKvRequest, HashKvResponse,
-    HashRequest, HashResponse, MemberListRequest, MemberListResponse, ResponseHeader,
+    AlarmRequest, AlarmResponse, AuthDisableRequest, AuthDisableResponse, AuthStatusRequest,
+    AuthStatusResponse, AuthenticateRequest, AuthenticateResponse, DefragmentRequest,
+    DefragmentResponse, HashKvRequest, HashKvResponse, HashRequest, HashResponse,
+    MemberListRequest, MemberListResponse, MoveLeaderRequest, MoveLeaderResponse, ResponseHeader,
     StatusRequest, StatusResponse,
 };
 use raft_kv::{ReadBudget, Store};
@@ -27,12 +28,13 @@ pub(crate) struct AdminService(pub(crate) Backend);
 pub fn unsupported(path: &str) -> Option<Status> {
     let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
     let instead = match (service, method) {
-        ("Auth", "AuthStatus" | "Authenticate") | ("Cluster", "MemberList") => return None,
+        ("Auth", "AuthDisable" | "AuthStatus" | "Authenticate") | ("Cluster", "MemberList") => {
+            return None;
+        }
         ("Auth", _) => {
             "it has no users and roles, and the section `access` of the cluster file gives rights to certificates"
         }
         ("Cluster", _) => "use `raft-client set-config`",
-        ("Maintenance", "MoveLeader") => "use `raft-client transfer-leader`",
         ("Maintenance", "Snapshot") => "use `raft-client backup`",
         ("Maintenance", "Downgrade") => "a cluster cannot return to older formats",
         ("KV", "RangeStream") => "use `Range` with a limit",
@@ -157,10 +159,36 @@ impl Maintenance for AdminService {
     ) -> Result<Response<HashKvResponse>, Status> {
         self.hash_at(&request, request.get_ref().revision).await.map(Response::new)
     }
+
+    async fn move_leader(
+        &self,
+        request: Request<MoveLeaderRequest>,
+    ) -> Result<Response<MoveLeaderResponse>, Status> {
+        let (header, to) = (self.header(&request).await?, request.get_ref().target_id);
+        let (node, me) = (self.0.node(), self.0.settings().member_id);
+        if self.0.view().leader != Ok(me) {
+            return Err(known(Code::FailedPrecondition, "not leader"));
+        }
+        if !node.status().await?.members.iter().any(|it| it.id == to && !it.is_learner) {
+            return Err(known(Code::FailedPrecondition, "bad leader transferee"));
+        }
+        if to != me {
+            node.transfer_leadership(to).await.map_err(|why| known(Code::Unavailable, why))?;
+        }
+        Ok(Response::new(MoveLeaderResponse { header }))
+    }
 }
 
 #[tonic::async_trait]
 impl Auth for AdminService {
+    /// Authentication by passwords is always disabled.
+    async fn auth_disable(
+        &self,
+        request: Request<AuthDisableRequest>,
+    ) -> Result<Response<AuthDisableResponse>, Status> {
+        Ok(Response::new(AuthDisableResponse { header: self.header(&request).await? }))
+    }
+
     async fn auth_status(
         &self,
         request: Request<AuthStatusRequest>,

@@ -42,6 +42,9 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// The node's log and the members.
     async fn status(&self) -> Result<NodeStatus, NodeError>;
+
+    /// Makes another voter the leader. The error is a text for people.
+    async fn transfer_leadership(&self, to: u64) -> Result<(), String>;
 }
 
 /// A function that reads the store. It runs on the thread that also sends heartbeats, so it must end

@@ -129,6 +129,10 @@ impl Node for MemoryNode {
         let members = vec![Member { id: MEMBER_ID, name: "n1".to_owned(), ..Member::default() }];
         Ok(NodeStatus { committed: applied, applied, members })
     }
+
+    async fn transfer_leadership(&self, _to: u64) -> Result<(), String> {
+        Err("the cluster has only one member".to_owned())
+    }
 }
 
 impl Fixture {

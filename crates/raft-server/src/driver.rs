@@ -495,8 +495,13 @@ impl<S: StateMachine> Driver<S> {
         });
         let look_again = (!self.delayed.is_empty() || !self.held_appends.is_empty())
             .then(|| self.clock.now().after(DELAYED_LOOK_AGAIN));
-        let others =
-            [self.requests.next_deadline(), self.watchdog.next_deadline(), stop_at, look_again, self.announce_at];
+        let others = [
+            self.requests.next_deadline(),
+            self.watchdog.next_deadline(),
+            stop_at,
+            look_again,
+            self.announce_at,
+        ];
         let deadline =
             others.into_iter().flatten().fold(self.replica.next_deadline(), Instant::min);
         if self.timer_at.is_none_or(|at| deadline < at) {

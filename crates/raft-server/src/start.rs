@@ -440,7 +440,8 @@ impl<S: StateMachine> Running<S> {
         };
         let context = ServiceContext { handle, node: Arc::new(facts) };
         Ok(Self {
-            services: ClientServices::start(&context, leave.clone()).map_err(ServerError::Thread)?,
+            services: ClientServices::start(&context, leave.clone())
+                .map_err(ServerError::Thread)?,
             context,
             network,
             peers,

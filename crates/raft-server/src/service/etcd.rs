@@ -127,6 +127,11 @@ impl Node for EtcdNode {
         let members = members.map(|id| self.member(id, &status.membership)).collect();
         Ok(NodeStatus { committed: status.commit.0, applied: status.applied.0, members })
     }
+
+    async fn transfer_leadership(&self, to: u64) -> Result<(), String> {
+        let ended = self.context.handle.transfer(Some(NodeId(to))).await;
+        ended.map(drop).map_err(|rejection| self.context.refused(rejection).message)
+    }
 }
 
 impl EtcdNode {

@@ -394,7 +394,8 @@ impl Forwarder {
             return Ok((header, Reason::Other, served));
         };
         let request = Forwarded::new(client, command.clone(), Some(*session));
-        let answer: ProposeAnswer = open.channel.unary(open.paths.propose.clone(), &request, max).await?;
+        let answer: ProposeAnswer =
+            open.channel.unary(open.paths.propose.clone(), &request, max).await?;
         let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
         let (header, result) = answer.into_header_and_result();
         let served = Served { index: Index(header.index), result, duplicate, session: 0 };

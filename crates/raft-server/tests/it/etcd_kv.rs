@@ -15,8 +15,8 @@ use raft_api::etcd::range_request::{SortOrder, SortTarget};
 use raft_api::etcd::request_op::Request as Op;
 use raft_api::etcd::response_op::Response as OpResult;
 use raft_api::etcd::{
-    AuthenticateRequest, Compare, HashKvRequest, MemberListRequest, PutRequest, PutResponse,
-    RangeRequest, RangeResponse, RequestOp, StatusRequest, TxnRequest,
+    AuthenticateRequest, Compare, HashKvRequest, MemberListRequest, MoveLeaderRequest, PutRequest,
+    PutResponse, RangeRequest, RangeResponse, RequestOp, StatusRequest, TxnRequest,
 };
 use tokio::sync::oneshot;
 use tonic::client::Grpc;
@@ -130,6 +130,20 @@ async fn every_node_serves_and_describes_the_cluster() {
         let answer = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
         assert_error(answer, Code::Unimplemented, hint);
     }
+}
+
+#[tokio::test]
+async fn only_the_leader_moves_its_leadership_to_a_voter() {
+    let (cluster, leader, [follower, _]) = started("").await;
+    let move_leader = async |at, target_id| {
+        let mut maintenance = MaintenanceClient::new(channel(&cluster, at).await);
+        maintenance.move_leader(MoveLeaderRequest { target_id }).await
+    };
+    assert_error(move_leader(follower, follower).await, Code::FailedPrecondition, "not leader");
+    assert_error(move_leader(leader, 9).await, Code::FailedPrecondition, "bad leader transferee");
+    // The leader refuses a successor that has not answered yet.
+    until("a transfer succeeds", || async { move_leader(leader, follower).await.is_ok() }).await;
+    assert_eq!(cluster.leader().await, follower);
 }
 
 /// No call fails, each put is applied once, and its header has its own revision.
