@@ -104,7 +104,7 @@ fn flag_value(value: &Value) -> String {
 
 pub(super) fn unknown(shown: &str) -> Failure {
     Failure::usage(format!("{shown} is not a flag of etcd that this program knows"))
-        .hint("docs/etcd.md lists the flags, and so does `etcd --help`")
+        .hint("`etcd --help` lists the flags")
 }
 
 fn text(word: &OsStr) -> Result<&str, Failure> {

@@ -5,7 +5,8 @@ use std::process::ExitCode;
 use raft_api::NodeAddresses;
 use raft_console::exit::Failure;
 use raft_etcd::flags::{self, Environment, Flags, Invocation, StoredMember};
-use raft_replica::{Identity, ReadOnlyDisk, StateMachine};
+use raft_replica::disk::DirUser;
+use raft_replica::{Identity, LockError, ReadOnlyDisk, StateMachine};
 
 use super::{NodeProcess, emit};
 use crate::logging::{LogFormat, LogLevel};
@@ -40,6 +41,10 @@ fn serve<S: StateMachine + Default>(flags: &Flags) -> Result<ExitCode, Failure> 
     }
     let identity = Identity::load(&ReadOnlyDisk, &flags.node_dir());
     let identity = identity.map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
+    // The cluster file belongs to the running member. The start reports any other trouble with the lock.
+    if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
+        return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
+    }
     let (config, id) = flags.write_cluster_file(identity.map(stored_member))?;
     let options = ServerBuilder { has_etcd_flags: true, ..ServerBuilder::new(config, id) };
     process.serve::<S>(options, Failure::from)

@@ -83,6 +83,16 @@ async fn link_with_the_name_etcd_reads_variables_and_listens_at_all_urls() {
     assert!(cluster.dir.path().join("m1.etcd/raft/IDENTITY").is_file());
 }
 
+#[tokio::test]
+async fn second_start_leaves_the_cluster_file_of_the_running_member() {
+    let cluster = start(raft_server(), 1, &[]).await;
+    let file = || std::fs::read_to_string(cluster.data_dir(1).join("cluster.yaml")).unwrap();
+    let before = file();
+    let output = member(raft_server(), &cluster, 1).arg("--max-txn-ops=7").output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("is in use by"), "{output:?}");
+    assert_eq!((output.status.code(), file()), (Some(2), before));
+}
+
 #[test]
 fn flag_for_tls_stops_the_start() {
     let cluster = Cluster::new(1);
