@@ -16,7 +16,7 @@ use tonic_prost::ProstCodec;
 
 use crate::support::{Cluster, TIME_LIMIT, connect};
 
-/// A frame that also announces the highest level of formats that the sender supports, like the
+/// A frame that also announces the formats and the rules that the sender supports, like the
 /// first frame of a stream.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Frame {
@@ -32,6 +32,8 @@ pub(crate) struct Frame {
     pub(crate) messages: Vec<pb::PeerMessage>,
     #[prost(uint32, tag = "102")]
     pub(crate) level: u32,
+    #[prost(uint32, tag = "105")]
+    pub(crate) rules: u32,
 }
 
 /// Opens a stream to a node like a peer.
@@ -68,6 +70,7 @@ pub(crate) fn frame(cluster: &Cluster) -> Frame {
         incarnation: 7,
         messages: Vec::new(),
         level: LEVEL_MAX,
+        rules: raft_kv::RULES_MAX,
     }
 }
 
