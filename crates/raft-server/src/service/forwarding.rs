@@ -221,7 +221,8 @@ impl Forwarder {
             if !self.sessions.has_room() {
                 return Err(self.refused(Rejection::Replica(Refused::Overloaded)));
             }
-            let (_index, session) = self.open_session(NODES, until).await?;
+            // The box keeps the futures of all other writes small.
+            let (_index, session) = Box::pin(self.open_session(NODES, until)).await?;
             self.sessions.add(session);
         }
     }
@@ -251,6 +252,7 @@ impl Forwarder {
                 | pb::Refusal::OutcomeUnknown => true,
                 // This refusal says nothing about an earlier attempt.
                 pb::Refusal::Overloaded => in_doubt,
+                pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => in_doubt,
                 // The leader is transferring its leadership to another node.
                 pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, until),
                 _ => false,
@@ -296,7 +298,7 @@ impl Forwarder {
         };
         match self.leader().await? {
             Some(leader) if leader != self.context.node.id => {
-                self.forward(leader, task, client, is_sent).await
+                Box::pin(self.forward(leader, task, client, is_sent)).await
             }
             Some(_) | None => {
                 is_sent.store(true, Ordering::Relaxed);
@@ -308,6 +310,9 @@ impl Forwarder {
     /// Waits until a leader is known. Returns `None` if this node was removed, because it will not
     /// learn of any leader.
     async fn leader(&self) -> Result<Option<NodeId>, ForwardError> {
+        if let leader @ Some(_) = self.context.handle.view().leader {
+            return Ok(leader);
+        }
         let mut view = self.context.handle.watch();
         let known = view.wait_for(|view| view.leader.is_some() || view.removed).await;
         let leader = known.map(|view| view.leader);

@@ -83,7 +83,8 @@ impl LeaderChannel {
         } else {
             (&AT_PEER_PORT, context.node.address_book.peer_addresses(leader))
         };
-        let connecting = timeout(CONNECT_TIMEOUT, reach(context, leader, &addresses, paths));
+        let connecting =
+            timeout(CONNECT_TIMEOUT, Box::pin(reach(context, leader, &addresses, paths)));
         let channel = connecting.await.unwrap_or_else(|_| Err("timeout".to_owned()));
         let channel =
             channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;

@@ -190,6 +190,9 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
         flood(600, 1400).await.into_iter().partition(Result::is_ok);
     assert!((1200..1300).contains(&granted.len()), "{}", granted.len());
     assert!(refused.iter().all(|it| *it == Err(Code::ResourceExhausted)));
+    // A node waits two seconds for a leader with more disk space, but not for a larger quota.
+    let began = Instant::now();
+    assert!(flood(600, 1).await[0].is_err() && began.elapsed() < Duration::from_secs(2));
     assert_eq!(renew(&node, granted[0].unwrap(), true).await.unwrap(), 600);
     assert_eq!(cluster.status(leader).await.term, term);
 }
