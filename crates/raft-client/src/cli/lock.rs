@@ -27,9 +27,9 @@ const QUIET: Duration = Duration::from_secs(1);
     override_usage = "raft-client lock [OPTIONS] <NAME> -- <COMMAND>...\n       raft-client lock <NAME> --holder"
 )]
 #[command(after_long_help = "\
-The command gets the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. No process \
-that it starts outlives the lock: if the lock is lost or the command exits, they get SIGTERM, and soon \
-afterwards SIGKILL.
+The command gets the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. If the lock \
+is lost or the command exits, all its processes get SIGTERM, and soon afterwards SIGKILL. If raft-client \
+itself gets SIGKILL, only the command's main process ends with it.
 
 Examples:
   raft-client lock backup -- tar czf /backup/home.tgz /home
@@ -38,16 +38,16 @@ Examples:
 pub(crate) struct LockCommand {
     /// The name of the lock. Its keys begin with NAME/, and no other key may begin so.
     name: OsString,
-    /// How long the lock outlasts a holder that has died.
+    /// How long the lock outlasts a dead holder.
     #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_live)]
     ttl: Duration,
-    /// Exit with 124 if the lock is not free within this time [default: no limit].
+    /// Exit with 124 if the lock is not free in this time.
     #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
     wait: Option<HumanDuration>,
-    /// Publish this value while holding the lock, as the leader of an election does.
+    /// Publish this value while holding the lock.
     #[arg(long)]
     value: Option<OsString>,
-    /// Only print the value of the current holder. Exits with 7 if the lock is free.
+    /// Only print the holder's value, or exit with 7 if none.
     #[arg(long, conflicts_with_all = ["ttl", "wait", "value", "command"])]
     holder: bool,
     /// The program and its arguments.

@@ -15,12 +15,19 @@ use super::{Context, Done, Failure, bytes_of, value_of};
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
 Conditions:
-  exists KEY                 missing KEY
-  value KEY = VALUE          version KEY = N            (also !=, < and >)
-  mod-revision KEY = N       create-revision KEY = N
+  exists KEY
+  missing KEY
+  value KEY = VALUE
+  version KEY = N
+  mod-revision KEY = N
+  create-revision KEY = N
+
+`!=`, `<` and `>` can take the place of `=`.
 
 Operations:
-  put KEY VALUE [--lease ID]     get [--prefix] KEY     del [--prefix] KEY
+  put KEY VALUE [--lease ID]
+  get [--prefix] KEY
+  del [--prefix] KEY
 
 Words are split as in `sh`, so quote a value with spaces again.
 @FILE reads a value from a file.

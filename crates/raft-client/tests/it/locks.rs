@@ -38,6 +38,16 @@ fn signal(child: &Child, signal: Signal) {
 }
 
 #[tokio::test]
+async fn lock_over_ordinary_keys_is_refused() {
+    let real = Real::start();
+    let client = real.library().await;
+    client.put("job/mode".into(), "fast".into()).await.unwrap();
+    let errors = [client.lock("job", LONG).await.err(), client.elected("job").await.err()];
+    assert!(errors.iter().all(|it| it.as_ref().unwrap().to_string().contains("`job/mode`")));
+    until_queue_has(&client, 1).await;
+}
+
+#[tokio::test]
 async fn lock_passes_to_the_next_contender_with_a_higher_token() {
     let mut real = Real::start();
     let client = real.library().await;

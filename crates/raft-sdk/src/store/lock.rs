@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_kv::locks::{self, Claim, Standing};
+use raft_kv::messages::RangeResponse;
+use raft_kv::messages::response_op::Response as OpResult;
 use tokio::time::sleep;
 
 use super::etcd::{EtcdReply, EtcdRequest};
@@ -99,6 +101,13 @@ impl Lock {
     }
 }
 
+/// Refuses a lock whose first key has no lease. It is an ordinary key, which would hold the lock for ever.
+fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
+    let Some(key) = first.kvs.iter().find(|it| it.lease == 0) else { return Ok(()) };
+    let key = key.key.escape_ascii();
+    Err(StoreError::Invalid(format!("its name is the prefix of the ordinary key `{key}`")))
+}
+
 impl Client {
     /// Waits without a time limit until this client holds the lock. Clients get it in the order in which
     /// they asked. If a holder dies, the lock is free after about `ttl`.
@@ -122,7 +131,10 @@ impl Client {
     /// The key and the value of the client that has won an election, if there is a candidate.
     pub async fn elected(&self, name: impl Into<Bytes>) -> Result<Option<KeyValue>, StoreError> {
         match self.call(&EtcdRequest::Range(locks::holder(&name.into()))).await? {
-            EtcdReply::Range(found) => Ok(found.kvs.into_iter().next().map(KeyValue::of)),
+            EtcdReply::Range(found) => {
+                check_holder(&found)?;
+                Ok(found.kvs.into_iter().next().map(KeyValue::of))
+            }
             other => Err(other.into_error()),
         }
     }
@@ -142,6 +154,9 @@ impl Client {
         let response = self.run_txn(locks::enqueue(&name, id.0.get(), value)).await?.value;
         let (claim, is_first) = Claim::from_response(&name, id.0.get(), &response)
             .ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
+        if let Some(OpResult::ResponseRange(first)) = &response.responses[1].response {
+            check_holder(first)?;
+        }
         let (client, Claim { key, revision }) = (self.clone(), claim.clone());
         // A holder that cannot observe its key must not rely on it either.
         lease.keep_alive.lose_after(async move { drop(client.deleted(key, revision).await) });
