@@ -22,7 +22,7 @@ use raft_sdk::ClientCertificate;
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 
@@ -40,6 +40,9 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(150);
 /// With this many calls and events, after about half an hour, the clients wait for the end of the run.
 /// Each takes less than 1 KiB.
 const ENTRIES_MAX: usize = 300_000;
+/// A client pauses this many times as long as its last transaction took, up to a limit.
+const PAUSE_FACTOR: u32 = 10;
+const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// How far the load is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -194,6 +197,8 @@ pub(super) struct Caller<'a> {
     random: ChaCha8Rng,
     /// The term in the last answer to a transaction.
     pub(super) term: u64,
+    /// The time that an answered transaction has taken, until the next pause.
+    latency: Duration,
 }
 
 /// Waits for an answer, and classifies its absence.
@@ -213,14 +218,15 @@ impl<'a> Caller<'a> {
     pub(super) fn new(state: &'a LoadState, number: u64) -> Self {
         let mut random = ChaCha8Rng::seed_from_u64(state.seed);
         random.set_stream(number + 1);
-        Self { state, number, random, term: 0 }
+        Self { state, number, random, term: 0, latency: Duration::ZERO }
     }
 
     pub(super) fn pick(&mut self, range: Range<u64>) -> u64 {
         range.start + self.random.next_u64() % (range.end - range.start)
     }
 
-    /// Waits for a random number of milliseconds.
+    /// Waits for a random number of milliseconds. After a slow answer, the client waits longer, so that
+    /// it leaves most of an overloaded cluster to the bench processes.
     pub(super) async fn pause(&mut self, millis: Range<u64>) {
         let is_full = {
             let recording = self.state.recording();
@@ -229,7 +235,9 @@ impl<'a> Caller<'a> {
         if is_full {
             self.state.reached(LoadPhase::Finishing).await;
         }
-        sleep(Duration::from_millis(self.pick(millis))).await;
+        let factor = if self.state.is_finishing() { 0 } else { PAUSE_FACTOR };
+        let least = (factor * std::mem::take(&mut self.latency)).min(PAUSE_MAX);
+        sleep(Duration::from_millis(self.pick(millis)).max(least)).await;
     }
 
     /// A put of a value that the history does not contain yet.
@@ -283,9 +291,11 @@ impl<'a> Caller<'a> {
             (result, *term) = wire::transact(channel, &txn).await?;
             Ok(result)
         });
-        let reply = reply.await;
+        let (began, reply) = (Instant::now(), reply.await);
         self.state.complete(call, Action::Txn { txn, reply: reply.clone() });
-        if let Reply::Done(result) = reply { Some(result) } else { None }
+        let Reply::Done(result) = reply else { return None };
+        self.latency = began.elapsed();
+        Some(result)
     }
 
     /// Returns the id and the TTL of a new lease. The server may raise the TTL.
