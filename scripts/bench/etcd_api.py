@@ -53,7 +53,7 @@ def client_in(bin_dir: Path) -> Path:
 def measure(client: Path, cluster: Etcd, row: Row, seconds: int) -> float:
     """Runs a load. A failed put, a lost event or an election ends the script."""
     name, arguments, path = row
-    command = [str(client), "--seconds", str(seconds), cluster.endpoints, *arguments.split()]
+    command = [str(client), cluster.endpoints, "--seconds", str(seconds), *arguments.split()]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode:
         raise Refused(f"{Path(cluster.etcd).name} failed at `{name}`: {(done.stderr or done.stdout).strip()}")

@@ -38,6 +38,7 @@ const MESSAGE_BYTES_MAX: usize = 1 << 30;
 
 /// Measures a cluster through etcd's API.
 #[derive(Debug, Parser)]
+#[command(subcommand_precedence_over_arg = true)]
 struct Arguments {
     /// The client addresses of all members, as HOST:PORT or http://HOST:PORT.
     #[arg(required = true, value_delimiter = ',')]
