@@ -15,22 +15,21 @@ use super::{Context, Done, Failure, bytes_of, value_of};
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
 Conditions:
-  exists KEY
-  missing KEY
-  value KEY = VALUE
-  version KEY = N
-  mod-revision KEY = N
-  create-revision KEY = N
+  exists KEY               The key is set.
+  missing KEY              The key is not set.
+  value KEY = VALUE        The key has this value.
+  version KEY = N          The key was put N times since its creation.
+  mod-revision KEY = N     The key was last put at this revision.
+  create-revision KEY = N  The key was created at this revision.
 
 `!=`, `<` and `>` can take the place of `=`.
 
 Operations:
-  put KEY VALUE [--lease ID]
-  get [--prefix] KEY
-  del [--prefix] KEY
+  put KEY VALUE [--lease ID]  Sets the key.
+  get [--prefix] KEY          Reads the key, or all keys with this prefix.
+  del [--prefix] KEY          Deletes them.
 
-Words are split as in `sh`, so quote a value with spaces again.
-@FILE reads a value from a file.
+Words are split as in `sh`, so quote a value with spaces again. @FILE reads a value from a file.
 
 Examples:
   raft-client txn --then 'put a 1' --then 'put b \"two words\"'
