@@ -126,7 +126,11 @@ impl FaultRecord {
     /// Records a leader after the fault, and the causes of all elections since the fault began. The
     /// leader may change several times before the cluster recovers. The last one counts.
     pub(crate) fn follow(&mut self, leader: (NodeId, u64), how: &str) {
-        if !self.expects(leader) {
+        // The node with the causes may not have answered when the leader was first recorded.
+        let lacks_causes = self.recovery == RecoveryTime::NotYet
+            && self.after == Some(leader)
+            && self.election.is_empty();
+        if !self.expects(leader) && !lacks_causes {
             return;
         }
         if self.is_later(leader) {
@@ -212,6 +216,8 @@ mod tests {
         let mut killed = record(true, None);
         killed.follow((NodeId(1), 5), "");
         assert_eq!(killed.after, None);
+        // The first view lacks the answer of the new leader.
+        killed.follow((NodeId(3), 6), "");
         killed.follow((NodeId(3), 6), "leader lost");
         assert_eq!((killed.after, killed.election.as_str()), (Some((NodeId(3), 6)), "leader lost"));
     }
