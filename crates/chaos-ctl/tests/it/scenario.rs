@@ -3,6 +3,7 @@
 //! busy.
 
 use std::process::{Command, Output, Stdio};
+use std::sync::{Condvar, Mutex};
 
 use serde_json::Value;
 
@@ -17,7 +18,29 @@ fn chaos(args: &[&str]) -> Command {
     command
 }
 
+/// The right to run a scenario. Its loads use all the processor time that they get, so six scenarios on
+/// two cores would starve their nodes.
+struct Permit;
+
+static RUNNING: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
+
+impl Permit {
+    fn acquire() -> Self {
+        let max = std::thread::available_parallelism().unwrap().get() + 1;
+        *RUNNING.1.wait_while(RUNNING.0.lock().unwrap(), |running| *running >= max).unwrap() += 1;
+        Self
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        *RUNNING.0.lock().unwrap() -= 1;
+        RUNNING.1.notify_one();
+    }
+}
+
 fn scenario(stage: &Stage, args: &[&str]) -> (Output, Value) {
+    let _permit = Permit::acquire();
     let mut command = chaos(&["run"]);
     command.args(args).arg("--dir").arg(stage.path("run")).arg("--bin").arg(built("raft-server"));
     command.args(["--json", "--seed", "7", "-c", "4"]);
