@@ -110,20 +110,20 @@ impl Engine {
     /// this takes longer, until enough entries are committed.
     async fn warm_up(&mut self) -> Result<(), Failure> {
         let before = self.committed().await;
-        self.pass(self.scenario.warmup.0).await?;
-        let deadline = Instant::now() + WARM_UP_MORE;
+        let ends = Instant::now() + self.scenario.warmup.0;
+        let deadline = ends + WARM_UP_MORE;
         while Instant::now() < deadline && self.committed().await < before + WARM_ENTRIES {
             self.pass(Duration::from_millis(100)).await?;
         }
-        Ok(())
+        // The checks for enough load do not count this load, so it must not take a slow cluster's time.
+        self.clients.store.begin();
+        self.pass(ends.saturating_duration_since(Instant::now())).await
     }
 
-    /// The highest commit index that a node reports, less the calls of the load for etcd's API, which
-    /// the checks for enough load do not count.
+    /// The highest commit index that a node reports.
     async fn committed(&mut self) -> u64 {
         let view = self.faults.supervisor.observe().await;
-        let committed = view.answers().map(|(_, status)| status.commit_index).max().unwrap_or(0);
-        committed.saturating_sub(self.clients.store.calls())
+        view.answers().map(|(_, status)| status.commit_index).max().unwrap_or(0)
     }
 
     /// Runs the cluster for this long.

@@ -41,7 +41,7 @@ pub(crate) struct StoreLoad {
 }
 
 impl StoreLoad {
-    /// Starts the load. `dir` is the directory of the run.
+    /// Starts the load, which waits for [`StoreLoad::begin`]. `dir` is the directory of the run.
     pub(crate) fn start(
         config: &ClusterSpec,
         members: &[NodeId],
@@ -63,9 +63,9 @@ impl StoreLoad {
         self.state.set_members(members);
     }
 
-    /// The number of calls so far, without watches.
-    pub(crate) fn calls(&self) -> u64 {
-        self.state.calls()
+    /// Lets the clients begin their calls.
+    pub(crate) fn begin(&self) {
+        self.state.enter(LoadPhase::Running);
     }
 
     /// Asks the load to finish. All faults must be over.
@@ -120,6 +120,7 @@ async fn run_until_aborted(state: &LoadState) -> bool {
 
 /// Runs all clients. Returns false at once if the cluster does not offer the API.
 async fn run(state: &LoadState) -> bool {
+    state.reached(LoadPhase::Running).await;
     let mut main = Caller::new(state, 0);
     let Some((revision, has_progress)) = main.probe().await else { return false };
     let caller = |number| Caller::new(state, number);

@@ -47,6 +47,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// How far the load is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum LoadPhase {
+    Waiting,
     Running,
     /// The faults are over. Each client stops once it has done enough for a verdict.
     Finishing,
@@ -85,7 +86,7 @@ impl LoadState {
             certificate: channel::certificate(config)?,
             seed,
             run: rand::random::<u32>() >> 1,
-            phase: watch::Sender::new(LoadPhase::Running),
+            phase: watch::Sender::new(LoadPhase::Waiting),
             recording: Mutex::default(),
         })
     }
@@ -126,11 +127,6 @@ impl LoadState {
     /// The full name of a key or a prefix of this run.
     pub(super) fn key(&self, name: &str) -> String {
         format!("chaos-{:x}/{name}", self.run)
-    }
-
-    pub(super) fn calls(&self) -> u64 {
-        let records = &self.recording().records;
-        records.iter().filter(|it| !matches!(it.action, Action::Watch(_))).count() as u64
     }
 
     pub(super) fn longest_ttl_ms(&self) -> u64 {
