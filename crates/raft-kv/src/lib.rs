@@ -39,7 +39,9 @@ pub use key_range::{KeyRange, prefix_end};
 pub use query::{Answer, Query};
 #[cfg(feature = "store")]
 #[doc(hidden)]
-pub use store::{Change, KeyInfo, Lease, RULES_MAX, ReadBudget, Version, WINDOW_BYTES};
+pub use store::{
+    Change, KeyInfo, Lease, LongCommands, RULES_MAX, ReadBudget, Version, WINDOW_BYTES,
+};
 #[cfg(feature = "store")]
 pub use store::{Store, StoreImage};
 

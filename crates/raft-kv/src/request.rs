@@ -163,6 +163,11 @@ impl Request {
         matches!(command.first(), Some(PUT..=REVOKE))
     }
 
+    /// Whether a command has the tag of a request that can concern more than one key.
+    pub fn may_have_many_keys(command: &[u8]) -> bool {
+        matches!(command.first(), Some(&(DELETE_RANGE | TXN | REVOKE)))
+    }
+
     /// Encodes the request as a command.
     pub fn encode(&self) -> Bytes {
         match self {

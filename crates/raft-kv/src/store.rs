@@ -10,9 +10,11 @@
 //! A new store follows version 1 of the rules, and has only keys and values. Version 2 adds revisions,
 //! history, leases and the commands of [`crate::request`].
 
+mod execution;
 mod history;
 mod image;
 mod leases;
+mod long_commands;
 mod range;
 mod revisions;
 mod txn;
@@ -26,6 +28,7 @@ pub use self::history::WINDOW_BYTES;
 pub use self::image::StoreImage;
 pub use self::leases::Lease;
 use self::leases::Leases;
+pub use self::long_commands::LongCommands;
 pub use self::range::ReadBudget;
 pub use self::version::{Change, KeyInfo, Version};
 use self::version::{Entry, Value};

@@ -82,6 +82,14 @@ const UPGRADE: u8 = 4;
 const CLIENT_COMMAND: u8 = 5;
 
 impl Envelope {
+    /// Decodes an entry. `None` if the entry has no data that this program can read.
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+        match &entry.payload {
+            Payload::Data(data) => Self::decode(data.clone()),
+            Payload::Noop | Payload::Config(_) => None,
+        }
+    }
+
     /// Encodes the envelope into memory that it shares with other small entries.
     pub(crate) fn encode(&self, packer: &mut BytesArena) -> Bytes {
         let mut head = [0; HEAD_MAX];
@@ -173,10 +181,7 @@ impl Envelope {
 impl Content {
     /// Decodes the content of an entry. `None` if the entry has no data that this program can read.
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
-        match &entry.payload {
-            Payload::Data(data) => Some(Envelope::decode(data.clone())?.content),
-            Payload::Noop | Payload::Config(_) => None,
-        }
+        Some(Envelope::of(entry)?.content)
     }
 }
 

@@ -7,7 +7,7 @@ use raft_core::pack::SMALL_MAX;
 use raft_kv::messages::TxnRequest;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::request::Request;
-use raft_kv::{RULES_MAX, Store, StoreImage};
+use raft_kv::{LongCommands, RULES_MAX, Store, StoreImage};
 
 use crate::{Image, Invalid, StateMachine};
 
@@ -15,6 +15,7 @@ use crate::{Image, Invalid, StateMachine};
 #[derive(Debug, Default)]
 pub struct KvStore {
     store: Store,
+    long_commands: LongCommands,
     /// The size of the history in an image, if it is larger than the window that all nodes share.
     history_saved: u64,
 }
@@ -23,6 +24,9 @@ pub struct KvStore {
 /// after a start. The branches add 14 bytes for each key, and a shared value has a counter of 32 bytes.
 /// A lease with its deadline, and the link from a lease to a key, need no more.
 const KEY_OVERHEAD: u64 = 264;
+
+/// A deletion runs in parts of this many keys.
+const DELETED_AT_ONCE: usize = 256;
 
 /// A restored or recovered store skips this many revisions. Clients may have seen later revisions than
 /// its data has, and must not see them again with other changes.
@@ -45,8 +49,14 @@ impl StateMachine for KvStore {
 
     const NAME: &'static str = "raft-kv";
 
+    fn prepare(&mut self, command: &Bytes) -> u64 {
+        self.long_commands.prepare(&self.store, command, DELETED_AT_ONCE)
+    }
+
     fn apply(&mut self, command: &Bytes) -> Bytes {
-        if command.len() > SMALL_MAX {
+        if let Some(result) = self.long_commands.finish(&mut self.store, command) {
+            result
+        } else if command.len() > SMALL_MAX {
             self.store.apply_and_keep(command)
         } else {
             self.store.apply_bytes(command)
@@ -74,7 +84,7 @@ impl StateMachine for KvStore {
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        Ok(Self { store: Store::restore(source)?, history_saved: 0 })
+        Ok(Self { store: Store::restore(source)?, ..Self::default() })
     }
 
     fn digest(&self) -> Option<u64> {
@@ -110,11 +120,12 @@ impl StateMachine for KvStore {
     }
 
     fn history_bytes(&self) -> u64 {
-        self.store.history_bytes()
+        self.long_commands.history_bytes(&self.store)
     }
 
     fn limit_history(&mut self, bytes: u64, saved_bytes: u64) {
         self.store.limit_history(bytes);
+        self.long_commands.free_some();
         self.history_saved = saved_bytes;
     }
 

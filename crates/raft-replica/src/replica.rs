@@ -133,7 +133,7 @@ pub struct Replica<S: StateMachine> {
     /// Memory for the commands that this replica proposes.
     packer: BytesArena,
     turn: Turn<S>,
-    /// Bytes of results in `turn`.
+    /// Bytes of results in this turn, and the equivalent of other work.
     result_bytes: usize,
     result_bytes_max: usize,
 }
@@ -491,17 +491,19 @@ impl<S: StateMachine> Replica<S> {
                     if self.divergence().is_some() {
                         return;
                     }
-                    if self.is_full() {
+                    let envelope = Envelope::of(entry);
+                    if !self.prepare(envelope.as_ref()) {
                         self.postpone(&committed, at);
                         break;
                     }
-                    let outcome = self.state.apply(entry);
+                    let outcome = self.state.apply_decoded(entry, envelope.as_ref());
                     self.note_copies(entry);
                     if let Outcome::Applied { duplicate: true, .. } = &outcome {
                         self.duplicates += 1;
                     }
-                    if let Some(token) = token.filter(|token| *token != OWN_TOKEN) {
-                        self.answer(token, outcome);
+                    match token.filter(|token| *token != OWN_TOKEN) {
+                        Some(token) => self.answer(token, outcome),
+                        None => self.count_result(&outcome),
                     }
                 }
                 if self.state.sessions.clock_ms() != clock_ms {

@@ -93,17 +93,29 @@ impl<S: StateMachine> State<S> {
     /// If the entry is not the next entry, or if this version does not know its format. A replica
     /// that guessed would have a different state than the others.
     pub(crate) fn apply(&mut self, entry: &Entry) -> Outcome {
+        self.apply_decoded(entry, Envelope::of(entry).as_ref())
+    }
+
+    /// Lets the state machine do a part of the work for the next entry. See [`StateMachine::prepare`].
+    pub(crate) fn prepare(&mut self, envelope: Option<&Envelope>) -> u64 {
+        let Some(Content::Command { command, .. }) = envelope.map(|it| &it.content) else {
+            return 0;
+        };
+        applying::entry(self.applied.index.next(), || self.machine.prepare(command))
+    }
+
+    /// Like [`State::apply`], with the result of [`Envelope::of`] for this entry.
+    pub(crate) fn apply_decoded(&mut self, entry: &Entry, envelope: Option<&Envelope>) -> Outcome {
         assert_eq!(entry.id.index, self.applied.index.next(), "applied {}", self.applied);
         self.applied = entry.id;
         let (command, outcome, check): (&[u8], _, _) = match &entry.payload {
             Payload::Noop | Payload::Config(_) => (&[], nothing_done(entry.id), None),
             Payload::Data(data) => {
-                let envelope = Envelope::decode(data.clone());
                 let envelope = envelope.unwrap_or_else(|| {
                     panic!("entry {} is in a format this version does not know", entry.id)
                 });
                 let (outcome, check) =
-                    applying::entry(entry.id.index, || self.apply_envelope(entry.id, &envelope));
+                    applying::entry(entry.id.index, || self.apply_envelope(entry.id, envelope));
                 (data, outcome, check)
             }
         };

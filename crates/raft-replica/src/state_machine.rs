@@ -122,6 +122,15 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
+    /// Does a short part of the work for the command that the replica will apply next, without any visible change.
+    /// Returns its cost as a number of items that could be read in this time, or 0 if [`StateMachine::apply`] will
+    /// be quick. The replica may still skip the command. Internal.
+    #[doc(hidden)]
+    fn prepare(&mut self, command: &Bytes) -> u64 {
+        let _ = command;
+        0
+    }
+
     /// The number of items for the limits on memory, with those that [`StateMachine::len`] leaves out.
     /// Internal.
     #[doc(hidden)]

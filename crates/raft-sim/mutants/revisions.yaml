@@ -2,8 +2,8 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-kv/src/store/txn.rs
-      find: '*self = before;'
+    - file: crates/raft-kv/src/store/execution.rs
+      find: '*store = *before;'
       replace: drop(before);
 
 - name: a transaction ignores all comparisons but the last
@@ -18,9 +18,9 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-kv/src/store/txn.rs
-      find: self.plan(txn, || self.window_start(), budget)?
-      replace: self.plan(txn, || self.oldest_revision(), budget)?
+    - file: crates/raft-kv/src/store/execution.rs
+      find: store.plan(txn, || store.window_start(), &mut budget)?
+      replace: store.plan(txn, || store.oldest_revision(), &mut budget)?
 
 - name: a read at an old revision undoes only the last change of a key
   found_by:
@@ -148,13 +148,14 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-kv/src/store/txn.rs
-      find: Op::RequestPut(put) => self.put(put, memory, budget).map(OpResult::ResponsePut),
+    - file: crates/raft-kv/src/store/execution.rs
+      find: Some(OpResult::ResponsePut(store.put(put, memory, budget)?))
       replace: |
-        Op::RequestPut(put) if !std::ptr::eq(*op, plan.ops[0]) => {
-            self.clone().put(put, memory, budget).map(OpResult::ResponsePut)
+        if results.is_empty() {
+            Some(OpResult::ResponsePut(store.put(put, memory, budget)?))
+        } else {
+            Some(OpResult::ResponsePut(store.clone().put(put, memory, budget)?))
         }
-        Op::RequestPut(put) => self.put(put, memory, budget).map(OpResult::ResponsePut),
 
 - name: a watcher that catches up misses deletions
   found_by:

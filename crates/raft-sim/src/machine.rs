@@ -56,6 +56,11 @@ impl SimStore {
 impl StateMachine for SimStore {
     type Image = SimImage;
 
+    /// Half of the long commands run in parts, and the others at once.
+    fn prepare(&mut self, command: &Bytes) -> u64 {
+        if self.applied.commands.is_multiple_of(2) { self.store.prepare(command) } else { 0 }
+    }
+
     fn apply(&mut self, command: &Bytes) -> Bytes {
         let VersionTrail { commands, hash, .. } = &mut self.applied;
         *commands += 1;

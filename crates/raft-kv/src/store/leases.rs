@@ -109,21 +109,30 @@ impl Store {
         Ok(LeaseKeepAliveResponse { header: ResponseHeader::at(self.revision), id, ttl })
     }
 
-    pub(super) fn revoke(&mut self, revoke: &Revoke) -> Result<LeaseRevokeResponse, StoreError> {
+    /// Deletes the first keys of a lease. When no key is left, ends the lease and returns the response.
+    pub(super) fn revoke(
+        &mut self,
+        revoke: &Revoke,
+        keys_max: usize,
+    ) -> Result<Option<LeaseRevokeResponse>, StoreError> {
         let lease = self.lease(revoke.id).ok_or(StoreError::LeaseNotFound)?;
         if revoke.serial.is_some_and(|serial| serial != lease.serial) {
             return Err(StoreError::LeaseRenewed);
         }
         let is_allowed = |key: &[u8]| revoke.prefixes.iter().any(|it: &Bytes| key.starts_with(it));
-        if !self.lease_keys(lease.id).all(is_allowed) {
+        let keys: Vec<Key> =
+            self.lease_keys(lease.id).take(keys_max).map(Key::from_slice).collect();
+        if !keys.iter().map(Key::as_slice).all(is_allowed) {
             return Err(StoreError::PermissionDenied);
         }
-        let keys: Vec<Key> = self.lease_keys(lease.id).map(Key::from_slice).collect();
-        for key in keys {
+        for key in &keys {
             self.remove(key.as_slice());
+        }
+        if keys.len() == keys_max {
+            return Ok(None);
         }
         self.leases.by_id.remove(&lease.id);
         self.leases.by_serial.remove(&lease.serial);
-        Ok(LeaseRevokeResponse { header: ResponseHeader::at(self.revision) })
+        Ok(Some(LeaseRevokeResponse { header: ResponseHeader::at(self.revision) }))
     }
 }

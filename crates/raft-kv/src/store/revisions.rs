@@ -3,8 +3,8 @@
 
 use bytes::Bytes;
 
+use super::execution::Execution;
 use super::history::{History, WINDOW_BYTES};
-use super::range::ReadBudget;
 use super::version::{Change, KeyInfo};
 use super::{RULES_MAX, Store, mix};
 use crate::messages::request_op::Request as Op;
@@ -141,9 +141,15 @@ impl Store {
     pub(super) fn run<R>(&mut self, command: impl FnOnce(&mut Self) -> R) -> R {
         let before = self.history.bytes();
         let result = command(self);
-        self.base_revision = self.revision;
-        self.history.trim(self.compacted, self.revision, self.history.bytes() - before);
+        self.end_command(before);
         result
+    }
+
+    /// Ends a command, before which the history had this size.
+    #[inline]
+    pub(super) fn end_command(&mut self, history_before: u64) {
+        self.base_revision = self.revision;
+        self.history.trim(self.compacted, self.revision, self.history.bytes() - history_before);
     }
 
     pub(super) fn apply_request(
@@ -151,21 +157,10 @@ impl Store {
         command: &Bytes,
         memory: Option<&Bytes>,
     ) -> Result<Response, StoreError> {
-        let request = Request::decode(command)?;
-        request.check(OPERATIONS_MAX)?;
-        let budget = &mut { ReadBudget::COMMAND };
-        match request {
-            Request::Put(put) => self.put(&put, memory, budget).map(Response::Put),
-            Request::DeleteRange(it) => self.delete_range(&it, budget).map(Response::DeleteRange),
-            Request::Txn(txn) => self.txn(&txn, memory).map(Response::Txn),
-            Request::Compact(compact) => self.compact(compact.revision).map(Response::Compact),
-            Request::Grant(grant) => self.grant(grant).map(Response::Grant),
-            Request::Renew(renew) => self.renew(renew.id).map(Response::Renew),
-            Request::Revoke(revoke) => self.revoke(&revoke).map(Response::Revoke),
-        }
+        Execution::begin(self, Request::decode(command)?)?.run(self, memory)
     }
 
-    fn compact(&mut self, revision: i64) -> Result<CompactionResponse, StoreError> {
+    pub(super) fn compact(&mut self, revision: i64) -> Result<CompactionResponse, StoreError> {
         if revision <= self.compacted {
             return Err(StoreError::Compacted);
         }

@@ -21,11 +21,11 @@ use crate::request::StoreError;
 
 /// What a transaction will do. All comparisons see the state before the transaction.
 #[derive(Default)]
-struct Plan<'t> {
+pub(super) struct Plan<'t> {
     /// Whether the comparisons hold, for the transaction and each nested one that runs.
-    outcomes: Vec<bool>,
+    pub(super) outcomes: Vec<bool>,
     /// The operations that run, except for the nested transactions themselves.
-    ops: Vec<&'t Op>,
+    pub(super) ops: Vec<&'t Op>,
 }
 
 #[doc(hidden)]
@@ -46,39 +46,11 @@ impl Store {
             _ => Err(StoreError::Malformed),
         });
         let results = results.collect::<Result<_, _>>()?;
-        Ok(self.txn_response(txn, plan, results))
+        Ok(self.txn_response(txn, plan.outcomes, results))
     }
 }
 
 impl Store {
-    pub(super) fn txn(
-        &mut self,
-        txn: &TxnRequest,
-        memory: Option<&Bytes>,
-    ) -> Result<TxnResponse, StoreError> {
-        let budget = &mut { ReadBudget::COMMAND };
-        let plan = self.plan(txn, || self.window_start(), budget)?;
-        // An operation fails before it changes anything, but earlier operations must be undone.
-        let before = plan.ops.iter().skip(1).any(|op| can_fail(op)).then(|| self.clone());
-        let results = plan.ops.iter().map(|op| match op {
-            Op::RequestRange(range) => self.read_range(range, budget).map(OpResult::ResponseRange),
-            Op::RequestPut(put) => self.put(put, memory, budget).map(OpResult::ResponsePut),
-            Op::RequestDeleteRange(delete) => {
-                self.delete_range(delete, budget).map(OpResult::ResponseDeleteRange)
-            }
-            Op::RequestTxn(_) => Err(StoreError::Malformed),
-        });
-        match results.collect() {
-            Ok(results) => Ok(self.txn_response(txn, plan, results)),
-            Err(error) => {
-                if let Some(before) = before {
-                    *self = before;
-                }
-                Err(error)
-            }
-        }
-    }
-
     pub(super) fn put(
         &mut self,
         put: &PutRequest,
@@ -102,22 +74,27 @@ impl Store {
         Ok(PutResponse { header: ResponseHeader::at(self.revision), prev_kv })
     }
 
+    /// Deletes the first keys of a range, and adds them to `so_far`. Returns the response when no key is left.
     pub(super) fn delete_range(
         &mut self,
         delete: &DeleteRangeRequest,
+        so_far: &mut DeleteRangeResponse,
         budget: &mut ReadBudget,
-    ) -> Result<DeleteRangeResponse, StoreError> {
-        let range = KeyRange::new(&delete.key, &delete.range_end);
-        let mut prev_kvs = Vec::new();
+        keys_max: usize,
+    ) -> Result<Option<DeleteRangeResponse>, StoreError> {
+        let entries = || self.entries(KeyRange::new(&delete.key, &delete.range_end)).take(keys_max);
         if delete.prev_kv {
-            for (key, entry) in self.entries(range) {
+            for (key, entry) in entries() {
                 budget.take_bytes(key.as_slice(), &entry.value)?;
-                prev_kvs.push(entry.version().to_message(key.as_slice()));
+                so_far.prev_kvs.push(entry.version().to_message(key.as_slice()));
             }
         }
-        let keys: Vec<Key> = self.entries(range).map(|(key, _)| key.clone()).collect();
-        let deleted = keys.iter().map(|key| i64::from(self.remove(key.as_slice()))).sum();
-        Ok(DeleteRangeResponse { header: ResponseHeader::at(self.revision), deleted, prev_kvs })
+        let keys: Vec<Key> = entries().map(|(key, _)| key.clone()).collect();
+        for key in &keys {
+            so_far.deleted += i64::from(self.remove(key.as_slice()));
+        }
+        so_far.header = ResponseHeader::at(self.revision);
+        Ok((keys.len() < keys_max).then(|| std::mem::take(so_far)))
     }
 
     fn check_lease(&self, put: &PutRequest) -> Result<(), StoreError> {
@@ -132,7 +109,7 @@ impl Store {
 
     /// Chooses the operations, and checks them against the state before the transaction: first the
     /// puts and then the reads, as etcd does. The reads may use the history from `oldest` on.
-    fn plan<'t>(
+    pub(super) fn plan<'t>(
         &self,
         txn: &'t TxnRequest,
         oldest: impl FnOnce() -> i64,
@@ -191,13 +168,13 @@ impl Store {
         Ok(!is_empty || (!is_of_value && holds_for(compare, KeyInfo::default(), &[])))
     }
 
-    fn txn_response(
+    pub(super) fn txn_response(
         &self,
         txn: &TxnRequest,
-        plan: Plan<'_>,
+        outcomes: Vec<bool>,
         results: Vec<OpResult>,
     ) -> TxnResponse {
-        let response = nest(txn, &mut plan.outcomes.into_iter(), &mut results.into_iter());
+        let response = nest(txn, &mut outcomes.into_iter(), &mut results.into_iter());
         TxnResponse { header: ResponseHeader::at(self.revision), ..response }
     }
 }
@@ -205,15 +182,6 @@ impl Store {
 fn branch(txn: &TxnRequest, succeeded: bool) -> impl Iterator<Item = &Op> {
     let ops = if succeeded { &txn.success } else { &txn.failure };
     ops.iter().filter_map(|op| op.request.as_ref())
-}
-
-/// Whether an operation can fail although [`Store::plan`] has accepted it.
-fn can_fail(op: &Op) -> bool {
-    match op {
-        Op::RequestPut(put) => put.prev_kv || put.ignore_value || put.ignore_lease,
-        Op::RequestDeleteRange(delete) => delete.prev_kv,
-        Op::RequestRange(_) | Op::RequestTxn(_) => true,
-    }
 }
 
 /// Gives the results of the operations the structure of their transaction.

@@ -12,7 +12,7 @@ use raft_kv::messages::{
     CompactionRequest, DeleteRangeRequest, KeyValue, LeaseGrantRequest, PutRequest, RangeRequest,
 };
 use raft_kv::request::{Request, Revoke, StoreError};
-use raft_kv::{ReadBudget, Store, WINDOW_BYTES};
+use raft_kv::{LongCommands, ReadBudget, Store, WINDOW_BYTES};
 
 use crate::requests::{put, range, run, txn, upgraded};
 use crate::{commands, keys};
@@ -44,10 +44,10 @@ fn puts() -> impl Strategy<Value = PutRequest> {
 fn steps() -> impl Strategy<Value = Step> {
     let deletions = || {
         let ends = prop_oneof![keys(), Just(Bytes::new()), Just(Bytes::from("\0"))];
-        (keys(), ends).prop_map(|(key, range_end)| DeleteRangeRequest {
+        (keys(), ends, any::<bool>()).prop_map(|(key, range_end, prev_kv)| DeleteRangeRequest {
             key,
             range_end,
-            prev_kv: false,
+            prev_kv,
         })
     };
     let op =
@@ -58,6 +58,8 @@ fn steps() -> impl Strategy<Value = Step> {
         4 => prop::collection::vec(op, 0..5).prop_map(|ops| Request::Txn(txn(ops))),
         4 => (1..3_i64).prop_map(|id| Request::Grant(LeaseGrantRequest { id, ttl: 5 })),
         1 => (1..3_i64).prop_map(|id| Request::Revoke(Revoke::new(id))),
+        1 => (1..3_i64, prop::collection::vec(keys(), 0..4))
+            .prop_map(|(id, prefixes)| Request::Revoke(Revoke { prefixes, ..Revoke::new(id) })),
     ];
     prop_oneof![
         40 => request.prop_map(|request| Step::Command(request.encode())),
@@ -74,6 +76,13 @@ fn all_at(revision: i64) -> RangeRequest {
 
 fn read(store: &Store, revision: i64) -> Result<Vec<KeyValue>, StoreError> {
     store.range(&all_at(revision), ReadBudget::UNLIMITED).map(|response| response.kvs)
+}
+
+/// Applies a command in parts that delete a single key.
+fn apply_in_parts(store: &mut Store, command: &Bytes) -> Bytes {
+    let mut long = LongCommands::default();
+    while long.prepare(store, command, 1) > 0 {}
+    long.finish(store, command).unwrap_or_else(|| store.apply_and_keep(command))
 }
 
 fn image_of(store: &Store, history: u64) -> Vec<u8> {
@@ -132,7 +141,7 @@ proptest! {
             };
             let size = |store: &Store| store.bytes() + 100 * store.items() as u64;
             let (size_max, before) = (size(&full) + full.growth_with(&command, 100), full.revision());
-            prop_assert_eq!(full.apply_bytes(&command), short.apply_and_keep(&command));
+            prop_assert_eq!(full.apply_bytes(&command), apply_in_parts(&mut short, &command));
             prop_assert!(size(&full) <= size_max && full.revision() <= before + 1);
             let state = read(&full, 0).unwrap();
             // Without a new revision, no key has changed.
@@ -147,6 +156,20 @@ proptest! {
         check_history(&full, &states);
         check_history(&short, &states);
     }
+}
+
+/// A replica skips a repeated write, although it has prepared the write.
+#[test]
+fn skipped_long_command_changes_nothing() {
+    let (mut store, mut long) = (upgraded(), LongCommands::default());
+    run(&mut store, &Request::Put(put("a", "1"))).unwrap();
+    let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
+    let (deletion, next) =
+        (Request::DeleteRange(all).encode(), Request::Put(put("b", "2")).encode());
+    while long.prepare(&store, &deletion, 1) > 0 {}
+    assert_eq!((long.prepare(&store, &next, 1), long.finish(&mut store, &next)), (0, None));
+    store.apply_bytes(&next);
+    assert_eq!((long.finish(&mut store, &deletion), store.len()), (None, 2));
 }
 
 #[test]

@@ -3,12 +3,14 @@
 //! A short request can have a long result, for example a read of a large value or a failed compare-and-swap. If the
 //! replica answered many such requests in one turn, all their results would be in memory at the same time. A turn
 //! therefore ends with the result that exceeds the limit. The replica applies the remaining entries and answers the
-//! remaining queries in the next turns, in the same order.
+//! remaining queries in the next turns, in the same order. Other work that can take long counts like bytes of results, so
+//! that heartbeats leave in time.
 
 use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
 
 use super::{Reading, Replica};
+use crate::envelope::Envelope;
 use crate::request::{Answer, Outcome, Refused};
 use crate::state_machine::{Invalid, StateMachine};
 
@@ -17,6 +19,9 @@ pub(super) const TURN_BYTES_MAX: usize = 8 << 20;
 
 /// The maximum number of reads in a turn that the driver executes itself. Each may take long.
 const MACHINE_READS_MAX: usize = 64;
+
+/// Each unit of the cost of [`StateMachine::prepare`] counts as this many bytes.
+const COST_BYTES: usize = 32;
 
 impl<S: StateMachine> Replica<S> {
     /// Whether the last turn ended at its limit, so that the next turn has more results at once. Before that turn, the
@@ -32,6 +37,18 @@ impl<S: StateMachine> Replica<S> {
 
     pub(super) fn is_full(&self) -> bool {
         self.result_bytes_max < self.result_bytes
+    }
+
+    /// Lets the state machine prepare the next entry. Returns whether this turn can apply it.
+    pub(super) fn prepare(&mut self, envelope: Option<&Envelope>) -> bool {
+        while !self.is_full() {
+            let cost = usize::try_from(self.state.prepare(envelope)).unwrap_or(usize::MAX);
+            if cost == 0 {
+                return true;
+            }
+            self.result_bytes = self.result_bytes.saturating_add(cost.saturating_mul(COST_BYTES));
+        }
+        false
     }
 
     /// Applies committed entries until the turn is full or a snapshot must be loaded.
@@ -85,9 +102,14 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(super) fn answer(&mut self, token: Token, outcome: Outcome) {
-        if let Outcome::Applied { result, .. } | Outcome::Read { result, .. } = &outcome {
+        self.count_result(&outcome);
+        self.turn.answers.push(Answer { token, outcome });
+    }
+
+    /// Counts a result. A follower needs as much time for it as the leader.
+    pub(super) fn count_result(&mut self, outcome: &Outcome) {
+        if let Outcome::Applied { result, .. } | Outcome::Read { result, .. } = outcome {
             self.result_bytes += result.len();
         }
-        self.turn.answers.push(Answer { token, outcome });
     }
 }

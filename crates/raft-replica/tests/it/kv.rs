@@ -1,6 +1,7 @@
 //! The key-value store in a replica: its rules, its memory and its stored data.
 
 mod golden;
+mod long_commands;
 mod memory;
 mod rules;
 

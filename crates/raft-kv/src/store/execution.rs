@@ -1,0 +1,109 @@
+//! Runs a request in parts: one operation of a transaction at a time, and a deletion some keys at a time.
+
+use bytes::Bytes;
+
+use super::Store;
+use super::range::ReadBudget;
+use crate::messages::DeleteRangeResponse;
+use crate::messages::request_op::Request as Op;
+use crate::messages::response_op::Response as OpResult;
+use crate::request::{OPERATIONS_MAX, Request, Response, StoreError};
+
+/// A request that has begun.
+#[derive(Debug)]
+pub(super) struct Execution {
+    request: Request,
+    /// For a transaction: the outcomes of its comparisons, the operations that run, and their results so far.
+    outcomes: Vec<bool>,
+    ops: Vec<Op>,
+    results: Vec<OpResult>,
+    /// What the running deletion has deleted so far.
+    deletion: DeleteRangeResponse,
+    pub(super) budget: ReadBudget,
+}
+
+impl Execution {
+    /// Checks a request against the store, and evaluates its comparisons.
+    pub(super) fn begin(store: &Store, request: Request) -> Result<Self, StoreError> {
+        request.check(OPERATIONS_MAX)?;
+        let (mut budget, mut outcomes, mut ops) = (ReadBudget::COMMAND, Vec::new(), Vec::new());
+        if let Request::Txn(txn) = &request {
+            let plan = store.plan(txn, || store.window_start(), &mut budget)?;
+            (outcomes, ops) = (plan.outcomes, plan.ops.into_iter().cloned().collect());
+        }
+        let (results, deletion) = Default::default();
+        Ok(Self { request, outcomes, ops, results, deletion, budget })
+    }
+
+    /// Runs the whole request. After an error, the store is unchanged.
+    pub(super) fn run(
+        mut self,
+        store: &mut Store,
+        memory: Option<&Bytes>,
+    ) -> Result<Response, StoreError> {
+        // An operation fails before it changes anything, but earlier operations must be undone.
+        let before = self.ops.iter().skip(1).any(can_fail).then(|| Box::new(store.clone()));
+        loop {
+            match self.run_part(store, memory, usize::MAX) {
+                Ok(None) => (),
+                Ok(Some(response)) => return Ok(response),
+                Err(error) => {
+                    if let Some(before) = before {
+                        *store = *before;
+                    }
+                    return Err(error);
+                }
+            }
+        }
+    }
+
+    /// Runs the next part, which deletes at most `keys_max` keys. Returns the response after the last part.
+    /// After an error, the store still has the changes of the earlier parts.
+    pub(super) fn run_part(
+        &mut self,
+        store: &mut Store,
+        memory: Option<&Bytes>,
+        keys_max: usize,
+    ) -> Result<Option<Response>, StoreError> {
+        let Self { request, outcomes, ops, results, deletion, budget } = self;
+        Ok(match request {
+            Request::Put(put) => Some(Response::Put(store.put(put, memory, budget)?)),
+            Request::DeleteRange(delete) => {
+                store.delete_range(delete, deletion, budget, keys_max)?.map(Response::DeleteRange)
+            }
+            Request::Compact(compact) => Some(Response::Compact(store.compact(compact.revision)?)),
+            Request::Grant(grant) => Some(Response::Grant(store.grant(*grant)?)),
+            Request::Renew(renew) => Some(Response::Renew(store.renew(renew.id)?)),
+            Request::Revoke(revoke) => store.revoke(revoke, keys_max)?.map(Response::Revoke),
+            Request::Txn(txn) => {
+                let result = match ops.get(results.len()) {
+                    Some(Op::RequestRange(range)) => {
+                        Some(OpResult::ResponseRange(store.read_range(range, budget)?))
+                    }
+                    Some(Op::RequestPut(put)) => {
+                        Some(OpResult::ResponsePut(store.put(put, memory, budget)?))
+                    }
+                    Some(Op::RequestDeleteRange(delete)) => store
+                        .delete_range(delete, deletion, budget, keys_max)?
+                        .map(OpResult::ResponseDeleteRange),
+                    Some(Op::RequestTxn(_)) => return Err(StoreError::Malformed),
+                    None => None,
+                };
+                results.extend(result);
+                (results.len() == ops.len()).then(|| {
+                    let (outcomes, results) = (std::mem::take(outcomes), std::mem::take(results));
+                    Response::Txn(store.txn_response(txn, outcomes, results))
+                })
+            }
+        })
+    }
+}
+
+/// Whether an operation can fail although [`Store::plan`] has accepted it.
+fn can_fail(op: &Op) -> bool {
+    match op {
+        Op::RequestPut(put) => put.prev_kv || put.ignore_value || put.ignore_lease,
+        Op::RequestDeleteRange(delete) => delete.prev_kv,
+        Op::RequestRange(_) | Op::RequestTxn(_) => true,
+    }
+}

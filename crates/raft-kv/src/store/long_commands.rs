@@ -1,0 +1,160 @@
+//! Applies a command whose time depends on the size of the store, without a long pause.
+//!
+//! Such a command runs in parts on a clone of the store. Meanwhile, readers and snapshots see the store
+//! before the command, and the node can send heartbeats. At the end, the clone replaces the store.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use imbl::OrdMap;
+
+use super::Store;
+use super::execution::Execution;
+use super::leases::Leases;
+use super::range::ReadBudget;
+use super::version::Entry;
+use crate::key::Key;
+use crate::messages::TxnRequest;
+use crate::messages::request_op::Request as Op;
+use crate::request::{Request, Response, StoreError};
+
+/// The cost of a part and of the deletion of a key, in the steps of a [`ReadBudget`].
+const PART_STEPS: u64 = 128;
+const DELETION_STEPS: u64 = 16;
+
+/// The number of [`Maps`] that one call frees.
+const FREED_MAX: usize = 64;
+
+/// The long command that is running, and the memory that earlier ones have left.
+#[derive(Debug, Default)]
+pub struct LongCommands {
+    running: Option<Box<LongCommand>>,
+    unused: VecDeque<Maps>,
+}
+
+#[derive(Debug)]
+struct LongCommand {
+    command: Bytes,
+    store: Store,
+    progress: Progress,
+    /// The maps before each further part of a deletion. Each shares all data with the next one, except for the
+    /// keys of one part. So dropping them in order frees the deleted keys in parts too.
+    maps: Vec<Maps>,
+}
+
+type Maps = (OrdMap<Key, Entry>, Leases);
+
+#[derive(Debug)]
+enum Progress {
+    Running(Execution),
+    Ended(Result<Response, StoreError>),
+}
+
+impl LongCommands {
+    /// Runs the next part of a long command, which deletes at most `keys_max` keys. Returns its cost in the steps
+    /// of a [`ReadBudget`], or 0 if nothing is left that takes long. The store must not change until the caller
+    /// passes the same bytes to [`LongCommands::finish`], or goes on to another command.
+    #[inline]
+    pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
+        match &mut self.running {
+            Some(running) if running.is_for(command) => running.run_part(keys_max),
+            _ if store.is_request(command) && Request::may_have_many_keys(command) => {
+                self.running = LongCommand::begin(store, command);
+                self.running.as_ref().map_or(0, |running| PART_STEPS + running.steps())
+            }
+            _ => 0,
+        }
+    }
+
+    /// Applies a command that is completely prepared, and returns its result. For any other command, the store
+    /// stays unchanged. The caller must call this method for every command.
+    #[inline]
+    pub fn finish(&mut self, store: &mut Store, command: &Bytes) -> Option<Bytes> {
+        let running = self.running.take().filter(|running| running.is_for(command))?;
+        let LongCommand { store: mut changed, progress: Progress::Ended(result), maps, .. } =
+            *running
+        else {
+            return None;
+        };
+        if result.is_ok() {
+            changed.end_command(store.history.bytes().min(changed.history.bytes()));
+            *store = changed;
+            self.unused.extend(maps);
+        }
+        Some(Response::encode(&result))
+    }
+
+    /// Frees some of the keys that long commands have deleted.
+    pub fn free_some(&mut self) {
+        self.unused.drain(..FREED_MAX.min(self.unused.len()));
+    }
+
+    /// The memory of the history of this store, and of what the running command has added to its clone.
+    pub fn history_bytes(&self, store: &Store) -> u64 {
+        let running = self.running.as_ref().map_or(0, |running| running.store.history_bytes());
+        running.max(store.history_bytes())
+    }
+}
+
+impl LongCommand {
+    fn begin(store: &Store, command: &Bytes) -> Option<Box<Self>> {
+        let request = Request::decode(command).ok().filter(may_take_long)?;
+        let progress = match Execution::begin(store, request) {
+            Ok(execution) => Progress::Running(execution),
+            Err(error) => Progress::Ended(Err(error)),
+        };
+        let (command, store) = (command.clone(), store.clone());
+        Some(Box::new(Self { command, store, progress, maps: Vec::new() }))
+    }
+
+    /// The comparison of addresses takes constant time. No other command has this memory while `self` keeps it.
+    fn is_for(&self, command: &Bytes) -> bool {
+        std::ptr::eq(&raw const *self.command, &raw const **command)
+    }
+
+    /// The steps of all reads so far. A command that has failed may have used its whole budget.
+    fn steps(&self) -> u64 {
+        match &self.progress {
+            Progress::Running(execution) => ReadBudget::COMMAND.steps - execution.budget.steps,
+            Progress::Ended(Err(StoreError::ReadsTooMuch)) => ReadBudget::COMMAND.steps,
+            Progress::Ended(_) => 0,
+        }
+    }
+
+    fn run_part(&mut self, keys_max: usize) -> u64 {
+        let (keys_before, steps_before) = (self.store.len(), self.steps());
+        let Progress::Running(execution) = &mut self.progress else { return 0 };
+        let ended = execution.run_part(&mut self.store, None, keys_max).transpose();
+        let deleted = keys_before.saturating_sub(self.store.len());
+        let steps = self.steps();
+        match ended {
+            Some(result) => self.progress = Progress::Ended(result),
+            None if deleted > 0 => {
+                self.maps.push((self.store.pairs.clone(), self.store.leases.clone()));
+            }
+            None => (),
+        }
+        PART_STEPS + steps.max(self.steps()) - steps_before + DELETION_STEPS * deleted as u64
+    }
+}
+
+/// Whether the time of a request depends on the store, and not only on its own length.
+fn may_take_long(request: &Request) -> bool {
+    match request {
+        Request::DeleteRange(delete) => !delete.range_end.is_empty(),
+        Request::Txn(txn) => txn_may_take_long(txn),
+        Request::Revoke(_) => true,
+        Request::Put(_) | Request::Compact(_) | Request::Grant(_) | Request::Renew(_) => false,
+    }
+}
+
+fn txn_may_take_long(txn: &TxnRequest) -> bool {
+    let mut ops = txn.success.iter().chain(&txn.failure).filter_map(|op| op.request.as_ref());
+    txn.compare.iter().any(|compare| !compare.range_end.is_empty())
+        || ops.any(|op| match op {
+            Op::RequestRange(range) => !range.range_end.is_empty() || range.revision > 0,
+            Op::RequestDeleteRange(delete) => !delete.range_end.is_empty(),
+            Op::RequestTxn(nested) => txn_may_take_long(nested),
+            Op::RequestPut(_) => false,
+        })
+}
