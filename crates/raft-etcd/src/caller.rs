@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_rpc::{Received, timeout_of};
+use raft_rpc::{Received, header, timeout_of};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::HeaderMap;
@@ -68,5 +68,5 @@ pub(crate) fn time_limit(headers: &HeaderMap) -> Duration {
 }
 
 pub(crate) fn requires_leader(headers: &HeaderMap) -> bool {
-    headers.get("hasleader").is_some_and(|value| value == "true")
+    header(headers, "hasleader").is_some_and(|value| value == "true")
 }

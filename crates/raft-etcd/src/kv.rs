@@ -109,11 +109,12 @@ impl KvCall {
     async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Bytes, CallError> {
         let backend = &self.encoder.backend;
         let mut memory = backend.take_memory(CALL_BYTES + message.len())?;
-        if self.requires_leader {
-            backend.require_leader(self.until).await?;
+        // The boxes keep the future of a write small.
+        if self.requires_leader && backend.view().leader.is_err() {
+            Box::pin(backend.require_leader(self.until)).await?;
         }
         let request = match method {
-            KvMethod::Range => return self.range(decode(message)?).await,
+            KvMethod::Range => return Box::pin(self.range(decode(message)?)).await,
             KvMethod::Put => Request::Put(decode(message)?),
             KvMethod::DeleteRange => Request::DeleteRange(decode(message)?),
             KvMethod::Compact => Request::Compact(decode(message)?),
@@ -121,7 +122,7 @@ impl KvCall {
                 let txn = decode_txn(message)?;
                 memory.merge(backend.take_memory(OPERATION_BYTES * operation_count(&txn))?);
                 if is_read_only(&txn) {
-                    return self.read_txn(txn).await;
+                    return Box::pin(self.read_txn(txn)).await;
                 }
                 Request::Txn(txn)
             }
@@ -190,7 +191,7 @@ impl KvCall {
         };
         // The write is done, so the only correct error is the one for an unknown outcome.
         let _memory = self.encoder.backend.take_memory(bytes).or(Err(NodeError::TimedOut))?;
-        let reserved = self.reserve(bytes, 0).await?;
+        let reserved = Box::pin(self.reserve(bytes, 0)).await?;
         Ok(self.encoder.encode(&response, Some(reserved)).expect("the reservation has this size"))
     }
 

@@ -320,14 +320,18 @@ pub(crate) fn check_head(head: &http::response::Parts) -> Result<(), Status> {
     if head.status != http::StatusCode::OK {
         return Err(Status::unknown(format!("HTTP status {} instead of an answer", head.status)));
     }
-    match Status::from_header_map(&head.headers) {
-        Some(status) if status.code() != tonic::Code::Ok => Err(status),
-        Some(_) | None => Ok(()),
+    match crate::header(&head.headers, "grpc-status") {
+        Some(_) => check_end(Some(&head.headers)),
+        None => Ok(()),
     }
 }
 
 /// Checks the status at the end of a response.
 pub(crate) fn check_end(trailers: Option<&HeaderMap>) -> Result<(), Status> {
+    // Decoding a status copies all headers.
+    if trailers.and_then(|it| crate::header(it, "grpc-status")).is_some_and(|code| code == "0") {
+        return Ok(());
+    }
     match trailers.and_then(Status::from_header_map) {
         Some(status) if status.code() == tonic::Code::Ok => Ok(()),
         Some(status) => Err(status),

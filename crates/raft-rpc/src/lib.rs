@@ -19,6 +19,7 @@ mod body;
 mod budget;
 pub mod client;
 mod frame;
+mod headers;
 mod keepalive;
 mod read_ahead;
 mod response_budget;
@@ -29,6 +30,8 @@ pub mod tls;
 
 pub use body::{Disconnected, Incoming};
 pub use frame::put;
+#[doc(hidden)]
+pub use headers::header;
 pub use keepalive::KeepAlive;
 pub use response_budget::{Reservation, ResponseBudget};
 pub use stream::{BidiStream, StreamHandler};

@@ -13,7 +13,7 @@ pub struct Received(pub Instant);
 /// Returns the timeout in the header `grpc-timeout`, which consists of at most eight digits and a
 /// unit. Returns `None` if there is no valid timeout.
 pub fn timeout_of(headers: &HeaderMap) -> Option<Duration> {
-    let value = headers.get("grpc-timeout")?.to_str().ok()?;
+    let value = crate::header(headers, "grpc-timeout")?.to_str().ok()?;
     let (digits, unit) = value.split_at_checked(value.len().checked_sub(1)?)?;
     if digits.is_empty() || digits.len() > 8 || !digits.bytes().all(|digit| digit.is_ascii_digit())
     {

@@ -1,5 +1,6 @@
 //! A single connection. One task does all of its work.
 
+use std::collections::VecDeque;
 use std::future::{poll_fn, ready};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use http::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use http::{Request, Response};
 use slab::Slab;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::task::unconstrained;
 use tonic::Status;
 use tonic::service::Routes;
 
@@ -25,6 +27,7 @@ use super::fallback::{Encoding, no_call, out_of_time, refuse, unknown_encoding};
 use super::frame_filter::{Cancelled, FrameFilter};
 use super::read_limit::{Metered, ReadLimit, step_back};
 use super::unary::{Unary, is_ours};
+use super::unary_handler::{Answered, Answering, UnaryCall};
 use super::{Handler, MessageCheck, Options};
 use crate::batching::BatchingSocket;
 use crate::body::{Incoming, send};
@@ -52,7 +55,9 @@ pub(super) struct Connection<T, D: Handler> {
     /// Work that cannot be finished in one step.
     slow: FuturesUnordered<Slow<D::Method>>,
     /// The calls of [`super::UnaryHandler`]s.
-    answering: FuturesUnordered<BoxFuture<'static, ()>>,
+    answering: FuturesUnordered<Answering>,
+    /// Their answers that have not been sent yet.
+    answered: VecDeque<Answered>,
     pinger: Option<Pinger>,
     /// When the server announced the end of the connection to the client.
     leaving: Option<Instant>,
@@ -157,6 +162,7 @@ where
             calls: Slab::new(),
             slow: FuturesUnordered::new(),
             answering: FuturesUnordered::new(),
+            answered: VecDeque::new(),
             pinger,
             leaving: None,
             out: BytesMut::new(),
@@ -173,7 +179,12 @@ where
             self.http.graceful_shutdown();
         }
         self.answer_results();
-        let has_more_answers = self.poll_answering(context);
+        self.poll_answering(context);
+        for answered in self.answered.drain(..ANSWERED_MAX.min(self.answered.len())) {
+            if let Some(sending) = answered.send() {
+                self.slow.push(Box::pin(sending.map(|()| None)));
+            }
+        }
         // This call also reads the available data, up to a limit, and writes the answers.
         self.read_limit.begin();
         let mut accepted = 0;
@@ -185,10 +196,10 @@ where
             }
             accepted += 1;
         }
-        // The new calls begin.
-        let has_more_answers = has_more_answers || self.poll_answering(context);
+        // The new calls begin at once, so that their writes reach the disk while further answers are sent.
+        self.poll_answering(context);
         let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_used_up();
-        if has_more_calls || has_more_answers || !self.results.is_empty() {
+        if has_more_calls || !self.answered.is_empty() || !self.results.is_empty() {
             step_back(context);
         }
         self.note_cancelled();
@@ -203,11 +214,13 @@ where
         }
     }
 
-    /// Lets the calls of unary handlers continue. Returns whether more of them may be ready.
-    fn poll_answering(&mut self, context: &mut Context<'_>) -> bool {
-        !self.answering.is_empty()
-            && (0..ANSWERED_MAX)
-                .all(|_| matches!(self.answering.poll_next_unpin(context), Poll::Ready(Some(()))))
+    /// Lets the calls of unary handlers continue. They must not use up the task's budget, which the socket needs.
+    fn poll_answering(&mut self, context: &mut Context<'_>) {
+        while let Poll::Ready(Some(answered)) =
+            unconstrained(self.answering.next()).poll_unpin(context)
+        {
+            self.answered.extend(answered);
+        }
     }
 
     /// Answers some of the calls whose results have been reported.
@@ -336,8 +349,8 @@ where
             let (head, body) = request.into_parts();
             let bytes_max = handler.message_bytes_max;
             let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
-            let serving = handler.serve(unary, respond, self.response_budget.clone(), until);
-            return self.answering.push(Box::pin(serving));
+            let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), until };
+            return self.answering.push((handler.begin)(call));
         }
         let method = self.handler.method(request.uri().path());
         let method = method.filter(|_| !self.handler.leaves_to_routes(headers));

@@ -29,7 +29,7 @@ pub(super) enum Encoding {
 
 impl Encoding {
     pub(super) fn of(headers: &HeaderMap) -> Self {
-        match headers.get("grpc-encoding").map(HeaderValue::as_bytes) {
+        match crate::header(headers, "grpc-encoding").map(HeaderValue::as_bytes) {
             None | Some(b"identity") => Self::Identity,
             Some(b"gzip") => Self::Gzip,
             Some(_) => Self::Other,
@@ -46,7 +46,8 @@ pub(super) fn no_call(request: &Request<RecvStream>) -> Option<Response<()>> {
         response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
         return Some(response);
     }
-    let kind = request.headers().get(CONTENT_TYPE).map_or(&b""[..], HeaderValue::as_bytes);
+    let kind = crate::header(request.headers(), CONTENT_TYPE.as_str())
+        .map_or(&b""[..], HeaderValue::as_bytes);
     let rest = kind.strip_prefix(b"application/grpc");
     if rest.is_some_and(|rest| matches!(rest.first(), None | Some(b'+' | b';'))) {
         return None;

@@ -5,7 +5,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use h2::RecvStream;
-use http::header::{HeaderMap, USER_AGENT};
+use http::HeaderMap;
 use tonic::Status;
 
 use super::MessageCheck;
@@ -69,5 +69,5 @@ impl Unary {
 /// Whether the client is a client of this crate. Its released versions expect tonic's code for a
 /// message that is too large, which differs from the code in gRPC's documentation.
 pub(super) fn is_ours(headers: &HeaderMap) -> bool {
-    headers.get(USER_AGENT).is_some_and(|agent| agent == "raft-rpc")
+    crate::header(headers, "user-agent").is_some_and(|agent| agent == "raft-rpc")
 }

@@ -17,13 +17,29 @@ use super::unary::Unary;
 use crate::body::send;
 use crate::{ResponseBudget, frame};
 
-type Answering = BoxFuture<'static, Result<Bytes, Status>>;
+/// A call in progress. The result is `None` if the caller has cancelled the call.
+pub(super) type Answering = BoxFuture<'static, Option<Answered>>;
 
 /// The code for one unary call. It is internal to the project.
 #[doc(hidden)]
 pub struct UnaryHandler {
     pub(super) message_bytes_max: usize,
-    begin: Box<dyn FnOnce(Bytes, ResponseBudget) -> Answering + Send>,
+    pub(super) begin: Box<dyn FnOnce(UnaryCall) -> Answering + Send>,
+}
+
+/// A call whose headers have arrived.
+pub(super) struct UnaryCall {
+    pub(super) unary: Unary,
+    pub(super) respond: SendResponse<Bytes>,
+    pub(super) budget: ResponseBudget,
+    pub(super) until: Option<Instant>,
+}
+
+/// A call whose answer is ready to be sent.
+pub(super) struct Answered {
+    respond: SendResponse<Bytes>,
+    answer: Result<Bytes, Status>,
+    until: Option<Instant>,
 }
 
 /// A client has this time to read an answer, and a second for each MiB. The memory of the answer may be
@@ -41,37 +57,43 @@ impl UnaryHandler {
     where
         F: Future<Output = Result<Bytes, Status>> + Send + 'static,
     {
-        let begin = Box::new(|message, budget| Box::pin(answer(message, budget)) as Answering);
+        let begin = Box::new(|call: UnaryCall| Box::pin(call.serve(answer)) as Answering);
         Self { message_bytes_max, begin }
     }
+}
 
-    pub(super) async fn serve(
-        self,
-        mut unary: Unary,
-        mut respond: SendResponse<Bytes>,
-        budget: ResponseBudget,
-        until: Option<Instant>,
-    ) {
+impl UnaryCall {
+    async fn serve<F>(self, answer: impl FnOnce(Bytes, ResponseBudget) -> F) -> Option<Answered>
+    where
+        F: Future<Output = Result<Bytes, Status>>,
+    {
+        let Self { mut unary, mut respond, budget, until } = self;
         let answering = async move {
             let message = poll_fn(|context| unary.poll_message(context)).await?;
             drop(unary);
             if until.is_some_and(|until| until <= Instant::now()) {
                 return Err(out_of_time());
             }
-            (self.begin)(message, budget).await
+            answer(message, budget).await
         };
         let answer = tokio::select! {
             biased;
             answer = answering => answer,
-            _reset = poll_fn(|context| respond.poll_reset(context)) => return,
+            _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
         };
-        match answer {
-            Ok(message) => {
-                if let Some(rest) = respond_with(respond, message) {
-                    send_rest(rest, until).await;
-                }
+        Some(Answered { respond, answer, until })
+    }
+}
+
+impl Answered {
+    /// Sends the answer. For a large answer, returns the future that sends it as fast as the client accepts it.
+    pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
+        match self.answer {
+            Ok(message) => Some(send_rest(respond_with(self.respond, message)?, self.until)),
+            Err(status) => {
+                refuse(self.respond, status);
+                None
             }
-            Err(status) => refuse(respond, status),
         }
     }
 }

@@ -92,7 +92,7 @@ impl Handler for Calls {
     }
 
     fn leaves_to_routes(&self, headers: &HeaderMap) -> bool {
-        headers.contains_key(pb::FORWARD)
+        raft_rpc::header(headers, pb::FORWARD).is_some()
     }
 
     fn method(&self, path: &str) -> Option<Method> {
