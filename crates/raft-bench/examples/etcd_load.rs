@@ -26,6 +26,10 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 
+/// The allocator of `raft-client`. The client shares the processors with the servers that it measures.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 type Failure = Box<dyn Error>;
 
 /// The time limit for each call, and for the last events after the last put.
@@ -209,8 +213,8 @@ impl Run {
 
     async fn put(&self, leader: &Channel, number: u64) -> Result<u64, Failure> {
         let sent = self.micros();
-        let mut value = sent.to_be_bytes().to_vec();
-        value.resize(self.arguments.value_size as usize, b'x');
+        let mut value = vec![b'x'; self.arguments.value_size as usize];
+        value[..8].copy_from_slice(&sent.to_be_bytes());
         let put = PutRequest { key: self.key(number), value: value.into(), ..Default::default() };
         call::<PutResponse>(leader, "/etcdserverpb.KV/Put", put).await?;
         Ok(self.micros() - sent)
