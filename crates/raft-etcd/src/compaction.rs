@@ -3,12 +3,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use raft_api::cluster::Retention;
 use raft_api::etcd::CompactionRequest;
 use raft_kv::Store;
 use raft_kv::request::Request;
 use tokio::time::{Instant, sleep};
 
-use crate::{Backend, NodeError, Retention};
+use crate::{Backend, NodeError};
 
 /// The time between two compactions by the number of revisions, as in etcd.
 const REVISIONS_INTERVAL: Duration = Duration::from_mins(5);
@@ -28,20 +29,21 @@ struct Schedule {
 impl Schedule {
     fn interval(&self) -> Duration {
         match self.retention {
-            Retention::Period(period) => INTERVAL_MIN.max(period / STEPS_IN_PERIOD),
-            Retention::Revisions(_) => REVISIONS_INTERVAL,
+            Retention::Age(period) => INTERVAL_MIN.max(period / STEPS_IN_PERIOD),
+            _ => REVISIONS_INTERVAL,
         }
     }
 
     /// Notes that the store had this revision before `now`. Returns the oldest revision to keep, or 0.
     fn oldest_kept(&mut self, now: Instant, revision: i64) -> i64 {
         match self.retention {
-            Retention::Revisions(count) => revision.saturating_sub(count).max(0),
-            Retention::Period(period) => {
+            Retention::Revisions(count) => revision.saturating_sub_unsigned(count).max(0),
+            Retention::Age(period) => {
                 self.seen.push_back((now, revision));
                 let old = self.seen.partition_point(|(at, _)| now - *at >= period);
                 self.seen.drain(..old).next_back().map_or(0, |(_, revision)| revision)
             }
+            _ => 0,
         }
     }
 }
@@ -88,7 +90,7 @@ mod tests {
             let steps = (0..=step).map(|at| schedule.oldest_kept(start + interval * at, at.into()));
             (steps.max().unwrap(), schedule.seen.len())
         };
-        let hour = Retention::Period(Duration::from_hours(1));
+        let hour = Retention::Age(Duration::from_hours(1));
         assert_eq!([9, 11, 500].map(|step| kept(hour, step)), [(0, 10), (1, 10), (490, 10)]);
         assert_eq!([3, 500].map(|step| kept(Retention::Revisions(7), step)), [(0, 0), (493, 0)]);
     }
@@ -96,7 +98,7 @@ mod tests {
     #[tokio::test]
     async fn leader_compacts_revisions_when_they_are_old() {
         let period = Duration::from_millis(200);
-        let fixture = Fixture::with(|it| it.auto_compaction = Some(Retention::Period(period)));
+        let fixture = Fixture::with(|it| it.auto_compaction = Some(Retention::Age(period)));
         let (start, mut applied) = (Instant::now(), fixture.backend.node().applied());
         let revision = fixture.node.put("key", "value");
         let compacted = applied.wait_for(|_| fixture.node.store().compacted() == revision);

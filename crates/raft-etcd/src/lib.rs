@@ -28,8 +28,6 @@ mod watch;
 pub use self::admin::unsupported;
 pub use self::backend::Backend;
 pub use self::caller::{Client, until_of};
-pub use self::node::{
-    Freshness, Inspection, Node, NodeError, NodeStatus, Retention, Settings, View,
-};
+pub use self::node::{Freshness, Inspection, Node, NodeError, NodeStatus, Settings, View};
 pub use self::rights::{Rights, denials};
 pub use self::services::add_services;

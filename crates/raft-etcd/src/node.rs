@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_api::cluster::Retention;
 use raft_api::etcd::Member;
 use raft_kv::Store;
 use tokio::sync::watch;
@@ -122,13 +123,4 @@ pub struct Settings {
     pub stream_bytes_max: usize,
     /// The maximum size of the response to a read, and of all large responses that are not sent yet.
     pub response_bytes_max: u64,
-}
-
-/// The history that an automatic compaction leaves.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Retention {
-    /// The revisions of this period.
-    Period(Duration),
-    /// This number of revisions.
-    Revisions(i64),
 }

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use raft_console::table::table;
+use raft_kv::prefix_end;
 use raft_sdk::{Consistency, KeyValue, Keys, Read};
 use serde_json::{Value, json};
 
@@ -109,7 +110,8 @@ impl Range {
         let (mut start, end) = match self.prefix {
             Some(prefix) => {
                 let prefix = bytes_of(prefix);
-                let end = after_all(&prefix);
+                // In a query, an empty end is the end of the store.
+                let end = Some(prefix_end(&prefix)).filter(|end| **end != [0]).unwrap_or_default();
                 (prefix, end)
             }
             None => {
@@ -218,31 +220,4 @@ fn just_after(key: &[u8]) -> Bytes {
     next.put_slice(key);
     next.put_u8(0);
     next.freeze()
-}
-
-/// The smallest key that is greater than all keys with this prefix. Empty, which means the end of
-/// the store, if no such key exists.
-fn after_all(prefix: &[u8]) -> Bytes {
-    let mut end = prefix.to_vec();
-    while let Some(last) = end.pop() {
-        if let Some(next) = last.checked_add(1) {
-            end.push(next);
-            break;
-        }
-    }
-    end.into()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn prefix_range_ends_after_all_its_keys() {
-        let table: [(&[u8], &[u8]); 4] =
-            [(b"ab", b"ac"), (b"a\xff", b"b"), (b"\xff\xff", b""), (b"", b"")];
-        for (prefix, end) in table {
-            assert_eq!(after_all(prefix), end, "{prefix:?}");
-        }
-    }
 }

@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_api::cluster::Retention;
 use raft_api::etcd::Member;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{Membership, NodeId};
@@ -59,13 +58,7 @@ fn settings(context: &ServiceContext) -> Settings {
         operations_max: size(config.etcd.operations_max),
         progress_interval: config.etcd.progress_interval,
         election_timeout: config.raft.election_timeout.min(),
-        auto_compaction: config.etcd.retention.and_then(|retention| match retention {
-            Retention::Age(age) => Some(raft_etcd::Retention::Period(age)),
-            Retention::Revisions(count) => {
-                Some(raft_etcd::Retention::Revisions(count.try_into().unwrap_or(i64::MAX)))
-            }
-            _ => None,
-        }),
+        auto_compaction: config.etcd.retention,
         call_bytes_max: context.handle.bytes_max(),
         stream_bytes_max: budget.for_buffers() / 2,
         response_bytes_max: RESPONSE_BYTES_MAX.min(budget.bytes / 4),
