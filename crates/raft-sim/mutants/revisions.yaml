@@ -35,8 +35,10 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/image.rs
-      find: for version in [old, new] {
-      replace: for version in [None, new] {
+      find: if old.is_some_and(|old| first <= old.info.mod_revision) {
+      replace: |
+        let old: Option<Version<'_>> = None;
+        if old.is_some() {
 
 - name: a recovered cluster repeats the revisions of its former cluster
   found_by:

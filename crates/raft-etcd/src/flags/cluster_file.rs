@@ -199,7 +199,7 @@ impl Flags {
             format!("raft:\n  heartbeat: {heartbeat}ms"),
             format!("  election_timeout: {timeout}-{}ms", timeout.saturating_mul(2)),
             format!("  command_max: {}", command.0),
-            "  snapshot: {entries: 1g} # A snapshot with much history follows only the log's size."
+            "  snapshot: {entries: 1g, bytes: 128MiB} # The history makes a snapshot large."
                 .to_owned(),
             format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB"),
         ];

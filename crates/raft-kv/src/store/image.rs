@@ -5,15 +5,19 @@
 //! version 2  "raftkv2\n" · proposals u64 · their hash u64 · pairs u64 ·
 //!            revision · compacted revision · last serial number · leases · (id · ttl · serial number)… ·
 //!            (key bytes · version)… ·
-//!            first revision of the history · changes · (revision · key bytes · version option × 2)…
+//!            first revision of the history · changes · (revision · key bytes · old version · new version)…
 //! version    value bytes · create revision · mod revision · version · lease
 //! ```
+//!
+//! Each version of a change begins with a byte: 0 for none, 1 if the version follows, and 2 for an old version that
+//! an earlier change in the image has as its new version.
 //!
 //! Numbers without a type are varints as in Protobuf. Keys and serial numbers are in strictly ascending
 //! order, so every state has exactly one image, apart from the length of its history. The image contains
 //! its own length, and other data may follow it. It has no checksum, because the snapshot file has its
 //! own.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
 use bytes::Bytes;
@@ -31,6 +35,11 @@ pub struct StoreImage(pub(super) Store);
 
 /// Size of the write buffer for the snapshot file.
 const WRITE_BYTES: usize = 64 << 10;
+
+/// The first byte of a version in a change.
+const ABSENT: u8 = 0;
+const PRESENT: u8 = 1;
+const REPEATED: u8 = 2;
 
 impl Store {
     /// Takes an image of the current state. The caller can write it while the store applies further
@@ -104,19 +113,22 @@ impl Store {
     fn read_history(&mut self, input: &mut dyn Read) -> io::Result<()> {
         let mut previous = read_number(input)?;
         self.history = History::from_revision(previous);
+        let mut latest = BTreeMap::new();
         for _ in 0..read_varint(input)? {
             let (revision, key) = (read_number(input)?, read_bytes(input, KEY_BYTES_MAX)?);
             if !(previous..=self.revision).contains(&revision) {
                 return Err(damaged("changes out of order"));
             }
             let mut version = || match read_array(input)? {
-                [0] => Ok(None),
-                [1] => read_entry(input, self.rules).map(Some),
-                _ => Err(damaged("a flag is neither 0 nor 1")),
+                [ABSENT] => Ok(None),
+                [PRESENT] => read_entry(input, self.rules).map(Some),
+                [REPEATED] => latest.remove(&key).ok_or_else(|| damaged("a version is missing")),
+                _ => Err(damaged("a version has an unknown flag")),
             };
-            let (old, new) = (version()?, version()?);
-            let (old, new) = (old.as_ref().map(Entry::version), new.as_ref().map(Entry::version));
+            let entries = (version()?, version()?);
+            let [old, new] = [&entries.0, &entries.1].map(|it| it.as_ref().map(Entry::version));
             self.history.push(&Change { revision, key: &key, old, new });
+            latest.insert(key, entries.1);
             previous = revision;
         }
         Ok(())
@@ -155,10 +167,12 @@ impl StoreImage {
         for Change { revision, key, old, new } in store.history.changes(first) {
             write_numbers(out, [revision])?;
             write_bytes(out, key)?;
-            for version in [old, new] {
-                out.write_all(&[u8::from(version.is_some())])?;
-                version.map_or(Ok(()), |version| write_version(out, version))?;
+            if old.is_some_and(|old| first <= old.info.mod_revision) {
+                out.write_all(&[REPEATED])?;
+            } else {
+                write_optional(out, old)?;
             }
+            write_optional(out, new)?;
         }
         out.flush()
     }
@@ -172,6 +186,11 @@ impl StoreImage {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
+}
+
+fn write_optional(out: &mut impl Write, version: Option<Version<'_>>) -> io::Result<()> {
+    out.write_all(&[if version.is_some() { PRESENT } else { ABSENT }])?;
+    version.map_or(Ok(()), |version| write_version(out, version))
 }
 
 fn write_version(out: &mut impl Write, version: Version<'_>) -> io::Result<()> {

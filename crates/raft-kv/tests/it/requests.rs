@@ -97,6 +97,19 @@ fn requests_responses_and_image_have_fixed_bytes() {
     assert_eq!(lines, expected);
 }
 
+#[test]
+fn image_has_each_version_of_the_history_once() {
+    let mut store = upgraded();
+    for value in ["1", "2"] {
+        run(&mut store, &Request::Put(put("a", value))).unwrap();
+    }
+    let image = image_of(&store);
+    let changes =
+        ["02010000006100", "01010000003102020100", "03010000006102", "01010000003202030200"];
+    assert!(hex(&image).ends_with(&changes.concat()), "{}", hex(&image));
+    assert_eq!(Store::restore(&mut &image[..]).unwrap(), store);
+}
+
 /// An older program must be able to apply the same log and to read the same snapshot.
 #[test]
 fn rules_1_know_no_requests() {
