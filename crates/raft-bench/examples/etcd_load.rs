@@ -32,7 +32,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 type Failure = Box<dyn Error>;
 
-/// The time limit for each call, and for the last events after the last put.
+/// The time limit for the last events after the last put. The whole run may take three times this longer than its puts.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// With more puts in progress, the rate falls.
@@ -127,7 +127,7 @@ async fn call<A: Message + Default>(
     request: impl Message,
 ) -> Result<A, Failure> {
     let path = PathAndQuery::from_static(path);
-    Ok(timeout(TIME_LIMIT, channel.unary(path, &request, MESSAGE_BYTES_MAX)).await??)
+    Ok(channel.unary(path, &request, MESSAGE_BYTES_MAX).await?)
 }
 
 /// The status of each member.
@@ -177,7 +177,7 @@ impl Run {
             let create = WatchCreateRequest { key: self.key(watcher), ..Default::default() };
             stream.put(&WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) });
             stream.flush().await.or(Err("the stream has ended"))?;
-            let response = timeout(TIME_LIMIT, receive(&mut stream)).await??;
+            let response = receive(&mut stream).await?;
             if !response.created || usize::try_from(response.watch_id) != Ok(versions.len()) {
                 return Err(format!("unexpected answer to a create request: {response:?}").into());
             }
@@ -333,7 +333,9 @@ async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line")]
 async fn main() -> ExitCode {
     let prefix = format!("etcd-load/{:016x}/", rand::random::<u64>());
-    match (Run { arguments: Arguments::parse(), prefix, origin: Instant::now() }).measure().await {
+    let run = Run { arguments: Arguments::parse(), prefix, origin: Instant::now() };
+    let limit = Duration::from_secs(run.arguments.seconds.into()) + 3 * TIME_LIMIT;
+    match timeout(limit, run.measure()).await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
         Ok(result) => {
             println!("{result}");
             ExitCode::from(u8::from(result["passed"] != true))
