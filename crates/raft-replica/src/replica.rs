@@ -133,9 +133,11 @@ pub struct Replica<S: StateMachine> {
     /// Memory for the commands that this replica proposes.
     packer: BytesArena,
     turn: Turn<S>,
-    /// Bytes of results in this turn, and the equivalent of other work.
+    /// Bytes of results in this turn.
     result_bytes: usize,
     result_bytes_max: usize,
+    /// The cost of long commands that counts for this turn.
+    cost: u64,
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -183,6 +185,7 @@ impl<S: StateMachine> Replica<S> {
             turn: Turn::default(),
             result_bytes: 0,
             result_bytes_max: results::TURN_BYTES_MAX,
+            cost: 0,
         }
     }
 
@@ -410,7 +413,7 @@ impl<S: StateMachine> Replica<S> {
         self.follow_transfer();
         self.build_snapshot_if_due();
         let turn = std::mem::take(&mut self.turn);
-        self.result_bytes = 0;
+        self.end_turn();
         // After a divergence, all messages and writes may come from a wrong state.
         if self.divergence().is_some() { Turn::default() } else { turn }
     }

@@ -56,9 +56,9 @@ impl SimStore {
 impl StateMachine for SimStore {
     type Image = SimImage;
 
-    /// Half of the long commands run in parts, and the others at once.
+    /// Half of the long commands run at once. The others run in parts that are so costly that they need several turns.
     fn prepare(&mut self, command: &Bytes) -> u64 {
-        if self.applied.commands.is_multiple_of(2) { self.store.prepare(command) } else { 0 }
+        if self.applied.commands.is_multiple_of(2) { 200 * self.store.prepare(command) } else { 0 }
     }
 
     fn apply(&mut self, command: &Bytes) -> Bytes {

@@ -22,8 +22,11 @@ use crate::request::{Request, Response, StoreError};
 const PART_STEPS: u64 = 128;
 const DELETION_STEPS: u64 = 16;
 
+/// Building and encoding this many bytes of a response costs a step.
+const STEP_BYTES: u64 = 32;
+
 /// The number of [`Maps`] that one call frees.
-const FREED_MAX: usize = 64;
+const FREED_MAX: usize = 16;
 
 /// The long command that is running, and the memory that earlier ones have left.
 #[derive(Debug, Default)]
@@ -112,10 +115,10 @@ impl LongCommand {
         std::ptr::eq(&raw const *self.command, &raw const **command)
     }
 
-    /// The steps of all reads so far. A command that has failed may have used its whole budget.
+    /// The cost of all reads so far. A command that has failed may have used its whole budget.
     fn steps(&self) -> u64 {
         match &self.progress {
-            Progress::Running(execution) => ReadBudget::COMMAND.steps - execution.budget.steps,
+            Progress::Running(execution) => cost_of_reads(execution.budget),
             Progress::Ended(Err(StoreError::ReadsTooMuch)) => ReadBudget::COMMAND.steps,
             Progress::Ended(_) => 0,
         }
@@ -136,6 +139,11 @@ impl LongCommand {
         }
         PART_STEPS + steps.max(self.steps()) - steps_before + DELETION_STEPS * deleted as u64
     }
+}
+
+fn cost_of_reads(left: ReadBudget) -> u64 {
+    let all = ReadBudget::COMMAND;
+    all.steps - left.steps + (all.bytes - left.bytes) / STEP_BYTES
 }
 
 /// Whether the time of a request depends on the store, and not only on its own length.

@@ -3,8 +3,9 @@
 //! A short request can have a long result, for example a read of a large value or a failed compare-and-swap. If the
 //! replica answered many such requests in one turn, all their results would be in memory at the same time. A turn
 //! therefore ends with the result that exceeds the limit. The replica applies the remaining entries and answers the
-//! remaining queries in the next turns, in the same order. Other work that can take long counts like bytes of results, so
-//! that heartbeats leave in time.
+//! remaining queries in the next turns, in the same order.
+//!
+//! The work for long commands has a limit for each turn, too, so that heartbeats leave in time.
 
 use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
@@ -20,8 +21,9 @@ pub(super) const TURN_BYTES_MAX: usize = 8 << 20;
 /// The maximum number of reads in a turn that the driver executes itself. Each may take long.
 const MACHINE_READS_MAX: usize = 64;
 
-/// Each unit of the cost of [`StateMachine::prepare`] counts as this many bytes.
-const COST_BYTES: usize = 32;
+/// The cost of [`StateMachine::prepare`] in a turn, which takes a few milliseconds. A higher cost also counts for the
+/// following turns. They are then short, so the messages that have waited can pass through all queues.
+const TURN_COST_MAX: u64 = 32_768;
 
 impl<S: StateMachine> Replica<S> {
     /// Whether the last turn ended at its limit, so that the next turn has more results at once. Before that turn, the
@@ -35,26 +37,34 @@ impl<S: StateMachine> Replica<S> {
         self.result_bytes_max = bytes;
     }
 
-    pub(super) fn is_full(&self) -> bool {
+    fn is_full(&self) -> bool {
         self.result_bytes_max < self.result_bytes
     }
 
     /// Lets the state machine prepare the next entry. Returns whether this turn can apply it.
     pub(super) fn prepare(&mut self, envelope: Option<&Envelope>) -> bool {
-        while !self.is_full() {
-            let cost = usize::try_from(self.state.prepare(envelope)).unwrap_or(usize::MAX);
-            if cost == 0 {
-                return true;
+        while self.may_apply() {
+            match self.state.prepare(envelope) {
+                0 => return true,
+                cost => self.cost += cost,
             }
-            self.result_bytes = self.result_bytes.saturating_add(cost.saturating_mul(COST_BYTES));
         }
         false
+    }
+
+    fn may_apply(&self) -> bool {
+        !self.is_full() && self.cost < TURN_COST_MAX
+    }
+
+    /// Renews the limits for the next turn.
+    pub(super) fn end_turn(&mut self) {
+        (self.result_bytes, self.cost) = (0, self.cost.saturating_sub(TURN_COST_MAX));
     }
 
     /// Applies committed entries until the turn is full or a snapshot must be loaded.
     pub(super) fn apply_backlog(&mut self) {
         while self.loading.is_none()
-            && !self.is_full()
+            && self.may_apply()
             && let Some(apply) = self.backlog.pop_front()
         {
             self.apply(apply);

@@ -51,7 +51,7 @@ fn large_deletion_takes_several_turns_and_appears_at_once() {
         let revision = node.store().revision();
         let mut turns = turns(&mut node, &[deletion]);
         assert_eq!(turns.pop(), Some((1, 0)));
-        assert!(turns.len() >= 3 && turns.iter().all(|&turn| turn == (0, KEYS)), "{turns:?}");
+        assert!(turns.len() >= 20 && turns.iter().all(|&turn| turn == (0, KEYS)), "{turns:?}");
         assert_eq!(node.store().changes(revision + 1).unwrap().count(), KEYS);
         assert_eq!(node.store().revision(), revision + 1);
     }
@@ -64,6 +64,6 @@ fn turn_has_few_transactions_that_read_many_keys() {
     let count = RangeRequest { key, range_end, count_only: true, ..RangeRequest::default() };
     let request = txn_of([Op::RequestRange(count), Op::RequestPut(put_request("key", 1, 0))]);
     let turns = turns(&mut full_leader(), &vec![request; 20]);
-    assert!(turns.iter().all(|&(answers, _)| answers <= 6), "{turns:?}");
+    assert!(turns.iter().all(|&(answers, _)| answers <= 1), "{turns:?}");
     assert_eq!(turns.iter().map(|(answers, _)| answers).sum::<usize>(), 20);
 }
