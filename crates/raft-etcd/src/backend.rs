@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use bytes::Bytes;
 use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
@@ -149,6 +150,17 @@ impl Backend {
         request: &Request,
         until: Instant,
     ) -> Result<Response, CallError> {
+        let result = self.write_encoded(rights, request, until).await?;
+        Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
+    }
+
+    /// Like [`Backend::write`], but does not decode the result.
+    pub(crate) async fn write_encoded(
+        &self,
+        rights: &Rights,
+        request: &Request,
+        until: Instant,
+    ) -> Result<Bytes, CallError> {
         request.check(self.settings().operations_max)?;
         rights.check_request(request)?;
         let command = request.encode();
@@ -157,8 +169,7 @@ impl Backend {
             return Err(NodeError::TooLarge.into());
         }
         self.upgraded(until).await?;
-        let result = self.node().write(command, until).await?;
-        Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
+        Ok(self.node().write(command, until).await?)
     }
 
     /// Runs a short function on the store for a client. Fails under version 1 of the rules.

@@ -5,13 +5,11 @@ mod tests;
 
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
-use prost::Message;
+use bytes::{Buf, BufMut, Bytes, BytesMut};
+use prost::encoding::{self, DecodeContext, WireType};
+use prost::{DecodeError, Message};
 use raft_kv::messages::request_op::Request as Op;
-use raft_kv::messages::{
-    CompactionResponse, DeleteRangeResponse, PutResponse, RangeRequest, RangeResponse,
-    ResponseHeader, TxnRequest, TxnResponse,
-};
+use raft_kv::messages::{RangeRequest, RangeResponse, ResponseHeader, TxnRequest, TxnResponse};
 use raft_kv::request::{
     KeyUse, Request, Response, StoreError, check_range, check_txn, decode_txn, is_read_only,
     keys_of_txn,
@@ -65,17 +63,50 @@ trait KvResponse: Message + 'static {
     fn header(&mut self) -> &mut Option<ResponseHeader>;
 }
 
-macro_rules! kv_responses {
-    ($($response:ty),*) => {$(
-        impl KvResponse for $response {
-            fn header(&mut self) -> &mut Option<ResponseHeader> {
-                &mut self.header
-            }
-        }
-    )*};
+impl KvResponse for RangeResponse {
+    fn header(&mut self) -> &mut Option<ResponseHeader> {
+        &mut self.header
+    }
 }
 
-kv_responses!(RangeResponse, PutResponse, DeleteRangeResponse, TxnResponse, CompactionResponse);
+impl KvResponse for TxnResponse {
+    fn header(&mut self) -> &mut Option<ResponseHeader> {
+        &mut self.header
+    }
+}
+
+/// The response to a write. Its other fields stay as the store has encoded them, because decoding many keys would
+/// delay heartbeats.
+#[derive(Debug)]
+struct Written {
+    header: ResponseHeader,
+    other_fields: Bytes,
+}
+
+impl Message for Written {
+    fn encode_raw(&self, out: &mut impl BufMut) {
+        encoding::message::encode(1, &self.header, out);
+        out.put_slice(&self.other_fields);
+    }
+
+    fn encoded_len(&self) -> usize {
+        encoding::message::encoded_len(1, &self.header) + self.other_fields.len()
+    }
+
+    fn merge_field(
+        &mut self,
+        number: u32,
+        kind: WireType,
+        input: &mut impl Buf,
+        context: DecodeContext,
+    ) -> Result<(), DecodeError> {
+        encoding::skip_field(kind, number, input, context)
+    }
+
+    fn clear(&mut self) {
+        (self.header, self.other_fields) = Default::default();
+    }
+}
 
 impl Backend {
     /// Returns the handler for a call with this path, if it is a call of `KV`.
@@ -127,16 +158,7 @@ impl KvCall {
                 Request::Txn(txn)
             }
         };
-        match backend.write(&self.rights, &request, self.until).await? {
-            Response::Put(it) => self.written(it).await,
-            Response::DeleteRange(it) => self.written(it).await,
-            Response::Txn(it) => self.written(it).await,
-            Response::Compact(it) => self.written(it).await,
-            // The result belongs to no request of this service, so the outcome is unknown.
-            Response::Grant(_) | Response::Renew(_) | Response::Revoke(_) => {
-                Err(NodeError::TimedOut.into())
-            }
-        }
+        self.written(backend.write_encoded(&self.rights, &request, self.until).await?).await
     }
 
     async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
@@ -183,8 +205,11 @@ impl KvCall {
     }
 
     /// Encodes the response to a write. A write cannot run again, so its result waits for memory.
-    async fn written<M: KvResponse>(&self, mut response: M) -> Result<Bytes, CallError> {
-        self.encoder.backend.fill(response.header());
+    async fn written(&self, result: Bytes) -> Result<Bytes, CallError> {
+        let (header, other_fields) =
+            Response::split_header(&result).ok_or(NodeError::TimedOut)??;
+        let response =
+            Written { header: self.encoder.backend.header(header.revision), other_fields };
         let bytes = match self.encoder.encode(&response, None) {
             Ok(encoded) => return Ok(encoded),
             Err(bytes) => bytes,

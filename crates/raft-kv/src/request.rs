@@ -18,7 +18,7 @@ use crate::messages::request_op::Request as Op;
 use crate::messages::{
     CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse,
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
-    LeaseRevokeResponse, PutRequest, PutResponse, TxnRequest, TxnResponse,
+    LeaseRevokeResponse, PutRequest, PutResponse, ResponseHeader, TxnRequest, TxnResponse,
 };
 use crate::{KEY_BYTES_MAX, KeyRange, VALUE_BYTES_MAX};
 
@@ -276,6 +276,18 @@ impl Response {
             _ => return None,
         };
         response.ok().map(Ok)
+    }
+
+    /// Like [`Response::decode`], but decodes only the header, which is the first field of every response. Returns
+    /// it with the other fields.
+    pub fn split_header(result: &Bytes) -> Option<Result<(ResponseHeader, Bytes), StoreError>> {
+        const FIRST_FIELD: u8 = 0x0a;
+        let [PUT..=REVOKE, FIRST_FIELD, ..] = result[..] else {
+            return Self::decode(result)?.err().map(Err);
+        };
+        let mut rest = result.slice(2..);
+        let header = ResponseHeader::decode_length_delimited(&mut rest).ok()?;
+        Some(Ok((header, rest)))
     }
 }
 

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use raft_kv::messages::{CompactionRequest, Compare, DeleteRangeRequest, PutRequest, RequestOp};
+use raft_kv::messages::{
+    CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RequestOp,
+};
 use raft_kv::{RULES_MAX, prefix_end};
 use tokio::time::timeout;
 
