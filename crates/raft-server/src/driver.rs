@@ -26,6 +26,7 @@ use std::time::Duration;
 use raft_core::{Body, Event, Index, Instant, Message, NodeId, Persist};
 use raft_replica::{Owner, Replica, Request, SnapshotJob, StateMachine, Turn};
 use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 use tokio::time::Sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -369,8 +370,11 @@ impl<S: StateMachine> Driver<S> {
     /// least one of them.
     async fn write(&mut self) {
         let sends_first = std::mem::take(&mut self.sends) && !self.unwritten.is_empty();
-        // The connections send the results of this turn before the next turn adds more.
-        if sends_first || self.replica.has_more_results() {
+        if self.replica.has_more_results() {
+            // The connections send the results of this turn and read their sockets before the next turn. The
+            // driver's expired timer would end a yield of its own task before the runtime checks the sockets.
+            JoinSet::from_iter([tokio::task::yield_now()]).join_all().await;
+        } else if sends_first {
             // Returns after every task with pending work has run.
             tokio::task::yield_now().await;
         }

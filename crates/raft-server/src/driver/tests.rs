@@ -1,4 +1,4 @@
-//! Tests that a driver without work sleeps, that it delays writes, and that it repeats a pre-vote.
+//! Tests when a driver sleeps or yields, that it delays writes, and that it repeats a pre-vote.
 
 use std::future::poll_fn;
 use std::path::Path;
@@ -8,6 +8,8 @@ use bytes::Bytes;
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Config, Heartbeat, Incarnation, LogId, Membership, Term, VoteRequest};
 use raft_replica::{Consistency, Disk, KvStore, MemoryUse, Options, RealDisk, RequestKind};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::UnixStream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -87,6 +89,35 @@ async fn a_driver_without_a_deadline_sleeps() {
         // of the time.
         timeout(Duration::from_millis(300), counted).await.unwrap_err();
     }
+}
+
+/// Otherwise a node with much work left would miss heartbeats, however short its turns are.
+#[tokio::test]
+async fn sockets_are_read_between_the_turns_of_a_backlog() {
+    const TURNS: usize = 200;
+    let dir = tempfile::tempdir().unwrap();
+    let mut driver = lonely(dir.path(), Membership::default());
+    driver.replica.limit_results(0);
+    let query = raft_kv::Query::Get { key: "key".into() }.encode();
+    let mut last_answer = None;
+    for _ in 0..TURNS {
+        let (answer, ended) = oneshot::channel();
+        let read = Operation::Query { query: query.clone(), consistency: Consistency::Stale };
+        let (token, _) =
+            driver.requests.admit(ClientRequest::new(read, ReplyChannel::Waits(answer)));
+        driver.replica.query(driver.clock.now(), token, query.clone(), Consistency::Stale);
+        last_answer = Some(ended);
+    }
+    // The driver's timer then expires as soon as it is set.
+    tokio::time::sleep(Duration::from_millis(5)).await;
+    let _running = JoinSet::from_iter([driver.run(CancellationToken::new())]);
+    let (mut sender, mut receiver) = UnixStream::pair().unwrap();
+    let mut messages = 0;
+    while last_answer.as_ref().is_some_and(oneshot::Receiver::is_empty) {
+        sender.write_u8(1).await.unwrap();
+        messages += receiver.read(&mut [0; 2]).await.unwrap();
+    }
+    assert!(messages > TURNS / 2, "{messages}");
 }
 
 /// The use of memory with a log of this size.
