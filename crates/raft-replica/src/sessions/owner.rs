@@ -32,7 +32,8 @@ impl Owner {
 
     /// Whether `client` may use a session of this owner.
     pub(crate) fn admits(&self, client: &Self) -> bool {
-        self == client || self.is_anonymous() || client.is_anonymous()
+        // Empty names have no valid address, which makes their comparison slow on some processors.
+        self.is_anonymous() || client.is_anonymous() || self == client
     }
 
     /// A copy that does not keep the memory of a log entry in use.
