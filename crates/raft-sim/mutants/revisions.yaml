@@ -71,6 +71,9 @@
     - file: crates/raft-kv/src/watchers/requests.rs
       find: self.state == WatcherState::UpToDate && self.options.start_revision <= revision
       replace: self.options.start_revision <= revision
+    - file: crates/raft-kv/src/watchers/requests.rs
+      find: if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
+      replace: if !std::mem::take(&mut stream.owes_progress) {
 
 - name: a watcher skips dropped history silently
   found_by:
