@@ -97,7 +97,8 @@ async fn examples_in_the_shell_work() {
     if !has_etcdctl {
         println!("skipped: the commands with etcdctl, because RAFT_ETCD_BIN is not set");
     }
-    let mut script = vec!["set -e; trap 'kill $started; wait' EXIT".to_owned()];
+    // A child that has not started its program yet can lose a SIGTERM in the shell's handler.
+    let mut script = vec!["set -e; trap 'kill -KILL $started; wait' EXIT".to_owned()];
     script.extend(etcd.map(|dir| format!("PATH='{dir}':$PATH")));
     let mut shown = Vec::new();
     for line in blocks("console").concat().lines() {
