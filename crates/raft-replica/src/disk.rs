@@ -3,6 +3,7 @@
 //! the bytes of a file durable, and [`Disk::sync_dir`] makes the created, renamed and removed names
 //! in a directory durable. Only [`RealDisk`] uses `std::fs`.
 
+mod blocks;
 #[cfg(feature = "fault-injection")]
 mod volatile;
 
@@ -19,6 +20,7 @@ use rustix::fs::{
 };
 use rustix::io::retry_on_intr;
 
+use self::blocks::BlockWriter;
 #[cfg(feature = "fault-injection")]
 #[doc(hidden)]
 #[deprecated(note = "renamed to `FaultInjector`")]
@@ -96,6 +98,13 @@ pub trait DiskFile: Send {
     /// Writes all of `data` at `offset`, and extends the file if necessary.
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()>;
 
+    /// Like [`DiskFile::write_at`], for a log in a file that has its final length. The bytes after the
+    /// data may become zeros. Internal.
+    #[doc(hidden)]
+    fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.write_at(offset, data)
+    }
+
     /// Makes the content and the length of the file durable.
     fn sync_data(&mut self) -> io::Result<()>;
 
@@ -147,7 +156,8 @@ pub struct DirUser {
     pub pid: Option<u32>,
 }
 
-struct RealFile(File);
+/// The file, and its writer after an append.
+struct RealFile(File, Option<BlockWriter>);
 
 struct RealLock {
     _dir: File,
@@ -174,12 +184,12 @@ impl Disk for RealDisk {
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let file = private_file().read(true).create_new(true).open(path)?;
         overwrite_in_place(&file);
-        Ok(Box::new(RealFile(file)))
+        Ok(Box::new(RealFile(file, None)))
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
-        Ok(Box::new(RealFile(file)))
+        Ok(Box::new(RealFile(file, None)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -262,7 +272,7 @@ impl Disk for ReadOnlyDisk {
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(RealFile(File::open(path)?)))
+        Ok(Box::new(RealFile(File::open(path)?, None)))
     }
 
     fn rename(&self, _: &Path, _: &Path) -> io::Result<()> {
@@ -333,7 +343,18 @@ impl DiskFile for RealFile {
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.1 = None;
         self.0.write_all_at(data, offset)
+    }
+
+    fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
+        let mut writer = match self.1.take() {
+            Some(writer) if writer.end() == offset => writer,
+            Some(_) | None => BlockWriter::at(&self.0, offset)?,
+        };
+        writer.append(&self.0, data)?;
+        self.1 = Some(writer);
+        Ok(())
     }
 
     fn sync_data(&mut self) -> io::Result<()> {

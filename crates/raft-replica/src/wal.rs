@@ -139,8 +139,6 @@ pub struct Wal {
     sealed: VecDeque<SegmentInfo>,
     /// Segments that are no longer needed, with the oldest first.
     retired: Vec<Retired>,
-    /// The last segment with large frames, until a [`PrepareJob`] drops it from the page cache.
-    cached: Option<PathBuf>,
     /// The number of segments begun between the last two times when segments became superfluous.
     rolls_between: u64,
     /// [`WalStats::rolls`] at the last of these times.
@@ -226,7 +224,6 @@ impl Wal {
             active: found.active,
             sealed: found.sealed,
             retired: Vec::new(),
-            cached: None,
             rolls_between: 0,
             rolls_before: 0,
             spare: None,
@@ -301,7 +298,6 @@ impl Wal {
         Some(PrepareJob {
             disk: Arc::clone(&self.disk),
             retired,
-            cached: self.cached.take(),
             spare,
             len: self.segment_bytes,
             len_max: self.segment_bytes,
@@ -387,11 +383,8 @@ impl Wal {
     fn append(&mut self, records: u32, written: &mut dyn FnMut()) -> Result<(), DiskError> {
         let Self { active, frame, .. } = self;
         active.seal(frame, records);
-        let len = frame.len();
-        frame.resize(active.write_len(len), 0);
         let path = &active.segment_info.path;
-        active.file.write_at(active.end, frame).during("append to", path)?;
-        frame.truncate(len);
+        active.file.append_at(active.end, frame).during("append to", path)?;
         written();
         active.file.sync_data().during("sync", path)?;
         active.end += frame.len() as u64;
@@ -417,11 +410,6 @@ impl Wal {
         };
         let new = begin_segment(&*self.disk, &self.dir, spare, &header, &mut frame, records + 1)?;
         let old = std::mem::replace(&mut self.active, new);
-        // A node that writes hundreds of megabytes a second would otherwise fill the page cache, and
-        // then wait for the system to find free pages.
-        if old.is_long() && self.writes_large_frames() {
-            self.cached = Some(old.segment_info.path.clone());
-        }
         self.sealed.push_back(old.segment_info);
         self.frame = frame;
         self.stats.rolls += 1;

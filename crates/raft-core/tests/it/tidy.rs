@@ -131,7 +131,8 @@ fn only_the_disk_touches_files() {
         for path in sources(&root().join("crates").join(name).join("src")) {
             let text = std::fs::read_to_string(&path).expect("readable");
             let uses = text.contains("std::fs") || text.contains("fs::File");
-            let may = name == "raft-replica" && path.ends_with("src/disk.rs")
+            let may = name == "raft-replica"
+                && (path.ends_with("src/disk.rs") || path.ends_with("src/disk/blocks.rs"))
                 || name == "raft-sim"
                     && (path.ends_with("src/plan_file.rs")
                         || path.ends_with("src/mutants_command/copy.rs"));

@@ -6,12 +6,9 @@ use raft_core::Index;
 
 use super::format::{FIRST_FRAME, FrameHeader, SECTOR, SegmentHeader};
 use super::spare::Spare;
-use super::{QUICK_SEGMENT_BYTES, SegmentInfo, segment_path};
+use super::{SegmentInfo, segment_path};
 use crate::disk::{Disk, DiskFile, sync_parent};
 use crate::error::{DiskError, During as _};
-
-/// The size of a page in the system's cache.
-const PAGE: u64 = 4 << 10;
 
 /// The segment to which the log writes.
 pub(super) struct Active {
@@ -31,23 +28,6 @@ impl Active {
         self.check = FrameHeader::seal(frame, self.seed, self.next_frame, self.check, records);
         self.next_frame += 1;
         frame.resize(frame.len().next_multiple_of(SECTOR), 0);
-    }
-
-    /// Whether the segment is so long that it may not be in the page cache when the log reuses it.
-    pub(super) fn is_long(&self) -> bool {
-        self.segment_info.len > QUICK_SEGMENT_BYTES
-    }
-
-    /// The number of bytes to write for the next frame, which has `len` bytes. If a write begins a
-    /// page but does not fill it, the system first reads the page from the disk, unless it is in the
-    /// cache. So zeros follow the frame up to the end of a new page.
-    pub(super) fn write_len(&self, len: usize) -> usize {
-        let end = self.end + len as u64;
-        if !self.is_long() || end <= self.end.next_multiple_of(PAGE) {
-            return len;
-        }
-        let end = end.next_multiple_of(PAGE).min(self.segment_info.len);
-        usize::try_from(end - self.end).expect("a frame fits into memory")
     }
 }
 

@@ -100,7 +100,6 @@ impl Wal {
         PrepareJob {
             disk: Arc::clone(&self.disk),
             retired: self.retired.drain(..given).collect(),
-            cached: None,
             spare: Some(self.name_spare()),
             len: needed.max(self.segment_bytes.min(QUICK_SEGMENT_BYTES)),
             len_max: self.segment_bytes,

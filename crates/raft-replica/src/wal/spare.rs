@@ -36,8 +36,6 @@ pub struct PrepareJob {
     pub(super) disk: Arc<dyn Disk>,
     /// The segments to remove, with the oldest first.
     pub(super) retired: Vec<Retired>,
-    /// A finished segment to drop from the page cache.
-    pub(super) cached: Option<PathBuf>,
     /// The path of the new spare, if the log needs a spare.
     pub(super) spare: Option<PathBuf>,
     /// Minimum length of the spare.
@@ -82,11 +80,7 @@ impl PrepareJob {
 
     /// Removes the old segments, and prepares the spare if the log needs a spare.
     pub(super) fn make(self, mut pause: impl FnMut()) -> Result<Option<Spare>, DiskError> {
-        let Self { disk, retired, cached, spare: wanted, len, len_max, is_for_large } = self;
-        // The log may have removed the segment meanwhile.
-        if let Some(Ok(file)) = cached.map(|path| disk.open(&path)) {
-            file.drop_cache();
-        }
+        let Self { disk, retired, spare: wanted, len, len_max, is_for_large } = self;
         let mut spare = None;
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
         // numbers, and recovery would report a lost segment.
@@ -131,6 +125,8 @@ pub(super) fn create(disk: &dyn Disk, path: &Path, len: u64) -> Result<Spare, Di
         zero(&mut *file, filled, end).during("fill", path)?;
         file.sync_data().during("sync", path)?;
         filled = end;
+        // The log writes past the cache, and would have to remove these pages itself.
+        file.drop_cache();
     }
     sync_parent(disk, path)?;
     Ok(Spare { path: path.into(), file, len })

@@ -1,0 +1,123 @@
+//! Appends to a file in whole blocks, past the page cache if the file system allows it.
+//!
+//! A sync after such a write only has to flush the disk's cache. The disk gets the same blocks as from
+//! the page cache: the first one repeats the bytes before the new data, and zeros fill the last one.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt as _;
+
+use rustix::fs::{OFlags, fcntl_setfl};
+
+/// The alignment of a direct write, in the file and in memory.
+const BLOCK: usize = 4 << 10;
+
+/// The maximum length of a write.
+const PIECE: usize = 2 << 20;
+
+/// Appends to a file whose length does not change.
+pub(super) struct BlockWriter {
+    /// Contains an aligned piece, which begins with the bytes of the last block before `end`.
+    buffer: Vec<u8>,
+    /// The position after the last data.
+    end: u64,
+    file_len: u64,
+    /// False after the file system has refused a direct write.
+    is_direct: bool,
+}
+
+impl BlockWriter {
+    /// Prepares to append at `end`.
+    pub(super) fn at(file: &File, end: u64) -> io::Result<Self> {
+        let (buffer, file_len) = (vec![0; PIECE + BLOCK], file.metadata()?.len());
+        let mut writer = Self { buffer, end, file_len, is_direct: true };
+        file.read_exact_at(&mut aligned(&mut writer.buffer)[..begun(end)], block_start(end))?;
+        Ok(writer)
+    }
+
+    /// The position after the last data.
+    pub(super) fn end(&self) -> u64 {
+        self.end
+    }
+
+    /// Writes the data after the last data.
+    pub(super) fn append(&mut self, file: &File, mut data: &[u8]) -> io::Result<()> {
+        let piece = aligned(&mut self.buffer);
+        while !data.is_empty() {
+            let (start, kept) = (block_start(self.end), begun(self.end));
+            let (new, rest) = data.split_at(data.len().min(PIECE - kept));
+            let used = kept + new.len();
+            let room = usize::try_from(self.file_len.saturating_sub(start)).unwrap_or(usize::MAX);
+            let blocks = &mut piece[..used.next_multiple_of(BLOCK).min(room).max(used)];
+            blocks[kept..used].copy_from_slice(new);
+            blocks[used..].fill(0);
+            self.is_direct = self.is_direct && write_direct(file, blocks, start)?;
+            if !self.is_direct {
+                file.write_all_at(blocks, start)?;
+            }
+            (self.end, data) = (start + used as u64, rest);
+            piece.copy_within(used - begun(self.end)..used, 0);
+        }
+        Ok(())
+    }
+}
+
+/// Writes past the page cache. Returns false if the file system cannot do that with these blocks.
+fn write_direct(file: &File, blocks: &[u8], offset: u64) -> io::Result<bool> {
+    if fcntl_setfl(file, OFlags::DIRECT).is_err() {
+        return Ok(false);
+    }
+    let written = file.write_all_at(blocks, offset);
+    fcntl_setfl(file, OFlags::empty())?;
+    match written {
+        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(false),
+        written => written.map(|()| true),
+    }
+}
+
+fn aligned(buffer: &mut [u8]) -> &mut [u8] {
+    let start = buffer.as_ptr().addr().wrapping_neg() % BLOCK;
+    &mut buffer[start..start + PIECE]
+}
+
+/// The number of bytes before this position in its block.
+fn begun(position: u64) -> usize {
+    usize::try_from(position % BLOCK as u64).expect("less than a block")
+}
+
+fn block_start(position: u64) -> u64 {
+    position - position % BLOCK as u64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The file has old content, and does not end with a whole block. A direct write of this last block
+    /// fails on a disk with large sectors, so the writer also changes its method.
+    #[test]
+    fn appends_keep_the_earlier_bytes_and_the_length_of_the_file() {
+        let lengths = [512, 512, 1536, BLOCK, 1, 3 * BLOCK + 77, PIECE + BLOCK, 300];
+        for (is_direct, start) in [(true, 512), (true, BLOCK), (false, 1024)] {
+            let file = tempfile::tempfile().unwrap();
+            let mut expected = vec![0xee; start + lengths.iter().sum::<usize>()];
+            file.write_all_at(&expected, 0).unwrap();
+            let mut writer = BlockWriter::at(&file, start as u64).unwrap();
+            writer.is_direct = is_direct;
+            let mut end = start;
+            for (number, length) in (1_u8..).zip(lengths) {
+                let data: Vec<u8> = (number..=251).cycle().take(length).collect();
+                writer.append(&file, &data).unwrap();
+                expected[end..end + length].copy_from_slice(&data);
+                end += length;
+                let block_end = end.next_multiple_of(BLOCK).min(expected.len());
+                expected[end..block_end].fill(0);
+                let mut found = vec![0; expected.len()];
+                file.read_exact_at(&mut found, 0).unwrap();
+                assert!(found == expected, "append {number} after {start}");
+                assert_eq!(file.metadata().unwrap().len(), expected.len() as u64);
+                assert_eq!(writer.end(), end as u64);
+            }
+        }
+    }
+}
