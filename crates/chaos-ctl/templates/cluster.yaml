@@ -22,8 +22,7 @@ raft:
   fast_failover: true           # If the process of the leader ends, it is replaced at once.
   command_max: 4MiB             # Larger writes are refused.
   snapshot:
-    entries: 100k        # A node takes a snapshot after this many entries,
-    bytes: 16MiB         # or after this many bytes of entries.
+    bytes: 32MiB         # A node takes a snapshot after this size of entries, or twice that of its state.
     trailing: 10k        # Entries that are kept for slower nodes.
 
 storage:

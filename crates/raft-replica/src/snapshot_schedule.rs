@@ -32,12 +32,15 @@ pub(crate) fn distance(policy: u64, last: Index, rank: u64, members: u64) -> u64
     }
 }
 
-/// The distance to the next snapshot in bytes of entries. Places in the log cannot be defined by
-/// bytes, so this only makes the distances of the members different: each is shorter than `policy`
-/// by up to three eighths.
-pub(crate) fn distance_in_bytes(policy: u64, entries: u64, entries_policy: u64) -> u64 {
-    let part = u128::from(policy) * u128::from(entries) / u128::from(entries_policy.max(1));
-    policy.midpoint(u64::try_from(part).unwrap_or(policy).min(policy))
+/// The number of entries that have between two thirds of `bytes` and all of them, if `sample` entries
+/// have `sample_bytes`. It is 2 or 3 times a power of two, so that it rarely changes, and members with
+/// slightly different logs get the same number.
+pub(crate) fn entries_within(bytes: u64, sample: u64, sample_bytes: u64) -> u64 {
+    let entries = (u128::from(bytes) * u128::from(sample)).checked_div(sample_bytes.into());
+    let entries =
+        entries.and_then(|entries| u64::try_from(entries).ok()).unwrap_or(u64::MAX).max(1);
+    let dropped_bits = entries.ilog2().saturating_sub(1);
+    entries >> dropped_bits << dropped_bits
 }
 
 #[cfg(test)]
@@ -85,8 +88,15 @@ mod tests {
     fn distance_handles_extreme_policies() {
         assert_eq!(distance(1, Index(7), 2, 3), 1);
         assert_eq!(distance(u64::MAX, Index(7), 0, 3), u64::MAX);
-        assert_eq!(distance_in_bytes(u64::MAX, 1, 1), u64::MAX);
-        assert_eq!(distance_in_bytes(800, 250, 1000), 500);
-        assert_eq!(distance_in_bytes(800, 1000, 1000), 800);
+        assert_eq!(entries_within(u64::MAX, 2, 1), 3 << 62);
+        assert_eq!(entries_within(100, 0, 0), 3 << 62);
+        assert_eq!(entries_within(100, 1, 1000), 1);
+    }
+
+    #[test]
+    fn members_with_similar_logs_agree_on_the_distance() {
+        let distances = [290, 300, 310].map(|size| entries_within(32 << 20, 1000, 1000 * size));
+        assert_eq!(distances, [98_304; 3]);
+        assert_eq!(entries_within(64 << 20, 1000, 300_000), 2 * 98_304);
     }
 }

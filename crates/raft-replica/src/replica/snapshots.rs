@@ -104,13 +104,12 @@ impl<S: StateMachine> Replica<S> {
         let voters = &self.node.membership().voters;
         let rank = voters.iter().take_while(|&&voter| voter < self.node.id()).count();
         let (rank, members) = (rank as u64, voters.len() as u64);
-        let entries =
-            snapshot_schedule::distance(self.policy.snapshot_entries, last, rank, members);
         let bytes = self.log_bytes_between_snapshots(size);
-        (
-            entries,
-            snapshot_schedule::distance_in_bytes(bytes, entries, self.policy.snapshot_entries),
-        )
+        let sample = self.node.last().index.0.saturating_sub(last.0);
+        let entries =
+            snapshot_schedule::entries_within(bytes, sample, self.node.log_bytes_after(last));
+        let entries = entries.min(self.policy.snapshot_entries);
+        (snapshot_schedule::distance(entries, last, rank, members), bytes)
     }
 
     /// The last entry and the size of the newest snapshot.
