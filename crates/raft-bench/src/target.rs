@@ -88,13 +88,15 @@ impl Target {
         within: Duration,
         abandoned: &CancellationToken,
     ) -> Result<Answered, OpError> {
+        // The boxes keep the state of a worker small, so that the workers fit into the processor's cache.
         let done = match self {
             Self::Raft(raft) => return raft.execute(operation, within, abandoned).await,
             Self::Etcd(etcd) => {
-                abandoned.run_until_cancelled(etcd.execute(operation, within)).await
+                Box::pin(abandoned.run_until_cancelled(etcd.execute(operation, within))).await
             }
             Self::Scripts(scripts) => {
-                abandoned.run_until_cancelled(scripts.execute(worker, operation, within)).await
+                let executing = scripts.execute(worker, operation, within);
+                Box::pin(abandoned.run_until_cancelled(executing)).await
             }
         };
         done.unwrap_or_else(|| {
@@ -152,7 +154,9 @@ impl Raft {
         abandoned: &CancellationToken,
     ) -> Result<Answered, OpError> {
         let command = match operation.clone() {
-            Operation::Get { key } => return self.get(Query::Get { key }, within, abandoned).await,
+            Operation::Get { key } => {
+                return Box::pin(self.get(Query::Get { key }, within, abandoned)).await;
+            }
             Operation::Put { key, value } => Command::Put { key, value },
             Operation::Cas { key, expected, value } => {
                 Command::Cas { key, expected, value: Some(value) }

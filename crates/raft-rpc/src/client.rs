@@ -39,7 +39,7 @@ pub struct Channel {
 struct Shared {
     /// Whether the connection was closed because the server did not answer a ping.
     silent: Arc<AtomicBool>,
-    /// The task of the connection, and the tasks that send bodies.
+    /// The task of the connection, and the tasks that send bodies and streams.
     tasks: Mutex<JoinSet<()>>,
 }
 
@@ -248,11 +248,11 @@ impl Channel {
         Uri::from_parts(parts).expect("all three parts are there")
     }
 
-    /// Sends a body in a task of its own.
-    fn pump(&self, body: tonic::body::Body, mut stream: h2::SendStream<Bytes>) {
+    /// Starts a task that ends with the connection at the latest.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut tasks = self.shared.tasks.lock().unwrap_or_else(PoisonError::into_inner);
         while tasks.try_join_next().is_some() {}
-        tasks.spawn(async move { pump(body, &mut stream, None).await });
+        tasks.spawn(task);
     }
 
     async fn fallback(
@@ -266,9 +266,9 @@ impl Channel {
         let mut requests = self.ready().await?;
         let is_over = http_body::Body::is_end_stream(&body);
         let sent = requests.send_request(Request::from_parts(head, ()), is_over);
-        let (answer, stream) = sent.map_err(|error| self.lost(error))?;
+        let (answer, mut stream) = sent.map_err(|error| self.lost(error))?;
         if !is_over {
-            self.pump(body, stream);
+            self.spawn(async move { pump(body, &mut stream, None).await });
         }
         let answer = answer.await.map_err(|error| self.lost(error))?;
         Ok(answer.map(Incoming::new))

@@ -17,6 +17,7 @@ mod authority;
 mod batching;
 mod body;
 mod budget;
+mod call_stream;
 pub mod client;
 mod frame;
 mod headers;
@@ -29,6 +30,8 @@ mod timeout;
 pub mod tls;
 
 pub use body::{Disconnected, Incoming};
+#[doc(hidden)]
+pub use call_stream::{CallStream, Loss, StreamedCall};
 pub use frame::put;
 #[doc(hidden)]
 pub use headers::header;

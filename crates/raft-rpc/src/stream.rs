@@ -11,6 +11,7 @@ use h2::{RecvStream, SendStream};
 use prost::Message;
 use tonic::Status;
 
+use crate::ResponseBudget;
 use crate::body::{Disconnected, poll_data, poll_send};
 use crate::budget::Share;
 use crate::client::{self, Channel};
@@ -36,6 +37,8 @@ pub struct BidiStream {
     has_own_codes: bool,
     /// Only at the server: the check for each received message.
     check: Option<MessageCheck>,
+    /// Only at the server: the memory for the responses of the connection.
+    response_budget: Option<ResponseBudget>,
 }
 
 /// Facts about the client that affect a call.
@@ -94,12 +97,13 @@ impl BidiStream {
         body: RecvStream,
         outward: SendStream<Bytes>,
         bytes_max: usize,
-        share: Share,
+        (share, response_budget): (Share, ResponseBudget),
         caller: Caller,
     ) -> Self {
         let pieces = StreamDecoder::new(share, caller.is_gzip);
         let stream = Self::new(Inward::Body(body), outward, bytes_max, None);
-        Self { pieces, has_own_codes: caller.is_ours, check: caller.check, ..stream }
+        let (has_own_codes, response_budget) = (caller.is_ours, Some(response_budget));
+        Self { pieces, has_own_codes, check: caller.check, response_budget, ..stream }
     }
 
     fn new(
@@ -120,6 +124,7 @@ impl BidiStream {
             channel,
             has_own_codes,
             check: None,
+            response_budget: None,
         }
     }
 
@@ -191,6 +196,18 @@ impl BidiStream {
             None => Status::from_error(Box::new(error)),
         };
         self.fail(status)
+    }
+
+    /// At the server: the memory for the responses of the connection. It is internal to the project.
+    #[doc(hidden)]
+    pub fn response_budget(&self) -> Option<&ResponseBudget> {
+        self.response_budget.as_ref()
+    }
+
+    /// Ready when the other end has cancelled the call. It is internal to the project.
+    #[doc(hidden)]
+    pub fn poll_reset(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        self.outward.poll_reset(context).map(drop)
     }
 
     /// Adds a message to the buffer. The next flush sends it.

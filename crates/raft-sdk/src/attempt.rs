@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use prost::Message as _;
 use raft_api::pb;
 use raft_api::pb::{FORWARD, Refusal};
 use raft_api::reason::{ProposeAnswer, Reason};
+use raft_rpc::Loss;
 use raft_rpc::client::{Broken, Channel};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
@@ -19,7 +21,6 @@ use crate::cause::NodeFault;
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
 use crate::link::{Connection, Link};
-use crate::propose_stream::Loss;
 use crate::session::Ticket;
 use crate::store::etcd::{EtcdReply, EtcdRequest};
 use crate::trace::TracedAnswer;
@@ -175,12 +176,12 @@ impl LeaderRequest<'_> {
             // Rare calls are boxed. Their futures would make that of every write several times larger.
             Self::OpenSession => Box::pin(open_session(connection.api(), forward_until)).await,
             Self::Propose { command, ticket } => {
-                let request =
-                    pb::ProposeRequest { data: command.clone(), session: Some(ticket.header()) };
+                let request = propose_request(command, ticket);
                 if forward_until.is_some() {
                     Box::pin(propose_forwarded(connection.api(), request, forward_until)).await
-                } else if link.pipelined {
-                    propose_streamed(link, &connection, request).await
+                } else if link.shares_stream(command.len()) {
+                    let answer = connection.writes.call(request).await;
+                    return streamed_reply(link, &connection, answer);
                 } else {
                     propose(&connection.channel, request).await
                 }
@@ -206,10 +207,7 @@ impl LeaderRequest<'_> {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
             let fault = if self.is_write() { of_status(&status) } else { fault_at(link, &status) };
-            if !fault.kind.is_answer() {
-                link.discard(&connection);
-            }
-            Err(fault.into())
+            Err(failed_on(link, &connection, fault))
         });
         if let (Some(_), Err(error)) = (relayed, &mut answer)
             && error.refusal == Refusal::NotLeader
@@ -300,17 +298,32 @@ async fn propose_forwarded(
     Ok(proposed(api.propose(request(write, until)).await?.into()))
 }
 
-/// Sends the write over the connection's stream.
-async fn propose_streamed(
+/// The message for the next attempt at a write.
+pub(crate) fn propose_request(command: &Bytes, ticket: &Ticket) -> pb::ProposeRequest {
+    pb::ProposeRequest { data: command.clone(), session: Some(ticket.header()) }
+}
+
+/// Interprets the answer to a write in the stream of a connection.
+pub(crate) fn streamed_reply(
     link: &Link,
     connection: &Connection,
-    request: pb::ProposeRequest,
-) -> Result<Result<Reply, AttemptError>, Status> {
-    match link.stream(connection).propose(request).await {
-        Ok(answer) => Ok(proposed(answer)),
-        Err(Loss::NotTakenUp) => Ok(Err(Fault::new(FaultKind::NotTakenUp, "").into())),
-        Err(Loss::Broken(status)) => Err(status),
+    answer: Result<Bytes, Loss>,
+) -> Result<Reply, AttemptError> {
+    let status = match answer.map(ProposeAnswer::decode) {
+        Ok(Ok(answer)) => return proposed(answer),
+        Ok(Err(error)) => Status::internal(format!("invalid answer: {error}")),
+        Err(Loss::NotTakenUp) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
+        Err(Loss::Broken(status)) => status,
+    };
+    Err(failed_on(link, connection, of_status(&status)))
+}
+
+/// Discards the connection, unless the node itself has answered.
+fn failed_on(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptError {
+    if !fault.kind.is_answer() {
+        link.discard(connection);
     }
+    fault.into()
 }
 
 fn proposed(answer: ProposeAnswer) -> Result<Reply, AttemptError> {

@@ -2,6 +2,7 @@
 
 mod backup;
 mod digest;
+mod first_attempt;
 mod follower_reads;
 mod leader;
 mod memory;
@@ -18,6 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout_at;
 
 pub use self::backup::BackupStream;
+use self::first_attempt::Handover;
 pub use self::memory::NodeMemory;
 use self::relay::LeaderProbe;
 pub use self::results::{Applied, Consistency, Found, LeaderInfo, NodeStatus, ReadFrom, Receipt};
@@ -211,9 +213,15 @@ impl Client {
             return Err(ClientError::out_of_bounds(why));
         }
         let mut tries = RetryState::new(&self.0.options, within);
+        let proposing = async {
+            match self.propose_at_once(&command, &mut tries).await {
+                Ok(applied) => Ok(applied),
+                Err(first) => Box::pin(self.propose_with(&command, &mut tries, first)).await,
+            }
+        };
         let ended = tokio::select! {
             biased;
-            ended = self.propose_with(&command, &mut tries) => Some(ended),
+            ended = proposing => Some(ended),
             () = abandoned => None,
         };
         ended.unwrap_or_else(|| Err(tries.abandon()))
@@ -223,15 +231,22 @@ impl Client {
         &self,
         command: &Bytes,
         tries: &mut RetryState,
+        mut first: Handover,
     ) -> Result<Applied, ClientError> {
         loop {
-            let session = self.session(tries).await?;
-            let Ok(ticket) = timeout_at(tries.deadline, session.ticket()).await else {
-                return Err(tries.end(FailedKind::Unserved));
+            let (ticket, attempt) = match first.take().map(|first| *first) {
+                Some((ticket, attempt)) => (ticket, Some(attempt)),
+                None => {
+                    let session = self.session(tries).await?;
+                    let Ok(ticket) = timeout_at(tries.deadline, session.ticket()).await else {
+                        return Err(tries.end(FailedKind::Unserved));
+                    };
+                    (ticket, None)
+                }
             };
             tries.doubt |= ticket.may_be_a_repeat();
             let ask = LeaderRequest::Propose { command, ticket: &ticket };
-            match self.ask_leader(ask, tries).await {
+            match self.ask_leader_after(attempt, ask, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
                 Err(RequestError::Over(error)) => return Err(error),
                 // No log contains this write, so the client may send it again in a new session.

@@ -321,12 +321,20 @@ impl Directory {
 
     /// Whether it is time to read the members again. Returns `true` to one caller only.
     fn is_to_relearn(&self, every: Duration) -> bool {
+        let Some((at, now)) = self.overdue(every, Instant::now()) else { return false };
+        self.learnt_at_ms.compare_exchange(at, now, Ordering::Relaxed, Ordering::Relaxed).is_ok()
+    }
+
+    /// Whether the next operation must use [`Directory::learning_beside`].
+    pub(crate) fn must_relearn(&self, now: Instant) -> bool {
+        self.overdue(RELEARNING, now).is_some()
+    }
+
+    /// When the members were read, and the present time, if they were not read within `every`.
+    fn overdue(&self, every: Duration, now: Instant) -> Option<(u64, u64)> {
         let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-        let now = millis(self.born.elapsed()) + 1;
-        let at = self.learnt_at_ms.load(Ordering::Relaxed);
-        let order = Ordering::Relaxed;
-        let claim = || self.learnt_at_ms.compare_exchange(at, now, order, order).is_ok();
-        (at == 0 || at + millis(every) <= now) && claim()
+        let (at, now) = (self.learnt_at_ms.load(Ordering::Relaxed), millis(now - self.born) + 1);
+        (at == 0 || at + millis(every) <= now).then_some((at, now))
     }
 
     /// Asks this leader for the members and stores them.

@@ -35,7 +35,6 @@ mod link;
 mod membership;
 mod observer;
 mod options;
-mod propose_stream;
 mod retry;
 mod session;
 mod store;

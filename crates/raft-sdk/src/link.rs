@@ -10,21 +10,31 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_rpc::CallStream;
 use raft_rpc::client::Channel;
 use tokio::time::Instant;
 use tonic::Code;
+use tonic::codegen::http::uri::PathAndQuery;
 
 use crate::attempt::fault_at;
 use crate::cause::NodeFault;
 use crate::choice::ConnectionChoice;
 use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
 use crate::identity::{ClusterBinding, NodeIdentity};
-use crate::propose_stream::ProposeStream;
 use crate::trace::Span;
 use crate::{FaultCause, FaultKind, Options, Tracer};
 
 /// After a node has not answered, the client asks other nodes first for this time.
 const AVOIDANCE: Duration = Duration::from_secs(2);
+
+/// Writes up to this size share a stream. A node may let larger writes wait, and in a stream all later
+/// writes would wait with them.
+const SHARED_BYTES_MAX: usize = 4 << 10;
+
+const PROPOSE_STREAM: PathAndQuery =
+    PathAndQuery::from_static("/raft.v1.ManagementRpc/ProposeStream");
+
+type WriteStream = CallStream<pb::ProposeRequest>;
 
 /// The address of a node and the connections to it.
 #[derive(Debug)]
@@ -33,8 +43,8 @@ pub(crate) struct Link {
     connect_timeout: Duration,
     /// The cluster that the client works with.
     binding: Arc<ClusterBinding>,
-    /// Whether writes share a stream.
-    pub(crate) pipelined: bool,
+    /// Whether large writes share a stream, too.
+    pipelined: bool,
     tracer: Option<Tracer>,
     /// The protocol of the last peer at this address.
     greeting: Arc<Greeting>,
@@ -74,8 +84,7 @@ struct Current {
     identified_at: Option<Instant>,
     /// The id of the client's cluster when the client last checked that the node belongs to it.
     trusted_for: Option<u64>,
-    /// The connection's stream of writes, if it has been opened.
-    stream: Option<Arc<ProposeStream>>,
+    writes: Option<Arc<WriteStream>>,
 }
 
 /// A connection that worked a moment ago.
@@ -83,6 +92,8 @@ struct Current {
 pub(crate) struct Connection {
     /// Shared, because cloning the channel itself takes a lock that every request needs.
     pub(crate) channel: Arc<Channel>,
+    /// The stream that writes share.
+    pub(crate) writes: Arc<WriteStream>,
     /// The identity of the node.
     pub(crate) identity: Arc<NodeIdentity>,
     trusted_for: Option<u64>,
@@ -176,7 +187,7 @@ impl Link {
             let is_old = current.identified_at.is_some_and(|at| age <= at.elapsed());
             if is_old && current.identity.own_address() != Some(&self.addr) {
                 current.channel = None;
-                current.stream = None;
+                current.writes = None;
             }
         }
     }
@@ -231,6 +242,9 @@ impl Link {
         match Box::pin(self.connect(&mut connecting.unidentified)).await {
             Ok((channel, identity)) => {
                 let identity = Arc::new(identity);
+                let writes =
+                    WriteStream::new((*channel).clone(), PROPOSE_STREAM, MESSAGE_BYTES_MAX);
+                let writes = Arc::new(writes);
                 let mut current = self.lock(slot);
                 *current = Current {
                     number: current.number + 1,
@@ -238,10 +252,11 @@ impl Link {
                     identity: Arc::clone(&identity),
                     identified_at: Some(Instant::now()),
                     trusted_for: None,
-                    stream: None,
+                    writes: Some(Arc::clone(&writes)),
                 };
                 Ok(Connection {
                     channel,
+                    writes,
                     identity,
                     trusted_for: None,
                     slot,
@@ -363,33 +378,30 @@ impl Link {
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
             current.channel = None;
-            current.stream = None;
+            current.writes = None;
         }
     }
 
-    /// The connection's stream of writes. Opens a stream if there is none.
-    pub(crate) fn stream(&self, connection: &Connection) -> Arc<ProposeStream> {
-        let mut current = self.lock(connection.slot);
-        if current.number != connection.number {
-            // The connection has been discarded. Requests on this stream will fail.
-            return Arc::new(ProposeStream::open(Channel::clone(&connection.channel)));
-        }
-        match &current.stream {
-            Some(stream) if !stream.has_ended() => Arc::clone(stream),
-            Some(_) | None => {
-                let stream = Arc::new(ProposeStream::open(Channel::clone(&connection.channel)));
-                current.stream = Some(Arc::clone(&stream));
-                stream
-            }
-        }
+    /// Whether a write of this size uses the stream of its connection.
+    pub(crate) fn shares_stream(&self, bytes: usize) -> bool {
+        self.pipelined || bytes <= SHARED_BYTES_MAX
+    }
+
+    /// The connection for a small write, if it is open, is trusted, and leads to this node itself. A
+    /// tracer needs the general way.
+    pub(crate) fn ready_for(&self, bytes: usize, node: u64) -> Option<Connection> {
+        let connection =
+            (bytes <= SHARED_BYTES_MAX && self.tracer.is_none()).then(|| self.current(0))?;
+        let cluster_id = Some(self.binding.cluster_id());
+        connection.filter(|it| it.trusted_for == cluster_id && it.identity.node == node)
     }
 
     fn current(&self, slot: usize) -> Option<Connection> {
         let current = self.lock(slot);
-        let channel = current.channel.clone()?;
+        let (channel, writes) = (current.channel.clone()?, current.writes.clone()?);
         let identity = Arc::clone(&current.identity);
         let Current { number, trusted_for, .. } = *current;
-        Some(Connection { channel, identity, trusted_for, slot, number })
+        Some(Connection { channel, writes, identity, trusted_for, slot, number })
     }
 
     fn lock(&self, slot: usize) -> std::sync::MutexGuard<'_, Current> {

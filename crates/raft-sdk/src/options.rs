@@ -28,9 +28,9 @@ pub struct Options {
     pub backoff_min: Duration,
     /// The longest pause between two attempts.
     pub backoff_max: Duration,
-    /// Whether writes share one stream for each connection, instead of a call for each write. A
-    /// stream needs less CPU time if many writes are under way. The guarantees of a write stay the
-    /// same.
+    /// Whether writes of more than 4 KiB share the stream of their connection, too. Smaller writes
+    /// always do. The guarantees of a write stay the same, but a small write may then wait behind
+    /// large ones.
     pub pipelined: bool,
     /// Receives every attempt.
     pub observer: Option<Observer>,

@@ -77,11 +77,17 @@ impl Session {
     pub(crate) async fn ticket(self: &Arc<Self>) -> Ticket {
         loop {
             let moved = self.moved.notified(); // Register first, to miss no notification.
-            if let Some(sequence) = self.window().begin() {
-                return Ticket { session: Arc::clone(self), sequence };
+            if let Some(ticket) = self.try_ticket() {
+                return ticket;
             }
             moved.await;
         }
+    }
+
+    /// Takes the next sequence number, unless the window is full.
+    pub(crate) fn try_ticket(self: &Arc<Self>) -> Option<Ticket> {
+        let sequence = self.window().begin()?;
+        Some(Ticket { session: Arc::clone(self), sequence })
     }
 
     fn window(&self) -> std::sync::MutexGuard<'_, Window> {

@@ -130,10 +130,15 @@ impl Workload {
 
     /// The key with this number.
     pub(crate) fn key(&self, worker: usize, key: u64) -> Bytes {
-        let prefix = self.key_prefix(worker);
-        let width = self.shape.key_size.saturating_sub(prefix.len());
-        let mut name = prefix;
-        name.extend_from_slice(format!("{key:0width$}").as_bytes());
+        let mut name = self.key_prefix(worker);
+        let digits = key.checked_ilog10().map_or(1, |log| log as usize + 1);
+        let len = self.shape.key_size.max(name.len() + digits);
+        name.reserve_exact(len - name.len());
+        name.resize(len, b'0');
+        let mut rest = key;
+        for digit in name[len - digits..].iter_mut().rev() {
+            (*digit, rest) = (b'0' + (rest % 10) as u8, rest / 10);
+        }
         if self.is_text {
             name.iter_mut().filter(|byte| **byte == b'/').for_each(|byte| *byte = b'-');
         }

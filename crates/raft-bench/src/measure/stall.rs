@@ -71,6 +71,9 @@ impl StallDetector {
     /// The time between two moments without the pauses.
     pub(crate) fn awake(&self, from: Instant, to: Instant) -> Duration {
         let span = to.saturating_duration_since(from);
+        if self.stalls.is_empty() {
+            return span;
+        }
         let (from, to) = (from.saturating_duration_since(self.started), to - self.started);
         let mut still = Duration::ZERO;
         for Stall { at, length, .. } in self.stalls.iter().rev().filter(|stall| !stall.asleep) {

@@ -36,7 +36,7 @@ pub struct Plan {
     /// Number of workers.
     pub concurrency: usize,
     /// Number of operations that each worker has in flight. If there is more than a single
-    /// operation, writes use streams.
+    /// operation, large writes use streams too.
     pub pipeline: usize,
     /// Total number of operations. `None`: as many as fit into the duration.
     pub requests: Option<u64>,

@@ -1,6 +1,8 @@
 //! Tests of the client and the server.
 
 #[cfg(test)]
+mod call_stream;
+#[cfg(test)]
 mod calls;
 #[cfg(test)]
 mod foreign;

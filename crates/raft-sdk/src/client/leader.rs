@@ -1,5 +1,6 @@
 //! Finds the leader, and sends requests to it until it answers.
 
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use raft_api::pb;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::Client;
+use super::first_attempt::UnfinishedAttempt;
 use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::discover::{Directory, Leader};
 use crate::link::Link;
@@ -14,7 +16,7 @@ use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 
 /// After the leader has not answered for this time, the client searches for another leader.
-const SILENCE: Duration = Duration::from_millis(250);
+pub(super) const SILENCE: Duration = Duration::from_millis(250);
 
 /// The pause between these searches. The other nodes need an election timeout to notice that the
 /// leader's host is gone, and elect the next leader between two searches.
@@ -80,23 +82,43 @@ impl Client {
     }
 
     /// Asks the leader until it answers or the time limit has passed.
-    pub(crate) async fn ask_leader(
+    pub(crate) fn ask_leader(
         &self,
         ask: LeaderRequest<'_>,
         tries: &mut RetryState,
+    ) -> impl Future<Output = Result<Reply, RequestError>> {
+        self.ask_leader_after(None, ask, tries)
+    }
+
+    /// Like [`Client::ask_leader`], if the first attempt may have begun already.
+    pub(super) async fn ask_leader_after(
+        &self,
+        mut first: Option<UnfinishedAttempt>,
+        ask: LeaderRequest<'_>,
+        tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
+        let known = if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
         loop {
-            let known =
-                if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
-            let leader = self.find(known, tries).await.map_err(RequestError::Over)?;
+            let (leader, began, sent) = match first.take() {
+                Some(UnfinishedAttempt { leader, answer }) => (leader, tries.started, Some(answer)),
+                None => {
+                    let leader = self.find(known, tries).await.map_err(RequestError::Over)?;
+                    (leader, Instant::now(), None)
+                }
+            };
             tries.attempts += 1;
             if tries.attempts > 1 {
                 self.0.tally.retry();
             }
             tries.under_way = ask.is_write();
-            let began = Instant::now();
             let ends = tries.attempt_begun_ends(began);
-            let attempt = std::pin::pin!(self.attempt(ask, &leader, began, ends));
+            let request = pin!(async {
+                match sent {
+                    Some(answer) => answer.await,
+                    None => ask.send(&leader.link, Some((leader.node, ends))).await,
+                }
+            });
+            let attempt = pin!(self.await_answer(request, &leader, began, ends));
             let answer = self.0.directory.learning_beside(&leader, attempt).await;
             tries.under_way = false;
             self.notify(&leader.link, ask, began, &answer);
@@ -121,9 +143,10 @@ impl Client {
             if let Some(ending) = tries.final_ending(kind) {
                 return Err(RequestError::Over(ending));
             }
-            // After the first broken connection, the search for the leader begins at once. Without
+            // After the first broken connection or stream, the search for the leader begins at once. Without
             // any time left, the search would only blame nodes that had no time to answer.
-            let is_first_loss = tries.attempts == 1 && !kind.is_answer() && !tries.left().is_zero();
+            let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
+            let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
             if self.on_leader_error(&leader, error, tries) && !is_first_loss {
                 // An attempt without time for its answer would turn this refusal into a doubt.
                 if is_relayed && kind == FaultKind::NotLeader && tries.left() < SILENCE {
@@ -206,7 +229,12 @@ impl Client {
         }
     }
 
-    fn receive(&self, mut reply: Reply, leader: &Leader, tries: &mut RetryState) -> Reply {
+    pub(super) fn receive(
+        &self,
+        mut reply: Reply,
+        leader: &Leader,
+        tries: &mut RetryState,
+    ) -> Reply {
         reply.receipt.attempts = tries.attempts;
         if reply.receipt.duplicate {
             self.0.tally.duplicate();
@@ -233,8 +261,18 @@ impl Client {
         began: Instant,
         ends: Instant,
     ) -> Result<Reply, AttemptError> {
+        let request = pin!(ask.send(&leader.link, Some((leader.node, ends))));
+        self.await_answer(request, leader, began, ends).await
+    }
+
+    async fn await_answer(
+        &self,
+        mut request: Pin<&mut impl Future<Output = Result<Reply, AttemptError>>>,
+        leader: &Leader,
+        began: Instant,
+        ends: Instant,
+    ) -> Result<Reply, AttemptError> {
         let directory = &self.0.directory;
-        let mut request = std::pin::pin!(ask.send(&leader.link, Some((leader.node, ends))));
         let first_look = began + SILENCE;
         if let Ok(answer) = timeout_at(first_look.min(ends), &mut request).await {
             return answer;

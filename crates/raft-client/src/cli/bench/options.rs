@@ -119,8 +119,8 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     readers: u16,
 
-    /// Open operations of each worker. With more than one, writes go over one stream for each
-    /// connection, instead of a call for each write.
+    /// Open operations of each worker. With more than one, writes of more than 4 KiB share
+    /// streams, as smaller writes always do.
     #[arg(long, default_value_t = 1, value_name = "N",
         value_parser = clap::value_parser!(u16).range(1..=4096))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
