@@ -288,9 +288,11 @@ impl<S: StateMachine> Driver<S> {
             let Ok(inquiry) = self.inbox.ends.inquiries.try_recv() else { break };
             self.inquirers.push(inquiry);
         }
-        let requests = if self.accepts_requests() { ARRIVALS_MAX } else { 0 };
-        for _ in 0..requests {
-            let Ok(request) = self.inbox.ends.requests.try_recv() else { break };
+        let mut room = if self.accepts_requests() { ARRIVALS_MAX } else { 0 };
+        while room != 0
+            && let Ok(request) = self.inbox.ends.requests.try_recv()
+        {
+            room = room.saturating_sub(request.reply_channel.unanswered());
             self.on_request(request);
         }
     }
@@ -421,7 +423,8 @@ impl<S: StateMachine> Driver<S> {
     fn on_completion(&mut self, done: Completion<S>) {
         let now = self.clock.now();
         match done {
-            Completion::Persisted { seq } => {
+            Completion::Persisted { seq, then_send } => {
+                self.outputs.peers.send(then_send);
                 self.watchdog.finished(now, seq);
                 self.replica.persisted(now, seq);
             }

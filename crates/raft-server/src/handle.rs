@@ -1,6 +1,7 @@
 //! Passes requests from the services to the driver.
 
 mod answers;
+mod batch;
 mod inspections;
 
 use std::pin::Pin;
@@ -11,10 +12,12 @@ use bytes::Bytes;
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
 use raft_replica::{Backup, Consistency, Outcome, Owner, Refused, RequestKind, Status};
 use raft_rpc::server::Responder;
+use smallvec::{SmallVec, smallvec};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
 pub(crate) use self::answers::AnswerCounters;
+pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 use crate::latency::{StdInstant, WriteLatency};
 
@@ -29,6 +32,8 @@ pub(crate) struct Handle {
     bytes: Arc<Semaphore>,
     /// Additional memory for small requests, which is used when `bytes` is used up.
     bytes_of_small: Arc<Semaphore>,
+    /// Limits the writes in batches that the replica has not received, as the channel limits other requests.
+    batched: Arc<Semaphore>,
     /// The sizes of `bytes` and `bytes_of_small`.
     bytes_max: [usize; 2],
     command_bytes_max: usize,
@@ -56,6 +61,8 @@ pub(crate) struct ClientRequest {
     pub(crate) since: StdInstant,
     /// The stream of writes to which the request belongs. The writes of a stream keep their order.
     pub(crate) stream: Option<u64>,
+    /// For a batch: its share of the limit for waiting writes.
+    pub(crate) _places: Option<OwnedSemaphorePermit>,
 }
 
 /// The receiver of a request's result.
@@ -65,6 +72,8 @@ pub(crate) enum ReplyChannel {
     Waits(oneshot::Sender<ReplyMessage>),
     /// The connection that received the call.
     Calls(Responder<ReplyMessage>),
+    /// The stream that received a batch of writes.
+    Batch(BatchReplies),
 }
 
 /// The result of a request, as it is sent to its receiver.
@@ -78,15 +87,15 @@ pub(crate) struct ReplyMessage {
 impl ReplyChannel {
     /// Sends the result. An error is ignored, because it means that the receiver no longer waits.
     pub(crate) fn send_reply(self, ended: RequestResult) {
-        self.send_applied(ended, None);
+        self.send(ReplyMessage { ended, applied: None });
     }
 
-    /// Sends the result of a write with the time at which it was applied.
-    pub(crate) fn send_applied(self, ended: RequestResult, applied: Option<StdInstant>) {
-        let reply = ReplyMessage { ended, applied };
+    /// Like [`ReplyChannel::send_reply`]. All unanswered writes of a batch get this result.
+    pub(crate) fn send(self, reply: ReplyMessage) {
         match self {
             Self::Waits(answer) => drop(answer.send(reply)),
             Self::Calls(responder) => responder.tell(reply),
+            Self::Batch(mut batch) => batch.send_rest(&reply.ended),
         }
     }
 
@@ -95,15 +104,21 @@ impl ReplyChannel {
         match self {
             Self::Waits(answer) => answer.is_closed(),
             Self::Calls(responder) => responder.is_closed(),
+            Self::Batch(batch) => batch.is_closed(),
         }
+    }
+
+    /// The number of results that the receiver waits for.
+    pub(crate) fn unanswered(&self) -> usize {
+        if let Self::Batch(batch) = self { batch.unanswered() } else { 1 }
     }
 }
 
 /// The operation that a client requests.
 #[derive(Debug)]
 pub(crate) enum Operation {
-    /// Appends an entry to the log, for this client.
-    Propose(RequestKind, Owner),
+    /// Appends entries to the log: a single write, or a batch of small writes.
+    Propose(Writes),
     /// Reads the state machine.
     Query { query: Bytes, consistency: Consistency },
     /// Runs a function on the key-value store. Even a stale inspection never sees the empty store that
@@ -117,6 +132,29 @@ pub(crate) enum Operation {
     Upgrade,
     /// Provides a snapshot for a backup.
     BackUp(Backup),
+}
+
+/// A request for an entry in the log, and its client.
+#[derive(Debug)]
+pub(crate) struct Write {
+    pub(crate) client: Owner,
+    pub(crate) kind: RequestKind,
+}
+
+pub(crate) type Writes = SmallVec<[Write; 1]>;
+
+impl Write {
+    /// The command, unless the write opens a session.
+    pub(crate) fn command(&self) -> Option<&Bytes> {
+        match &self.kind {
+            RequestKind::Command { command, .. } => Some(command),
+            RequestKind::OpenSession => None,
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.command().map_or(0, Bytes::len)
+    }
 }
 
 /// The kinds of operations that monitoring distinguishes.
@@ -189,8 +227,8 @@ const BYTES_MAX: usize = 240 << 20;
 /// Additional memory for small requests, so that large requests cannot use up all the memory.
 const BYTES_OF_SMALL_MAX: usize = 16 << 20;
 
-/// The maximum cost of a small request.
-const SMALL_MAX: usize = 4 << 10;
+/// The maximum size of a small request.
+pub(crate) const SMALL_MAX: usize = 4 << 10;
 
 /// The memory that a request needs in addition to its own bytes.
 const OVERHEAD: usize = 256;
@@ -198,11 +236,16 @@ const OVERHEAD: usize = 256;
 impl ClientRequest {
     /// Creates a request with the current time.
     pub(crate) fn new(operation: Operation, reply_channel: ReplyChannel) -> Self {
-        Self { operation, reply_channel, since: StdInstant::now(), stream: None }
+        Self { operation, reply_channel, since: StdInstant::now(), stream: None, _places: None }
     }
 }
 
 impl Operation {
+    /// A single write.
+    pub(crate) fn write(kind: RequestKind, client: Owner) -> Self {
+        Self::Propose(smallvec![Write { client, kind }])
+    }
+
     /// Whether the operation needs a leader, on this node or on another node.
     pub(crate) fn needs_leader(&self) -> bool {
         match self {
@@ -231,10 +274,9 @@ impl Operation {
     /// The size of the command or query in bytes.
     pub(crate) fn bytes(&self) -> usize {
         match self {
-            Self::Propose(RequestKind::Command { command, .. }, _) => command.len(),
+            Self::Propose(writes) => writes.iter().map(Write::bytes).sum(),
             Self::Query { query, .. } => query.len(),
-            Self::Propose(RequestKind::OpenSession, _)
-            | Self::Inspect { .. }
+            Self::Inspect { .. }
             | Self::ChangeMembership(_)
             | Self::Transfer { .. }
             | Self::Upgrade
@@ -314,6 +356,7 @@ impl Handle {
             signals: Arc::clone(&signals),
             bytes: Arc::new(Semaphore::new(bytes_max)),
             bytes_of_small: Arc::new(Semaphore::new(of_small_max)),
+            batched: Arc::new(Semaphore::new(REQUESTS_MAX)),
             bytes_max: [bytes_max, of_small_max],
             command_bytes_max,
             stages,
@@ -325,33 +368,38 @@ impl Handle {
 
     /// Appends a command to the log and waits for its result.
     pub(crate) async fn propose(&self, kind: RequestKind, client: Owner) -> RequestResult {
-        self.submit(kind, client, None)?.await
+        let operation = Operation::write(kind, client);
+        // If the answer is lost, it is unknown whether the command takes effect.
+        self.send(operation, Rejection::Replica(Refused::OutcomeUnknown))?.await
     }
 
-    /// Passes a command to the driver without waiting for its result. The commands of a stream keep
-    /// their order.
+    /// Passes a batch of a stream to the driver, or refuses it. The batches of a stream keep their
+    /// order. The returned permit frees the batch's memory when it is dropped.
     pub(crate) fn submit(
         &self,
-        kind: RequestKind,
-        client: Owner,
-        stream: Option<u64>,
-    ) -> Result<Pending, Rejection> {
-        let bytes = match &kind {
-            RequestKind::Command { command, .. } => command.len(),
-            RequestKind::OpenSession => 0,
+        writes: Result<Writes, Rejection>,
+        replies: BatchReplies,
+        stream: u64,
+    ) -> Option<OwnedSemaphorePermit> {
+        let places = take(&self.batched, replies.unanswered());
+        let reply_channel = ReplyChannel::Batch(replies);
+        let taken = match writes {
+            Ok(writes) if places.is_some() => {
+                let request = ClientRequest::new(Operation::Propose(writes), reply_channel);
+                self.hand_over(ClientRequest { stream: Some(stream), _places: places, ..request })
+            }
+            Ok(_) => Err((Rejection::Replica(Refused::Overloaded), reply_channel)),
+            Err(rejection) => Err((rejection, reply_channel)),
         };
-        // If the answer is lost, it is unknown whether the command takes effect.
-        let lost = Rejection::Replica(Refused::OutcomeUnknown);
-        self.send_in(stream, Operation::Propose(kind, client), bytes, lost)
+        taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
     }
 
-    /// Whether there is currently enough memory for a command of this size.
-    pub(crate) fn has_room_for(&self, bytes: usize) -> bool {
-        let cost = bytes.saturating_add(OVERHEAD);
+    /// Whether there is currently room for a batch of this many writes and bytes.
+    pub(crate) fn has_room_for(&self, writes: usize, bytes: usize) -> bool {
+        let (cost, is_small) = cost(writes, bytes);
         let is_there = |bytes: &Semaphore| cost <= bytes.available_permits();
-        let has_bytes =
-            is_there(&self.bytes) || (cost <= SMALL_MAX && is_there(&self.bytes_of_small));
-        self.requests.capacity() > 0 && has_bytes
+        let has_bytes = is_there(&self.bytes) || (is_small && is_there(&self.bytes_of_small));
+        self.requests.capacity() > 0 && writes <= self.batched.available_permits() && has_bytes
     }
 
     /// The memory that the requests in progress may use.
@@ -368,8 +416,7 @@ impl Handle {
 
     /// Reads the state machine.
     pub(crate) async fn query(&self, query: Bytes, consistency: Consistency) -> RequestResult {
-        let bytes = query.len();
-        self.send(Operation::Query { query, consistency }, bytes, Rejection::Stopping)?.await
+        self.send(Operation::Query { query, consistency }, Rejection::Stopping)?.await
     }
 
     /// Runs an inspection on the key-value store.
@@ -380,7 +427,7 @@ impl Handle {
         kind: OperationKind,
     ) -> RequestResult {
         let operation = Operation::Inspect { inspection, consistency, kind };
-        self.send(operation, 0, Rejection::Stopping)?.await
+        self.send(operation, Rejection::Stopping)?.await
     }
 
     /// What the driver publishes for etcd's services.
@@ -391,25 +438,25 @@ impl Handle {
     /// Changes the members.
     pub(crate) async fn change_membership(&self, change: MembershipChange) -> RequestResult {
         let lost = Rejection::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::ChangeMembership(Box::new(change)), 0, lost)?.await
+        self.send(Operation::ChangeMembership(Box::new(change)), lost)?.await
     }
 
     /// Transfers leadership.
     pub(crate) async fn transfer(&self, to: Option<NodeId>) -> RequestResult {
         let lost = Rejection::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::Transfer { to }, 0, lost)?.await
+        self.send(Operation::Transfer { to }, lost)?.await
     }
 
     /// Raises the level of the formats that the cluster uses, if all members support the new level.
     pub(crate) async fn upgrade(&self) -> RequestResult {
         let lost = Rejection::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::Upgrade, 0, lost)?.await
+        self.send(Operation::Upgrade, lost)?.await
     }
 
     /// Asks for a snapshot of a state with all writes that were acknowledged before this call. The
     /// result can take long.
     pub(crate) fn back_up(&self, backup: Backup) -> Result<Pending, Rejection> {
-        self.send(Operation::BackUp(backup), 0, Rejection::Stopping)
+        self.send(Operation::BackUp(backup), Rejection::Stopping)
     }
 
     /// Returns the node's status, or `None` if the node is stopping.
@@ -446,29 +493,12 @@ impl Handle {
 
     /// Passes an operation to the driver. `lost` is the result if the driver exits before it
     /// answers.
-    fn send(
-        &self,
-        operation: Operation,
-        bytes: usize,
-        lost: Rejection,
-    ) -> Result<Pending, Rejection> {
-        self.send_in(None, operation, bytes, lost)
-    }
-
-    /// Passes an operation of a stream to the driver, like [`Handle::send`].
-    fn send_in(
-        &self,
-        stream: Option<u64>,
-        operation: Operation,
-        bytes: usize,
-        lost: Rejection,
-    ) -> Result<Pending, Rejection> {
+    fn send(&self, operation: Operation, lost: Rejection) -> Result<Pending, Rejection> {
         let kind = operation.kind();
         let (answer, ended) = oneshot::channel();
-        let request = ClientRequest::new(operation, ReplyChannel::Waits(answer));
-        let taken = self.check_size(bytes).and_then(|()| {
-            let taken = self.hand_over(ClientRequest { stream, ..request }, bytes);
-            taken.map_err(|(rejection, _asker)| rejection)
+        let taken = self.check_size(operation.bytes()).and_then(|()| {
+            let request = ClientRequest::new(operation, ReplyChannel::Waits(answer));
+            self.hand_over(request).map_err(|(rejection, _reply_channel)| rejection)
         });
         let permit = taken.inspect_err(|rejection| self.answers.count(kind, Some(rejection)))?;
         let (stages, answers) = (Arc::clone(&self.stages), Arc::clone(&self.answers));
@@ -485,7 +515,7 @@ impl Handle {
         let bytes = operation.bytes();
         let reply_channel = ReplyChannel::Calls(responder);
         let taken = match self.check_size(bytes) {
-            Ok(()) => self.hand_over(ClientRequest::new(operation, reply_channel), bytes),
+            Ok(()) => self.hand_over(ClientRequest::new(operation, reply_channel)),
             Err(rejection) => Err((rejection, reply_channel)),
         };
         taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
@@ -494,9 +524,10 @@ impl Handle {
     fn hand_over(
         &self,
         request: ClientRequest,
-        bytes: usize,
     ) -> Result<OwnedSemaphorePermit, (Rejection, ReplyChannel)> {
-        let Some(permit) = self.take_bytes(bytes.saturating_add(OVERHEAD)) else {
+        let (cost, is_small) = cost(request.reply_channel.unanswered(), request.operation.bytes());
+        let of_small = || take(&self.bytes_of_small, cost).filter(|_| is_small);
+        let Some(permit) = take(&self.bytes, cost).or_else(of_small) else {
             return Err((Rejection::Replica(Refused::Overloaded), request.reply_channel));
         };
         match self.requests.try_send(request) {
@@ -510,19 +541,21 @@ impl Handle {
         }
     }
 
-    /// Reserves the memory for a request, if there is enough.
-    fn take_bytes(&self, cost: usize) -> Option<OwnedSemaphorePermit> {
-        let take = |bytes: &Arc<Semaphore>| {
-            Arc::clone(bytes).try_acquire_many_owned(u32::try_from(cost).ok()?).ok()
-        };
-        take(&self.bytes)
-            .or_else(|| if cost <= SMALL_MAX { take(&self.bytes_of_small) } else { None })
-    }
-
-    fn check_size(&self, bytes: usize) -> Result<(), Rejection> {
+    /// Refuses a command or query that exceeds the limit.
+    pub(crate) fn check_size(&self, bytes: usize) -> Result<(), Rejection> {
         let max = self.command_bytes_max;
         if max < bytes { Err(Rejection::TooLarge { bytes, max }) } else { Ok(()) }
     }
+}
+
+/// The memory for this many requests with this many bytes, and whether all of them are small.
+fn cost(requests: usize, bytes: usize) -> (usize, bool) {
+    let cost = bytes.saturating_add(requests * OVERHEAD);
+    (cost, requests > 1 || cost <= SMALL_MAX)
+}
+
+fn take(limit: &Arc<Semaphore>, count: usize) -> Option<OwnedSemaphorePermit> {
+    Arc::clone(limit).try_acquire_many_owned(u32::try_from(count).ok()?).ok()
 }
 
 #[cfg(test)]

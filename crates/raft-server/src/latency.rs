@@ -117,10 +117,15 @@ impl LatencyHistogram {
 
     /// Records several times and takes the lock only once.
     pub(crate) fn record_all(&self, all: impl IntoIterator<Item = Duration>) {
+        self.record_counted(all.into_iter().map(|time| (time, 1)));
+    }
+
+    /// Records several times, each for a number of writes.
+    pub(crate) fn record_counted(&self, all: impl IntoIterator<Item = (Duration, u64)>) {
         let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
-        for time in all {
-            times.saturating_record(nanos(time));
-            self.buckets.add(time);
+        for (time, count) in all {
+            times.saturating_record_n(nanos(time), count);
+            self.buckets.add(time, count);
         }
     }
 

@@ -405,7 +405,7 @@ impl<S: StateMachine> Running<S> {
         );
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, snapshots, &peers, &stages, &budget)?;
+        let disk = DiskThreads::start(wal, snapshots, &stages, &budget)?;
         let view = NodeView::of(replica.node());
         let (handle, ends) =
             Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
@@ -522,7 +522,6 @@ impl<S: StateMachine> DiskThreads<S> {
     fn start(
         wal: Wal,
         store: SnapshotStore,
-        peers: &Peers,
         stages: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
     ) -> Result<Self, ServerError> {
@@ -535,7 +534,6 @@ impl<S: StateMachine> DiskThreads<S> {
         let writer = Writer {
             wal,
             jobs: Arc::clone(&jobs),
-            peers: peers.clone(),
             completions: completions_end.clone(),
             preparations: Arc::clone(&preparations),
             stats: Arc::clone(&stats),

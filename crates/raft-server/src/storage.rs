@@ -7,6 +7,7 @@ pub(crate) mod queue;
 pub(crate) mod snapshots;
 pub(crate) mod writer;
 
+use raft_core::Message;
 use raft_replica::{SnapshotDone, StateMachine};
 use tokio::sync::oneshot;
 
@@ -14,8 +15,8 @@ use self::writer::Space;
 
 /// A result from one of the disk's threads.
 pub(crate) enum Completion<S: StateMachine> {
-    /// The log's writer has finished all jobs up to this number.
-    Persisted { seq: u64 },
+    /// The log's writer has finished all jobs up to this number. Their messages may leave now.
+    Persisted { seq: u64, then_send: Vec<Message> },
     /// The amount of free space for the log has changed.
     Space(Space),
     /// A snapshot job is finished.

@@ -1,11 +1,12 @@
 //! Decides when the request of a client reaches the replica: at once, when there is a leader, or when
 //! the log may grow.
 
-use raft_core::{Index, MembershipChange};
-use raft_replica::{Consistency, Refused, Request, RequestKind, StateMachine};
+use bytes::Bytes;
+use raft_core::{Index, MembershipChange, Token};
+use raft_replica::{Consistency, Refused, Request, StateMachine};
 
 use super::{BACKLOG_MAX, Driver};
-use crate::handle::{ClientRequest, Operation, Rejection};
+use crate::handle::{ClientRequest, Operation, Rejection, Write};
 use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
@@ -53,11 +54,10 @@ impl<S: StateMachine> Driver<S> {
 
     /// Whether a write may need the rules that the leader is about to apply, or follows such a write.
     fn waits_for_rules(&self, request: &ClientRequest) -> bool {
-        let Operation::Propose(RequestKind::Command { command, .. }, _) = &request.operation else {
-            return false;
-        };
-        self.replica.awaits_rules()
-            && (!self.delayed.is_empty() || self.replica.machine().validate(command).is_err())
+        let Operation::Propose(writes) = &request.operation else { return false };
+        let is_invalid = |command: &Bytes| self.replica.machine().validate(command).is_err();
+        let must_wait = |command| !self.delayed.is_empty() || is_invalid(command);
+        self.replica.awaits_rules() && writes.iter().filter_map(Write::command).any(must_wait)
     }
 
     /// Submits the delayed writes that the leader can append now. A node that no longer leads
@@ -97,14 +97,14 @@ impl<S: StateMachine> Driver<S> {
                 .reply_channel
                 .send_reply(Err(Rejection::Replica(Refused::Invalid(why))));
         }
-        if matches!(request.operation, Operation::Propose(..)) {
-            let bytes = request.operation.bytes();
-            self.delayed.note_appended(bytes, self.memory_of_entry(bytes));
-        }
         let (token, operation) = self.requests.admit(request);
         match operation {
-            Operation::Propose(kind, client) => {
-                self.proposals.push((client, Request { token, kind }));
+            Operation::Propose(writes) => {
+                for (token, write) in (token.0..).map(Token).zip(writes) {
+                    let bytes = write.bytes();
+                    self.delayed.note_appended(bytes, self.memory_of_entry(bytes));
+                    self.proposals.push((write.client, Request { token, kind: write.kind }));
+                }
             }
             Operation::Query { query, consistency } => {
                 let consistency =

@@ -7,13 +7,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use raft_core::Instant;
-use raft_replica::{Refused, RequestKind};
+use raft_replica::Refused;
 
-use crate::handle::{ClientRequest, Operation, Rejection};
+use crate::handle::{ClientRequest, Operation, Rejection, SMALL_MAX};
 use crate::memory::budget::MemoryBudget;
-
-/// A write of at most this many bytes is small.
-const SMALL_MAX: usize = 4 << 10;
 
 /// The leader appends large writes until the unanswered large writes have this many bytes: usually,
 /// and while there are small writes, too. Small writes wait until the log has written the large writes
@@ -68,11 +65,7 @@ impl Default for DelayedWrites {
 /// The size of a large write, or 0 for other requests.
 pub(super) fn large_bytes(operation: &Operation) -> usize {
     match operation {
-        Operation::Propose(RequestKind::Command { command, .. }, _)
-            if command.len() > SMALL_MAX =>
-        {
-            command.len()
-        }
+        Operation::Propose(writes) if writes[0].bytes() > SMALL_MAX => writes[0].bytes(),
         _ => 0,
     }
 }
@@ -151,7 +144,7 @@ impl DelayedWrites {
 
     /// The number of waiting writes.
     pub(super) fn len(&self) -> usize {
-        self.small.len() + self.large.len()
+        self.small.iter().chain(&self.large).map(|it| it.request.reply_channel.unanswered()).sum()
     }
 
     /// Whether no writes wait.
@@ -188,7 +181,7 @@ impl DelayedWrites {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use raft_replica::Owner;
+    use raft_replica::{Owner, RequestKind};
     use tokio::sync::oneshot;
 
     use super::*;
@@ -198,7 +191,7 @@ mod tests {
         let (answer, _) = oneshot::channel();
         let command = Bytes::from(vec![0; len]);
         let operation =
-            Operation::Propose(RequestKind::Command { session: None, command }, Owner::ANONYMOUS);
+            Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS);
         ClientRequest { stream, ..ClientRequest::new(operation, ReplyChannel::Waits(answer)) }
     }
 

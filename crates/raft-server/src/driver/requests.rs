@@ -9,7 +9,9 @@ use raft_replica::{Answer, Outcome, Refused};
 use tokio::sync::oneshot;
 
 use super::delayed::large_bytes;
-use crate::handle::{ClientRequest, Operation, Rejection, ReplyChannel, SharedInspection};
+use crate::handle::{
+    ClientRequest, Operation, Rejection, ReplyChannel, ReplyMessage, SharedInspection,
+};
 use crate::latency::{StdInstant, WriteLatency};
 
 /// The open requests of clients. A request is parked until a leader is known, and then waits for
@@ -19,7 +21,7 @@ pub(super) struct Requests {
     last: u64,
     /// The last token that was passed to the replica.
     seen: u64,
-    /// Requests that wait for the replica. All tokens are less than or equal to `last`.
+    /// Requests that wait for the replica, by their last tokens.
     open: BTreeMap<Token, OpenRequest>,
     /// Requests that wait for a leader, in the order of their arrival and therefore of `until`.
     parked: VecDeque<Parked>,
@@ -36,6 +38,8 @@ struct OpenRequest {
     cut_short: Rejection,
     /// For a write: when its current stage began.
     since: Option<StdInstant>,
+    /// The number of its writes that were applied.
+    applied: u64,
     /// The size of a large write, or 0.
     large_bytes: usize,
     inspection: Option<SharedInspection>,
@@ -55,9 +59,10 @@ const PARKED_BYTES_MAX: usize = 64 << 20;
 const PARKED_FOR: std::time::Duration = std::time::Duration::from_millis(500);
 
 impl Requests {
-    /// Gives a request a token. The replica uses it in its answer.
+    /// Gives a request a token, which the replica uses in its answer. The writes of a batch get this
+    /// token and the following ones.
     pub(super) fn admit(&mut self, request: ClientRequest) -> (Token, Operation) {
-        let ClientRequest { operation, reply_channel, since, stream: _ } = request;
+        let ClientRequest { operation, reply_channel, since, .. } = request;
         let cut_short = match &operation {
             Operation::Propose(..)
             | Operation::ChangeMembership(_)
@@ -71,13 +76,14 @@ impl Requests {
             Operation::Inspect { inspection, .. } => Some(inspection.clone()),
             _ => None,
         };
-        self.last += 1;
-        let token = Token(self.last);
+        let token = Token(self.last + 1);
+        self.last += reply_channel.unanswered() as u64;
         let since = matches!(operation, Operation::Propose(..)).then_some(since);
         let large_bytes = large_bytes(&operation);
         self.large_bytes += large_bytes;
-        let open = OpenRequest { reply_channel, cut_short, since, large_bytes, inspection };
-        self.open.insert(token, open);
+        let open =
+            OpenRequest { reply_channel, cut_short, since, applied: 0, large_bytes, inspection };
+        self.open.insert(Token(self.last), open);
         (token, operation)
     }
 
@@ -90,10 +96,11 @@ impl Requests {
     /// Records that all writes since the last call are now appended to the log.
     pub(super) fn proposed(&mut self, now: StdInstant, stages: &WriteLatency) {
         let first = Token(self.seen + 1);
-        let writes = self.open.range_mut(first..).filter_map(|(_, open)| open.since.as_mut());
-        let waited =
-            |since: &mut StdInstant| now.saturating_duration_since(mem::replace(since, now));
-        stages.queue.record_all(writes.map(waited));
+        let writes = self.open.range_mut(first..).filter_map(|(_, open)| {
+            let waited = now.saturating_duration_since(mem::replace(open.since.as_mut()?, now));
+            Some((waited, open.reply_channel.unanswered() as u64))
+        });
+        stages.queue.record_counted(writes);
         self.seen = self.last;
     }
 
@@ -106,19 +113,31 @@ impl Requests {
         stages: &WriteLatency,
     ) {
         let Answer { token, outcome } = answer;
-        let open = self.open.remove(&token).expect("a request ends once");
-        self.large_bytes -= open.large_bytes;
+        let (&last, open) = self.open.range_mut(token..).next().expect("a request ends once");
+        let is_applied = matches!(outcome, Outcome::Applied { .. } | Outcome::SessionOpened { .. });
+        open.applied += u64::from(is_applied);
         let ended = match outcome {
             Outcome::Refused(refused) => Err(Rejection::Replica(refused)),
-            outcome @ (Outcome::Applied { .. } | Outcome::SessionOpened { .. }) => {
-                if let Some(since) = open.since {
-                    stages.commit.record_between(since, took.0);
-                }
-                return open.reply_channel.send_applied(Ok(outcome), open.since.map(|_| took.1));
-            }
-            outcome @ (Outcome::Read { .. } | Outcome::Done) => Ok(outcome),
+            outcome => Ok(outcome),
         };
-        open.reply_channel.send_reply(ended);
+        let mut reply = Some(ReplyMessage { ended, applied: is_applied.then_some(took.1) });
+        if let ReplyChannel::Batch(batch) = &mut open.reply_channel
+            && let Some(reply) = reply.take()
+        {
+            batch.send(last.0 - token.0, reply);
+            if batch.unanswered() != 0 {
+                return;
+            }
+        }
+        let open = self.open.remove(&last).expect("the request is open");
+        self.large_bytes -= open.large_bytes;
+        if let Some(since) = open.since.filter(|_| open.applied != 0) {
+            stages.commit.record_counted([(took.0.saturating_duration_since(since), open.applied)]);
+        }
+        if let Some(reply) = reply {
+            assert_eq!(token, last, "a request ends once");
+            open.reply_channel.send(reply);
+        }
     }
 
     /// Lets a request wait for a leader, or refuses it if too many requests wait.
@@ -161,7 +180,9 @@ impl Requests {
 
     /// The number of all requests.
     pub(super) fn len(&self) -> usize {
-        self.open.len() + self.parked.len()
+        let parked = self.parked.iter().map(|parked| &parked.request.reply_channel);
+        let open = self.open.values().map(|open| &open.reply_channel);
+        open.chain(parked).map(ReplyChannel::unanswered).sum()
     }
 
     /// Whether no request waits for the replica.
@@ -198,7 +219,6 @@ mod tests {
     use raft_replica::{Consistency, Owner, RequestKind};
 
     use super::*;
-    use crate::handle::ReplyMessage;
 
     fn request(operation: Operation) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
         let (answer, ended) = oneshot::channel();
@@ -245,10 +265,10 @@ mod tests {
     fn shutdown_answers_open_requests_with_their_outcome() {
         let mut requests = Requests::default();
         let (write, mut write_ended) =
-            request(Operation::Propose(RequestKind::OpenSession, Owner::ANONYMOUS));
+            request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));
         let (read, mut read_ended) = request(query());
         let (parked, mut parked_ended) =
-            request(Operation::Propose(RequestKind::OpenSession, Owner::ANONYMOUS));
+            request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));
         requests.admit(write);
         requests.admit(read);
         requests.park(Instant(0), parked);

@@ -136,7 +136,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     let budget = Arc::clone(&driver.outputs.budget);
     let write = |key: &'static [u8]| {
         let command = Bytes::from_static(key);
-        Operation::Propose(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
+        Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
     };
     let mut answers = Vec::new();
     let mut send = |driver: &mut Driver<KvStore>, operation| {

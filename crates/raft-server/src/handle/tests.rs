@@ -20,6 +20,10 @@ fn command(cost: usize) -> RequestKind {
     RequestKind::Command { session: None, command: vec![1; cost - OVERHEAD].into() }
 }
 
+fn submit(handle: &Handle, kind: RequestKind) -> Result<Pending, Rejection> {
+    handle.send(Operation::write(kind, Owner::ANONYMOUS), Rejection::Stopping)
+}
+
 fn is_refused(request: &Result<Pending, Rejection>) -> bool {
     matches!(request, Err(Rejection::Replica(Refused::Overloaded)))
 }
@@ -31,25 +35,83 @@ fn large_requests_leave_room_for_small_ones() {
     let (handle, _ends) = handle();
     let large = command(1 << 20);
     let mut under_way = Vec::new();
-    while let Ok(request) = handle.submit(large.clone(), Owner::ANONYMOUS, None) {
+    while let Ok(request) = submit(&handle, large.clone()) {
         under_way.push(request);
     }
     assert_eq!(under_way.len(), BYTES_MAX >> 20);
-    assert!(!handle.has_room_for((1 << 20) - OVERHEAD));
-    assert!(is_refused(&handle.submit(command(SMALL_MAX + 1), Owner::ANONYMOUS, None)));
+    assert!(!handle.has_room_for(1, (1 << 20) - OVERHEAD));
+    assert!(is_refused(&submit(&handle, command(SMALL_MAX + 1))));
 
     let small = command(SMALL_MAX);
     let small_ones = BYTES_OF_SMALL_MAX / SMALL_MAX;
-    let more: Vec<_> =
-        (0..small_ones).map(|_| handle.submit(small.clone(), Owner::ANONYMOUS, None)).collect();
+    let more: Vec<_> = (0..small_ones).map(|_| submit(&handle, small.clone())).collect();
     assert!(more.iter().all(Result::is_ok));
-    assert!(is_refused(&handle.submit(small.clone(), Owner::ANONYMOUS, None)));
-    assert!(!handle.has_room_for(1));
+    assert!(is_refused(&submit(&handle, small.clone())));
+    assert!(!handle.has_room_for(1, 1));
 
     // An answered request frees space, but only for requests of its own kind.
     drop(more);
-    assert!(handle.has_room_for(1) && handle.submit(small, Owner::ANONYMOUS, None).is_ok());
-    assert!(is_refused(&handle.submit(large.clone(), Owner::ANONYMOUS, None)));
+    assert!(handle.has_room_for(1, 1) && submit(&handle, small).is_ok());
+    assert!(is_refused(&submit(&handle, large.clone())));
     under_way.pop();
-    assert!(handle.submit(large, Owner::ANONYMOUS, None).is_ok());
+    assert!(submit(&handle, large).is_ok());
+}
+
+/// Submits a batch of a stream with this many small writes.
+fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool {
+    let writes = (0..count).map(|_| Write { client: Owner::ANONYMOUS, kind: command(300) });
+    handle.submit(Ok(writes.collect()), results.batch(count), 1).is_some()
+}
+
+fn taken(results: &StreamResults) -> Vec<RequestResult> {
+    let mut replies = std::collections::VecDeque::new();
+    results.take(std::task::Waker::noop(), &mut replies);
+    replies.into_iter().map(|reply| reply.ended).collect()
+}
+
+fn applied(result: Bytes) -> Outcome {
+    Outcome::Applied { id: raft_core::LogId::ZERO, result, duplicate: false }
+}
+
+#[test]
+fn limit_of_the_queue_counts_each_write_of_a_batch() {
+    let (handle, mut ends) = handle();
+    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    assert!((0..REQUESTS_MAX / 128).all(|_| submit_batch(&handle, &results, 128)));
+    assert!(!handle.has_room_for(1, 1) && !submit_batch(&handle, &results, 1));
+    drop(ends.requests.try_recv().unwrap());
+    assert!(handle.has_room_for(128, 128) && !handle.has_room_for(129, 129));
+}
+
+/// The replica refuses a write at once, and applies the writes before it later.
+#[test]
+fn results_of_a_stream_keep_the_order_of_the_writes() {
+    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let (mut first, second) = (results.batch(3), results.batch(2));
+    let (done, refused) = (Ok(applied("done".into())), Err(Rejection::NoState));
+    ReplyChannel::Batch(second).send_reply(Err(Rejection::Stopping));
+    first.send(1, ReplyMessage { ended: refused.clone(), applied: None });
+    assert_eq!(taken(&results), []);
+    first.send(2, ReplyMessage { ended: done.clone(), applied: None });
+    assert_eq!(taken(&results), [done, refused]);
+    drop(first);
+    let (unknown, stopping) = (Rejection::Replica(Refused::OutcomeUnknown), Rejection::Stopping);
+    assert_eq!(taken(&results), [unknown, stopping.clone(), stopping].map(Err));
+    let third = ReplyChannel::Batch(results.batch(1));
+    assert!(!third.is_gone());
+    drop(results);
+    assert!(third.is_gone());
+}
+
+#[test]
+fn unread_results_of_a_stream_have_a_limit() {
+    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let (mut batch, long) = (results.batch(4), Ok(applied(vec![7; 400 << 10].into())));
+    for later_writes in [3, 2, 1] {
+        batch.send(later_writes, ReplyMessage { ended: long.clone(), applied: None });
+    }
+    let unknown = Err(Rejection::Replica(Refused::OutcomeUnknown));
+    assert_eq!(taken(&results), [long.clone(), long.clone(), unknown]);
+    batch.send(0, ReplyMessage { ended: long.clone(), applied: None });
+    assert_eq!(taken(&results), [long]);
 }

@@ -43,14 +43,14 @@ pub(crate) struct BucketCounts {
 }
 
 impl LatencyBuckets {
-    /// Adds a time. Only one thread may do this at a time. So it needs no atomic addition, which
+    /// Adds a time for `count` writes. Only one thread may do this at a time. So it needs no atomic addition, which
     /// would cost more.
-    pub(super) fn add(&self, time: Duration) {
+    pub(super) fn add(&self, time: Duration, count: u64) {
         let add = |number: &AtomicU64, more: u64| {
             number.store(number.load(Ordering::Relaxed).wrapping_add(more), Ordering::Relaxed);
         };
-        add(&self.counts[LIMITS.partition_point(|limit| *limit < time)], 1);
-        add(&self.sum_nanos, super::nanos(time));
+        add(&self.counts[LIMITS.partition_point(|limit| *limit < time)], count);
+        add(&self.sum_nanos, super::nanos(time).wrapping_mul(count));
     }
 
     pub(super) fn read(&self) -> BucketCounts {
@@ -69,7 +69,7 @@ mod tests {
         let buckets = LatencyBuckets::default();
         let nano = Duration::from_nanos(1);
         for time in [Duration::ZERO, LIMITS[0], LIMITS[0] + nano, LIMITS[15], LIMITS[15] + nano] {
-            buckets.add(time);
+            buckets.add(time, 1);
         }
         let mut counts = [0; 17];
         (counts[0], counts[1], counts[15], counts[16]) = (2, 1, 1, 1);

@@ -59,6 +59,7 @@ impl Handler for Calls {
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
             let Self { context, client, stop, .. } = self.clone();
+            let stop = stop.cancelled_owned();
             StreamHandler::new(|stream| Proposals::new(context, client, stream, stop).serve())
         })
     }
@@ -116,11 +117,11 @@ impl Handler for Calls {
             Method::Propose => {
                 let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
                 let client = request.owner(&self.client);
-                command(request.data, request.session).map(|kind| Operation::Propose(kind, client))
+                command(request.data, request.session).map(|kind| Operation::write(kind, client))
             }
             Method::ForwardedOpening => {
                 let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
-                Ok(Operation::Propose(RequestKind::OpenSession, request.owner(&self.client)))
+                Ok(Operation::write(RequestKind::OpenSession, request.owner(&self.client)))
             }
             Method::Query => {
                 let pb::QueryRequest { data, consistency: wire } =

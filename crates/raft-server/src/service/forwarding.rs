@@ -16,7 +16,7 @@ use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::{Index, NodeId};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
-use raft_rpc::{Reservation, ResponseBudget};
+use raft_rpc::{Loss, Reservation, ResponseBudget};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -27,7 +27,7 @@ use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::{OwnSessions, Ticket};
 use super::owners::{Forwarded, NODES};
 use super::{ServiceContext, command, mismatch};
-use crate::handle::Rejection;
+use crate::handle::{NodeView, Rejection, SMALL_MAX};
 
 /// The trailing metadata of a request that was not served: a [`pb::Header`].
 const HEADER_KEY: &str = "raft-header-bin";
@@ -125,10 +125,14 @@ impl Forwarder {
         }
         let _room = self.take_room(bytes)?;
         if let Some(session) = session {
-            return self.execute(&Task::Write { command, session, client }, until).await;
+            return Box::pin(self.execute(&Task::Write { command, session, client }, until)).await;
         }
         loop {
-            let ticket = self.ticket(until).await?;
+            // The boxes keep the future of a usual write small.
+            let ticket = match self.sessions.ticket() {
+                Some(ticket) => ticket,
+                None => Box::pin(self.ticket(until)).await?,
+            };
             let session = ticket.session();
             let task = Task::Write { command: command.clone(), session, client: NODES };
             match self.execute(&task, until).await {
@@ -221,8 +225,7 @@ impl Forwarder {
             if !self.sessions.has_room() {
                 return Err(self.refused(Rejection::Replica(Refused::Overloaded)));
             }
-            // The box keeps the futures of all other writes small.
-            let (_index, session) = Box::pin(self.open_session(NODES, until)).await?;
+            let (_index, session) = self.open_session(NODES, until).await?;
             self.sessions.add(session);
         }
     }
@@ -232,8 +235,7 @@ impl Forwarder {
         let began = Instant::now();
         let (mut in_doubt, mut pause) = (false, PAUSE_MIN);
         loop {
-            let mut view = self.context.handle.watch();
-            view.mark_unchanged();
+            let view = self.context.handle.view();
             let is_sent = AtomicBool::new(false);
             let tried = tokio::select! {
                 biased;
@@ -258,17 +260,23 @@ impl Forwarder {
                 _ => false,
             };
             if may_pass {
-                tokio::select! {
-                    Ok(()) = view.changed() => (),
-                    () = sleep(pause) => (),
-                    () = self.time_is_over(until) => (),
-                }
+                Box::pin(self.pause(pause, view, until)).await;
             }
             // An attempt without time for its answer would turn a refusal into an unknown outcome.
             if !may_pass || self.is_over(until) {
                 return Err(ForwardError { in_doubt, ..failure });
             }
             pause = PAUSE_MAX.min(pause * 2);
+        }
+    }
+
+    /// Waits for this time, unless the view changes or the time of the request is over.
+    async fn pause(&self, length: Duration, before: NodeView, until: Instant) {
+        let mut view = self.context.handle.watch();
+        tokio::select! {
+            Ok(_) = view.wait_for(|now| *now != before) => (),
+            () = sleep(length) => (),
+            () = self.time_is_over(until) => (),
         }
     }
 
@@ -314,7 +322,7 @@ impl Forwarder {
             return Ok(leader);
         }
         let mut view = self.context.handle.watch();
-        let known = view.wait_for(|view| view.leader.is_some() || view.removed).await;
+        let known = Box::pin(view.wait_for(|view| view.leader.is_some() || view.removed)).await;
         let leader = known.map(|view| view.leader);
         leader.map_err(|_ended| self.refused(Rejection::Stopping))
     }
@@ -347,7 +355,7 @@ impl Forwarder {
         client: &Owner,
         is_sent: &AtomicBool,
     ) -> Result<Served, ForwardError> {
-        let open = self.leader.get(&self.context, leader).await;
+        let open = self.leader.get(&self.context, leader, self.message_bytes_max).await;
         let open = open.map_err(|why| self.failure(pb::Refusal::NotLeader, why))?;
         is_sent.store(true, Ordering::Relaxed);
         let mut view = self.context.handle.watch();
@@ -399,8 +407,19 @@ impl Forwarder {
             return Ok((header, Reason::Other, served));
         };
         let request = Forwarded::new(client, command.clone(), Some(*session));
-        let answer: ProposeAnswer =
-            open.channel.unary(open.paths.propose.clone(), &request, max).await?;
+        let answer = match open.writes.as_ref().filter(|_| command.len() <= SMALL_MAX) {
+            Some(writes) => match writes.call(request).await {
+                Ok(answer) => prost::Message::decode(answer)
+                    .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,
+                Err(Loss::Broken(status)) => return Err(status),
+                Err(Loss::NotTakenUp) => {
+                    let message = "the leader has ended the stream of writes".to_owned();
+                    let refused = self.failure(pb::Refusal::NotLeader, message);
+                    ProposeAnswer::refused(refused.header, refused.reason)
+                }
+            },
+            None => Box::pin(open.channel.unary(open.paths.propose.clone(), &request, max)).await?,
+        };
         let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
         let (header, result) = answer.into_header_and_result();
         let served = Served { index: Index(header.index), result, duplicate, session: 0 };
@@ -461,9 +480,10 @@ impl Forwarder {
         let ended = async {
             self.stop.cancelled().await;
             let since = *self.ending.get_or_init(Instant::now);
-            sleep_until(since + SHUTDOWN_TIMEOUT).await;
+            Box::pin(sleep_until(since + SHUTDOWN_TIMEOUT)).await;
         };
         tokio::select! {
+            biased;
             () = sleep_until(until) => (),
             () = ended => (),
         }

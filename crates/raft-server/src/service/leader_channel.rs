@@ -9,11 +9,13 @@ use std::time::Duration;
 use futures_util::future::select_ok;
 use raft_api::pb;
 use raft_core::NodeId;
+use raft_rpc::CallStream;
 use raft_rpc::client::{self, Channel};
 use tokio::time::{sleep, timeout};
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 use tonic::{Code, Status};
 
+use super::owners::Forwarded;
 use super::{ServiceContext, peer};
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
@@ -21,18 +23,23 @@ use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WIN
 #[derive(Debug)]
 pub(super) struct ForwardPaths {
     pub(super) propose: PathAndQuery,
+    /// The stream that small writes share. At the port for clients, older programs would not learn
+    /// which clients the writes belong to.
+    stream: Option<PathAndQuery>,
     pub(super) open_session: PathAndQuery,
     get_identity: PathAndQuery,
 }
 
 static AT_PEER_PORT: ForwardPaths = ForwardPaths {
     propose: PathAndQuery::from_static(peer::PROPOSE),
+    stream: Some(PathAndQuery::from_static(peer::PROPOSE_STREAM)),
     open_session: PathAndQuery::from_static(peer::OPEN_SESSION),
     get_identity: PathAndQuery::from_static(peer::GET_IDENTITY),
 };
 
 static AT_CLIENT_PORT: ForwardPaths = ForwardPaths {
     propose: PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose"),
+    stream: None,
     open_session: PathAndQuery::from_static("/raft.v1.ManagementRpc/OpenSession"),
     get_identity: PathAndQuery::from_static("/raft.v1.ClusterRpc/GetIdentity"),
 };
@@ -64,6 +71,7 @@ pub(super) struct LeaderConnection {
     leader: NodeId,
     pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
+    pub(super) writes: Option<CallStream<Forwarded>>,
 }
 
 impl LeaderChannel {
@@ -73,6 +81,7 @@ impl LeaderChannel {
         &self,
         context: &ServiceContext,
         leader: NodeId,
+        message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
         let mut open = self.open.lock().await;
         if let Some(open) = open.as_ref().filter(|open| open.leader == leader) {
@@ -88,7 +97,9 @@ impl LeaderChannel {
         let channel = connecting.await.unwrap_or_else(|_| Err("timeout".to_owned()));
         let channel =
             channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;
-        let opened = Arc::new(LeaderConnection { leader, paths, channel });
+        let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
+        let writes = paths.stream.clone().map(stream);
+        let opened = Arc::new(LeaderConnection { leader, paths, channel, writes });
         *open = Some(Arc::clone(&opened));
         Ok(opened)
     }

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::owners::{Forwarded, NODES};
+use super::proposals::Proposals;
 use super::{ServiceContext, command};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage};
 use crate::transport::inbound::Inbound;
@@ -21,6 +22,7 @@ use crate::transport::security::Remote;
 
 const STREAM: &str = "/raft.v1.PeerRpc/Stream";
 pub(super) const PROPOSE: &str = "/raft.v1.Forward/Propose";
+pub(super) const PROPOSE_STREAM: &str = "/raft.v1.Forward/ProposeStream";
 pub(super) const OPEN_SESSION: &str = "/raft.v1.Forward/OpenSession";
 pub(super) const GET_IDENTITY: &str = "/raft.v1.Forward/GetIdentity";
 
@@ -42,6 +44,12 @@ pub(crate) enum ForwardMethod {
     GetIdentity,
 }
 
+impl PeerService {
+    fn sender(&self) -> Owner {
+        if self.remote.names.is_some() { NODES } else { Owner::ANONYMOUS }
+    }
+}
+
 impl Handler for PeerService {
     type Method = ForwardMethod;
     type Ended = ReplyMessage;
@@ -49,6 +57,17 @@ impl Handler for PeerService {
     type Held = Option<OwnedSemaphorePermit>;
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
+        if path == PROPOSE_STREAM {
+            let (service, access) = (self.clone(), self.context.access_of(&self.remote));
+            let stop = async move {
+                let Self { context, remote, stop, .. } = service;
+                stop.run_until_cancelled(context.access_ends(&remote, &access)).await;
+            };
+            let (context, sender) = (self.context.clone(), self.sender());
+            return Some(StreamHandler::new(|it| {
+                Proposals::new(context, sender, it, stop).serve()
+            }));
+        }
         (path == STREAM).then(|| {
             let Self { inbound, remote, stop, .. } = self.clone();
             StreamHandler::new(move |stream| inbound.receive(stream, remote, stop))
@@ -82,15 +101,14 @@ impl Handler for PeerService {
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
         let request = Forwarded::decode(message).map_err(|it| Status::internal(it.to_string()))?;
-        let sender = if self.remote.names.is_some() { NODES } else { Owner::ANONYMOUS };
-        let client = request.owner(&sender);
+        let client = request.owner(&self.sender());
         let kind = match method {
             ForwardMethod::Propose => command(request.data, request.session).map_err(Err),
             ForwardMethod::OpenSession => Ok(RequestKind::OpenSession),
             ForwardMethod::GetIdentity => Err(Ok(Outcome::Done)),
         };
         Ok(match kind {
-            Ok(kind) => self.context.handle.call(Operation::Propose(kind, client), responder),
+            Ok(kind) => self.context.handle.call(Operation::write(kind, client), responder),
             Err(ended) => {
                 responder.tell(ReplyMessage { ended, applied: None });
                 None

@@ -1,27 +1,38 @@
 //! Serves a stream of writes. The answers have the order of the writes.
 //!
-//! The same task reads the requests and sends the answers. So if a client does not read its
-//! answers, the task soon stops reading its requests.
+//! Small writes that arrive together go to the driver as one batch. The same task reads the requests
+//! and sends the answers. So if a client does not read its answers, the task soon stops reading its
+//! requests.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use prost::Message as _;
-use raft_api::pb;
-use raft_replica::{Owner, Refused};
+use raft_api::reason::ProposeAnswer;
+use raft_replica::{Outcome, Owner, Refused};
 use raft_rpc::{BidiStream, Disconnected};
-use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
+use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Code, Status};
 
+use super::owners::Forwarded;
 use super::{ServiceContext, command};
-use crate::handle::{Pending, Rejection, RequestResult};
+use crate::handle::{
+    OperationKind, Rejection, ReplyMessage, RequestResult, SMALL_MAX, StreamResults, Write,
+};
+use crate::latency::StdInstant;
 
 /// The maximum number of writes of a stream that are in flight. At this limit, the task reads no
 /// further requests. One session may have the same number of writes in flight.
 const IN_FLIGHT_MAX: usize = 4096;
+
+/// A batch takes no further write when it has this many writes, or this many bytes.
+const BATCH_WRITES: usize = 128;
+const BATCH_BYTES: usize = 64 << 10;
 
 /// The number of rounds in one poll of the task. If all writes of a client are refused immediately,
 /// the task could otherwise run forever.
@@ -34,27 +45,26 @@ const UNSENT_MAX: usize = 64 << 10;
 /// A stream of writes and its answers.
 pub(crate) struct Proposals {
     context: ServiceContext,
-    /// The owner of the client's sessions.
+    /// The sender of the writes.
     client: Owner,
     /// The number of the stream.
     id: u64,
     stream: BidiStream,
     /// Whether the task has stopped reading requests.
     read_all: bool,
-    /// A request that was read when the queue of the driver had no space for it.
-    held: Option<pb::ProposeRequest>,
-    /// The writes that were accepted and not answered, in the order of their arrival.
-    in_flight: VecDeque<Write>,
+    /// The writes that were read and are not accepted yet, or the reasons to refuse them.
+    read: VecDeque<Result<Write, Rejection>>,
+    /// The number of writes that were accepted and not answered.
+    in_flight: usize,
+    /// For each of their batches: the number of these writes, and their memory.
+    batches: VecDeque<(usize, Option<OwnedSemaphorePermit>)>,
+    results: StreamResults,
+    /// The results that are next in order.
+    unsent: VecDeque<ReplyMessage>,
     /// The error that ended the requests. `None` if they ended normally.
     broken: Option<Status>,
-    stop: Pin<Box<WaitForCancellationFutureOwned>>,
-}
-
-/// An unanswered write.
-enum Write {
-    InFlight(Pending),
-    /// The write was refused before it reached the replica.
-    Rejection(Rejection),
+    /// Completes when the stream must accept no further writes.
+    stop: Option<BoxFuture<'static, ()>>,
 }
 
 impl Proposals {
@@ -62,20 +72,24 @@ impl Proposals {
         context: ServiceContext,
         client: Owner,
         stream: BidiStream,
-        stop: CancellationToken,
+        stop: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
         /// The number of streams so far.
         static STREAMS: AtomicU64 = AtomicU64::new(0);
+        let budget = stream.response_budget().expect("this is the server's end").clone();
         Self {
             context,
             client,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
             read_all: false,
-            held: None,
-            in_flight: VecDeque::new(),
+            read: VecDeque::new(),
+            in_flight: 0,
+            batches: VecDeque::new(),
+            results: StreamResults::new(budget),
+            unsent: VecDeque::new(),
             broken: None,
-            stop: Box::pin(stop.cancelled_owned()),
+            stop: Some(Box::pin(stop)),
         }
     }
 
@@ -92,18 +106,22 @@ impl Proposals {
         &mut self,
         context: &mut Context<'_>,
     ) -> Poll<Result<Result<(), Status>, Disconnected>> {
+        if self.stream.poll_reset(context).is_ready() {
+            return Poll::Ready(Err(Disconnected));
+        }
         for _ in 0..ROUNDS_MAX {
             // Answers come first, because they make space for further requests.
-            let answered = match self.answer(context) {
-                Ok(answered) => answered,
-                Err(ended) => return Poll::Ready(Ok(ended)),
-            };
-            if let Poll::Ready(Err(gone)) = self.stream.poll_flush(context) {
-                return Poll::Ready(Err(gone));
+            if let Err(status) = self.answer(context) {
+                return Poll::Ready(Ok(Err(status)));
             }
-            let before = (self.in_flight.len(), self.read_all);
+            let flushed = self.stream.poll_flush(context)?;
+            let in_flight = self.in_flight;
             self.accept_requests(context);
-            if !answered && before == (self.in_flight.len(), self.read_all) {
+            if self.read_all && self.in_flight == 0 {
+                return Poll::Ready(Ok(self.broken.take().map_or(Ok(()), Err)));
+            }
+            let has_answers = flushed.is_ready() && !self.unsent.is_empty();
+            if !has_answers && in_flight == self.in_flight {
                 return Poll::Pending;
             }
         }
@@ -112,89 +130,104 @@ impl Proposals {
         Poll::Pending
     }
 
-    /// Answers completed writes as long as the client has space for answers. Returns whether it
-    /// answered any. The error contains the final status of a stream that must end.
-    fn answer(&mut self, context: &mut Context<'_>) -> Result<bool, Result<(), Status>> {
-        let mut any = false;
+    /// Answers completed writes as long as the client has space for answers.
+    fn answer(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
+        self.take_results(context);
+        // The answers differ only in a few fields.
+        let mut done = None;
         while self.stream.unsent() < UNSENT_MAX
-            && let Poll::Ready(first) = self.poll_first(context)
+            && let Some(ReplyMessage { ended, .. }) = self.unsent.pop_front()
         {
-            let Some(ended) = first else {
-                let over = self.read_all.then(|| self.broken.take().map_or(Ok(()), Err));
-                return over.map_or(Ok(any), Err);
-            };
-            if leads_no_longer(&ended) {
-                self.read_no_more();
+            self.context.handle.answers().count(OperationKind::Write, ended.as_ref().err());
+            if let Ok(Outcome::Applied { id, result, duplicate }) = ended {
+                let new =
+                    || ProposeAnswer::done(self.context.header(id.index), Bytes::new(), false);
+                let answer = done.get_or_insert_with(new);
+                let response = &mut answer.response;
+                (response.index, response.result, response.duplicate) =
+                    (id.index.0, result, duplicate);
+                self.stream.put(answer);
+            } else {
+                if leads_no_longer(&ended) {
+                    self.read_no_more();
+                }
+                self.stream.put(&self.context.proposed(ended)?);
             }
-            self.stream.put(&self.context.proposed(ended).map_err(Err)?);
-            any = true;
+            self.in_flight -= 1;
+            self.batches.pop_front_if(|(unanswered, _)| {
+                *unanswered -= 1;
+                *unanswered == 0
+            });
         }
-        Ok(any)
+        Ok(())
     }
 
-    /// Returns the result of the first write, or `None` if there are no writes.
-    fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<Option<RequestResult>> {
-        let ended = match self.in_flight.front_mut() {
-            None => return Poll::Ready(None),
-            Some(Write::InFlight(pending)) => ready!(Pin::new(pending).poll(context)),
-            Some(Write::Rejection(rejection)) => Err(rejection.clone()),
-        };
-        self.in_flight.pop_front();
-        Poll::Ready(Some(ended))
+    fn take_results(&mut self, context: &mut Context<'_>) {
+        let before = self.unsent.len();
+        self.results.take(context.waker(), &mut self.unsent);
+        if before < self.unsent.len() {
+            let (now, new) = (StdInstant::now(), self.unsent.range(before..));
+            let waits = new.filter_map(|it| Some(now.saturating_duration_since(it.applied?)));
+            self.context.node.stages.reply.record_all(waits);
+        }
     }
 
-    /// Reads requests and passes them to the replica.
+    /// Reads requests and passes them to the driver. A large write is a batch of its own.
     fn accept_requests(&mut self, context: &mut Context<'_>) {
-        if self.stop.as_mut().poll(context).is_ready() {
+        if self.stop.take_if(|stop| stop.as_mut().poll(context).is_ready()).is_some() {
             self.read_no_more();
         }
-        while self.in_flight.len() < IN_FLIGHT_MAX {
-            let Some(request) = self.next_request(context) else { return };
+        while self.read_requests(context) {
+            let is_small = |write: &&Result<Write, _>| {
+                write.as_ref().is_ok_and(|write| write.bytes() <= SMALL_MAX)
+            };
+            let count = self.read.iter().take_while(is_small).count().max(1);
+            let bytes = self.read.range(..count).flatten().map(Write::bytes).sum();
             // The earlier writes of this stream free space when they complete, and wake this task.
-            if !self.in_flight.is_empty() && !self.context.handle.has_room_for(request.data.len()) {
-                self.held = Some(request);
+            if self.in_flight != 0 && !self.context.handle.has_room_for(count, bytes) {
                 return;
             }
-            let pb::ProposeRequest { data, session } = request;
-            let submit =
-                |kind| self.context.handle.submit(kind, self.client.clone(), Some(self.id));
-            let pending = command(data, session).and_then(submit);
-            self.in_flight.push_back(pending.map_or_else(Write::Rejection, Write::InFlight));
+            let writes = self.read.drain(..count).collect();
+            let memory = self.context.handle.submit(writes, self.results.batch(count), self.id);
+            self.batches.push_back((count, memory));
+            self.in_flight += count;
         }
     }
 
-    fn next_request(&mut self, context: &mut Context<'_>) -> Option<pb::ProposeRequest> {
-        if let Some(request) = self.held.take() {
-            return Some(request);
-        }
-        if self.read_all {
-            return None;
-        }
-        let message = match self.stream.poll_message(context) {
-            Poll::Pending => return None,
-            Poll::Ready(message) => message.map(|message| {
-                pb::ProposeRequest::decode(message?)
-                    .map_err(|error| Status::internal(error.to_string()))
-            }),
-        };
-        match message {
-            Some(Ok(request)) => return Some(request),
-            // An error status would end the stream, and the outcome of the earlier writes would be unknown.
-            Some(Err(status)) if status.code() == Code::PermissionDenied => {
-                let denied = Rejection::Denied(status.message().to_owned());
-                self.in_flight.push_back(Write::Rejection(denied));
-                return None;
+    /// Reads requests for the next batch. Returns whether there are any.
+    fn read_requests(&mut self, context: &mut Context<'_>) -> bool {
+        let mut bytes: usize = self.read.iter().flatten().map(Write::bytes).sum();
+        while !self.read_all
+            && self.read.len() < BATCH_WRITES.min(IN_FLIGHT_MAX - self.in_flight)
+            && bytes < BATCH_BYTES
+            && let Poll::Ready(message) = self.stream.poll_message(context)
+        {
+            let decode = |it| Forwarded::decode(it).map_err(|it| Status::internal(it.to_string()));
+            match message.map(|message| message.and_then(decode)) {
+                Some(Ok(request)) => {
+                    bytes += request.data.len();
+                    self.read.push_back(self.check(request));
+                }
+                // An error status would end the stream, and the outcome of the earlier writes would be unknown.
+                Some(Err(status)) if status.code() == Code::PermissionDenied => {
+                    self.read.push_back(Err(Rejection::Denied(status.message().to_owned())));
+                }
+                Some(Err(status)) => (self.read_all, self.broken) = (true, Some(status)),
+                None => self.read_all = true,
             }
-            Some(Err(status)) => self.broken = Some(status),
-            None => (),
         }
-        self.read_all = true;
-        None
+        !self.read.is_empty()
+    }
+
+    fn check(&self, request: Forwarded) -> Result<Write, Rejection> {
+        let (client, bytes) = (request.owner(&self.client), request.data.len());
+        let kind = command(request.data, request.session)?;
+        self.context.handle.check_size(bytes).map(|()| Write { client, kind })
     }
 
     fn read_no_more(&mut self) {
         self.read_all = true;
-        self.held = None;
+        self.read.clear();
     }
 }
 

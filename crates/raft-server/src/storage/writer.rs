@@ -13,7 +13,6 @@ use super::queue::Queue;
 use crate::latency::{StdInstant, WriteLatency};
 use crate::process::{background, fatal};
 use crate::storage::Completion;
-use crate::transport::Peers;
 
 /// A job for the log's writer.
 pub(crate) enum Job {
@@ -42,12 +41,11 @@ pub(crate) struct Stats {
 }
 
 /// The log's writer. It has a thread of its own. All jobs that arrive during one write become the
-/// next write with a single sync. The writer itself sends the messages that had to wait for the
-/// sync, because passing them through the driver would cost another wake-up.
+/// next write with a single sync. The messages that had to wait for the sync go to the driver
+/// with its completion, so that the driver's thread wakes only once.
 pub(crate) struct Writer<S: StateMachine> {
     pub(crate) wal: Wal,
     pub(crate) jobs: Arc<Queue<Job>>,
-    pub(crate) peers: Peers,
     pub(crate) completions: mpsc::Sender<Completion<S>>,
     /// Segments that another thread prepares.
     pub(crate) preparations: Arc<Queue<PrepareJob>>,
@@ -154,17 +152,16 @@ impl<S: StateMachine> Writer<S> {
                 continue;
             }
             let rest = persists.split_off(count);
-            let seq = self.write(std::mem::replace(&mut persists, rest));
+            let Durable { seq, then_send } = self.write(std::mem::replace(&mut persists, rest));
             // An error is ignored: the driver no longer listens when the process is exiting, and the
             // data is durable anyway.
-            drop(self.completions.blocking_send(Completion::Persisted { seq }));
+            drop(self.completions.blocking_send(Completion::Persisted { seq, then_send }));
         }
         true
     }
 
-    /// Writes and syncs the data, sends the messages that had to wait for it, and returns the
-    /// number of the last job.
-    fn write(&mut self, persists: Vec<Persist>) -> u64 {
+    /// Writes and syncs the data.
+    fn write(&mut self, persists: Vec<Persist>) -> Durable {
         let (began, mut synced_from) = (StdInstant::now(), None);
         let written = self.wal.run_watched(persists, &mut || synced_from = Some(StdInstant::now()));
         let ended = StdInstant::now();
@@ -177,17 +174,16 @@ impl<S: StateMachine> Writer<S> {
             tracing::debug!(ms = length.as_millis(), "a write to the log was slow");
         }
         match written {
-            Ok(Durable { seq, then_send }) => {
-                self.peers.send(then_send);
+            Ok(durable) => {
                 self.note_followed();
                 self.stats.note(&self.wal);
-                seq
+                durable
             }
             Err(error) => fatal::end(&error, format_args!("could not write to the log: {error}")),
         }
     }
 
-    /// Records how long leaders have waited for the acknowledgements that were just sent.
+    /// Records how long leaders have waited for the acknowledgements that leave now.
     fn note_followed(&mut self) {
         if !self.followed.is_empty() {
             let now = StdInstant::now();

@@ -47,7 +47,6 @@ fn jobs_keep_their_order_on_a_full_disk() {
     let writer: Writer<KvStore> = Writer {
         wal,
         jobs: Arc::clone(&jobs),
-        peers: Peers::default(),
         completions,
         preparations: Arc::new(Queue::new(1)),
         stats: Arc::default(),
@@ -65,7 +64,7 @@ fn jobs_keep_their_order_on_a_full_disk() {
     let mut durable = Vec::new();
     while durable.last() != Some(&6) {
         match completed.blocking_recv() {
-            Some(Completion::Persisted { seq }) => durable.push(seq),
+            Some(Completion::Persisted { seq, .. }) => durable.push(seq),
             Some(_) => (),
             None => panic!("the writer ended after {durable:?}"),
         }
