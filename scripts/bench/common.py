@@ -276,6 +276,11 @@ class Cluster:
 
         return sum(self.each(ticks)) / HERTZ
 
+    def thread_cpu_s(self) -> dict[str, float]:
+        """CPU time that each thread of the servers has used."""
+        threads = [thread for found in self.each(lambda pid: [*Path(f"/proc/{pid}/task").iterdir()]) for thread in found]
+        return {thread.name: int(read(thread / "schedstat").partition(" ")[0] or 0) / 1e9 for thread in threads}
+
     def memory(self, field="VmRSS"):
         """Memory of the server that uses most, in bytes."""
 
@@ -351,9 +356,10 @@ def measure(cluster, options, warm_s, measured_s):
     if warm_s:
         cluster.bench(*options, "-z", f"{warm_s}s", "-w", "0s")
     cluster.forget_peaks()
-    before = cluster.cpu_s()
+    before, threads_before = cluster.cpu_s(), cluster.thread_cpu_s()
     report = cluster.bench(*options, "-z", f"{measured_s}s", "-w", "0s", "--seed", 1)
     servers_s = cluster.cpu_s() - before
+    busiest_s = max(used - threads_before.get(thread, 0) for thread, used in cluster.thread_cpu_s().items())
     done = max(report["ok"], 1)
     return {
         "per_s": report["ops_per_s"],
@@ -361,6 +367,7 @@ def measure(cluster, options, warm_s, measured_s):
         "p99_ms": (report["latency_us"]["p99"] or 0) / 1000,
         # CPU seconds per 1000 operations, which are milliseconds per operation.
         "servers_cpu_s": servers_s * 1000 / done,
+        "busiest_thread_us": busiest_s * 1e6 / done,
         "client_cpu_s": report["cpu"]["client_us"] / 1e6 * 1000 / done,
         "peak_mib": cluster.memory("VmHWM") / (1 << 20),
         "not_done": report["failed"] + report["unknown"],

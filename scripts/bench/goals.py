@@ -8,12 +8,16 @@ MIB = 1 << 20
 
 Key = tuple[str, int, int]
 
+# The names of this project in the data: through etcd's API, and with a million keys.
+API, MANY = "raft, etcd's API", "raft, many keys"
+
 # For each load and number of clients: the minimum and the goal of the rate, divided by that of etcd.
-RATES: dict[tuple[str, int], dict[int, tuple[float, float]]] = {
-    ("writes", 64 * KIB): {100: (2, 3)},
-    ("writes", 4 * KIB): {10: (2.7, 3), 100: (3.5, 4), 1000: (3.5, 4)},
-    ("reads", 4 * KIB): {100: (3, 4), 1000: (3, 4)},
-    ("writes", 256): {1: (1.8, 2), 10: (3, 3.5), 100: (4.5, 5), 1000: (4.5, 5)},
+RATES: dict[tuple[str, int, str], dict[int, tuple[float, float]]] = {
+    ("writes", 256, "raft"): {1: (1.9, 2.5), 10: (4, 6), 100: (8, 14), 1000: (11, 25)},
+    ("writes", 256, API): {1: (1.8, 2.3), 10: (3.5, 4), 100: (5, 6), 1000: (5, 6)},
+    ("writes", 64 * KIB, "raft"): {100: (4.1, 5)},
+    ("writes", 4 * KIB, "raft"): {10: (2.7, 3), 100: (3.5, 4), 1000: (3.5, 4)},
+    ("reads", 4 * KIB, "raft"): {100: (3, 4), 1000: (3, 4)},
 }
 
 
@@ -30,7 +34,7 @@ class Results(Protocol):
     @property
     def cells(self) -> Mapping[Key, object]: ...
 
-    def ratio(self, key: Key, metric: str) -> float | None: ...
+    def ratio(self, key: Key, metric: str, system: str = ..., base: str = ...) -> float | None: ...
 
     def spread(self, key: Key, system: str, metric: str) -> Spread | None: ...
 
@@ -43,20 +47,24 @@ def rows(results: Results, figure: Callable[[float], str]) -> Iterator[list[str]
 
 
 def findings(results: Results, figure: Callable[[float], str]) -> Iterator[tuple[str, float, float, float, str]]:
-    for (part, bytes_each), goals in RATES.items():
+    for (part, bytes_each, system), goals in RATES.items():
         size = f"{bytes_each // KIB} KiB" if KIB <= bytes_each else f"{bytes_each} B"
+        way = " through etcd's API" * (system == API)
         for clients, (minimum, goal) in goals.items():
-            ratio = results.ratio((part, bytes_each, clients), "per_s")
+            ratio = results.ratio((part, bytes_each, clients), "per_s", system)
             if ratio is not None:
-                yield f"{part} of {size}, {clients} client{'s' * (clients > 1)}, rate", ratio, minimum, goal, "×"
-    ratios = [results.ratio(key, "p99_ms") for key in results.cells]
+                yield f"{part} of {size}{way}, {clients} client{'s' * (clients > 1)}, rate", ratio, minimum, goal, "×"
+    ratios = [results.ratio(key, "p99_ms", system) for key in results.cells for system in ("raft", API)]
     if known := [ratio for ratio in ratios if ratio is not None]:
-        yield "highest p99 latency", max(known), 0.5, 0.3, "×"
-    if stream := results.spread(("streams", 256, 1000), "raft", "per_s"):
-        yield "256 B over a stream, 1000 concurrent writes", stream.median / 1000, 300, 400, " k/s"
+        yield "highest p99 latency", max(known), 0.6, 0.3, "×"
+    stream, theirs = (results.spread((part, 256, 1000), it, "per_s") for part, it in (("streams", "raft"), ("writes", "etcd")))
+    if stream and theirs:
+        yield "256 B over a stream, 1000 in flight, against 1000 clients", stream.median / theirs.median, 13, 25, "×"
+    if ratio := results.ratio(("keys", 256, 100), "per_s", MANY, "raft"):
+        yield "writes with a million keys, against few keys", 100 * ratio, 75, 90, " %"
     if results.kills:
         ours = results.kills["ours"]
-        yield "outage after SIGKILL of the leader, median", ours["median_ms"], 13, 10, " ms"
+        yield "outage after SIGKILL of the leader, median", ours["median_ms"], 11, 8, " ms"
         yield "the same, longest", ours["worst_ms"], 40, 25, " ms"
     if run := results.long:
         data, peak = run["state"] / MIB, run["peak"] / MIB

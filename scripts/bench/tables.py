@@ -8,8 +8,10 @@ import goals
 from common import Spread, figure
 from goals import Key
 
-# The names of the systems in the data. OTHER is a second build of this project.
-OURS, ETCD, OTHER = "raft", "etcd", "other build"
+# The names of the systems in the data. The last three are this project, too: through etcd's API, with many keys, and in
+# a second build.
+OURS, ETCD, API, MANY, OTHER = "raft", "etcd", goals.API, goals.MANY, "other build"
+MANY_KEYS = 1_000_000
 
 LOADS = {
     "writes": "writes",
@@ -17,6 +19,7 @@ LOADS = {
     "stale": "stale reads",
     "mixed": "90 % reads, 10 % writes",
     "streams": "writes over one stream",
+    "keys": "writes",
 }
 METRICS = {
     "per_s": "requests per second",
@@ -60,8 +63,8 @@ class Run:
         values = [value / divisor for value, divisor in pairs if divisor]
         return Spread(values) if values else None
 
-    def ratio(self, key: Key, metric: str) -> float | None:
-        ratios = self.ratios(key, metric)
+    def ratio(self, key: Key, metric: str, system: str = OURS, base: str = ETCD) -> float | None:
+        ratios = self.ratios(key, metric, system, base)
         return float(ratios.median) if ratios else None
 
 
@@ -106,7 +109,8 @@ def setup(run: Run) -> str:
 def compared(run: Run, metric: str) -> str:
     rows: list[list[object]] = [
         [load_name(key), run.spread(key, OURS, metric), run.spread(key, ETCD, metric), times(run.ratios(key, metric))]
-        for key in run.cells
+        for key, systems in run.cells.items()
+        if OURS in systems and MANY not in systems
     ]
     return table([METRICS[metric], "this project", "etcd", "this project / etcd"], rows)
 
@@ -121,6 +125,36 @@ def rates(run: Run) -> str:
     ]
     note = f"Requests that failed or whose outcome is unknown: {'; '.join(not_done) or 'none'}."
     return paragraphs(compared(run, "per_s"), note) if run.cells else ""
+
+
+def api(run: Run) -> str:
+    rows: list[list[object]] = [
+        [load_name(key), run.spread(key, API, "per_s"), *(times(run.ratios(key, it, API)) for it in ("per_s", "p99_ms"))]
+        for key, systems in run.cells.items()
+        if API in systems
+    ]
+    return table(["through etcd's API", METRICS["per_s"], "rate / etcd", "p99 latency / etcd"], rows)
+
+
+def many_keys(run: Run) -> str:
+    rows: list[list[object]] = [
+        [load_name(key), *(run.spread(key, it, "per_s") for it in (OURS, MANY)), times(run.ratios(key, "per_s", MANY, OURS))]
+        for key, systems in run.cells.items()
+        if MANY in systems
+    ]
+    return table([METRICS["per_s"], f"{figure(run.about['keys'])} keys", f"{figure(MANY_KEYS)} keys", "ratio"], rows)
+
+
+def limits(run: Run) -> str:
+    """For the loads with most clients: the rates at which the busiest thread would need a whole core."""
+    rows: list[list[object]] = []
+    for key, systems in run.cells.items():
+        is_largest = key[2] == max(other[2] for other in run.cells if other[:2] == key[:2])
+        for system in (OURS, API) if is_largest and ETCD in systems else ():
+            if used := run.spread(key, system, "busiest_thread_us"):
+                name = load_name(key) + ", through etcd's API" * (system == API)
+                rows.append([name, used, figure(float(f"{1e6 / used.median:.2g}"))])
+    return table(["the busiest thread of the leader", "CPU time for a request, µs", "estimated limit, requests per second"], rows)
 
 
 def builds(run: Run) -> str:
@@ -225,5 +259,8 @@ def report(run: Run) -> str:
         failover_steps(run),
         failover(run),
         builds(run),
+        limits(run),
+        many_keys(run),
+        api(run),
         rates(run),
     )

@@ -1,6 +1,8 @@
 """Measures this project and etcd on this machine under the same load: scripts/bench-vs-etcd.sh."""
 
+import argparse
 import contextlib
+import copy
 import json
 import os
 import re
@@ -14,28 +16,30 @@ import common
 import failover
 import tables
 from common import Cluster, Etcd, Refused, say
-from tables import ETCD, OTHER, OURS
+from tables import API, ETCD, MANY, MANY_KEYS, OTHER, OURS
 
 ABOUT = """\
 Measures three servers of this project and three of etcd on this machine under the same load. The same client program
-loads both systems over the same kind of connections, and both sync every write. The clusters keep running and take
-turns in short rounds. The result is a set of Markdown tables with medians, minimums and maximums.
+loads both systems, and both sync every write. The clusters keep running and take turns in short rounds. The result is a
+set of Markdown tables with medians, minimums and maximums.
 """
 
 PARTS = """\
 parts, for --only:
-  writes     puts
+  writes     puts. Our client lets concurrent puts share messages
+  api        the same puts through etcd's API, so that both systems get the same requests
   reads      linearizable gets at the leader
   stale      gets at the leader that may return older data (etcd: serializable)
   mixed      nine linearizable gets for each put
-  streams    puts over one stream for each connection; only this project has such streams
+  streams    puts of one client with many in flight; only this project has such streams
+  keys       puts by 100 clients to a million keys, against --keys keys; each load lasts five times -z
   large      puts of 64 KiB by 100 clients
   long       memory of a server of this project after ten minutes of such puts without a pause
   memory     memory of a server after its first write. The other parts report the memory under load
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about seven minutes
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about ten minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
 
 ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
@@ -49,11 +53,14 @@ LOADS = {
     "stale": ["--mix", "get", "--consistency", "stale"],
     "mixed": ["--mix", "get=90,put=10"],
 }
-PARTS_ALL = [*LOADS, "streams", "large", "long", "memory", "kills"]
-PARTS_DEFAULT = ["writes", "reads", "streams", "large", "memory", "kills"]
+PARTS_ALL = [*LOADS, "api", "streams", "keys", "large", "long", "memory", "kills"]
+PARTS_DEFAULT = ["writes", "api", "reads", "streams", "keys", "large", "memory", "kills"]
 
 # The part `large`: size of a value, number of clients, and the maximum number of keys.
 LARGE_BYTES, LARGE_CLIENTS, LARGE_KEYS = 64 << 10, 100, 3000
+
+# The loads of the part `keys` last this many times longer, so that all rounds together include a snapshot.
+KEYS_FACTOR = 5
 
 TUNED = ["--env", "ETCD_HEARTBEAT_INTERVAL=30", "--env", "ETCD_ELECTION_TIMEOUT=300"]
 # Estimated duration of the start of a cluster, of the overhead of a load, and of a kill.
@@ -120,6 +127,7 @@ def run():
         systems = {
             ETCD: lambda: Etcd(place / "etcd", bin_dir, etcd),
             OURS: lambda: Cluster(place / "raft", bin_dir),
+            MANY: lambda: Cluster(place / "many", bin_dir),
             OTHER: lambda: Cluster(place / "other", other),
         }
         results.floors.append(common.floor(bin_dir, place / "probe"))
@@ -159,24 +167,31 @@ def series(args):
     """
     cells = []
     for part in LOADS:
-        if part in args.only:
-            systems = [ETCD, OURS, OTHER] if part == "writes" and args.other_build else [ETCD, OURS]
+        has_api = part == "writes" and "api" in args.only
+        if part in args.only or has_api:
+            systems = [*[OURS] * (part in args.only), ETCD, *[API] * has_api, *[OTHER] * bool(part == "writes" and args.other_build)]
             cells += [(part, clients, [*LOADS[part], "-c", clients], systems) for clients in args.clients]
     if "streams" in args.only:
         cells += [("streams", count, [*LOADS["writes"], "-c", 1, "--pipeline", count], [OURS]) for count in args.in_flight]
     found = [(bytes_each, args.keys, cells) for bytes_each in args.value_sizes if cells or "memory" in args.only]
+    if "keys" in args.only:
+        found.append((args.value_sizes[0], args.keys, [("keys", 100, [*LOADS["writes"], "-c", 100], [OURS, MANY])]))
     if "large" in args.only:
         cell = ("writes", LARGE_CLIENTS, [*LOADS["writes"], "-c", LARGE_CLIENTS], [ETCD, OURS])
         found.append((LARGE_BYTES, min(args.keys, LARGE_KEYS), [cell]))
     return found
 
 
+def duration(args: argparse.Namespace, part: str) -> float:
+    return float(args.measured_s * (KEYS_FACTOR if part == "keys" else 1))
+
+
 def minutes(args):
     """The estimated duration of all parts."""
     total = START_S
     for _, _, cells in series(args):
-        turns = args.rounds * sum(len(systems) for *_, systems in cells)
-        total += 2 * START_S + turns * (args.measured_s + OVERHEAD_S)
+        each_round = sum(len(systems) * (duration(args, part) + OVERHEAD_S) for part, *_, systems in cells)
+        total += 2 * START_S + args.rounds * each_round
     if "long" in args.only:
         total += args.long_s + START_S
     if "kills" in args.only:
@@ -189,23 +204,28 @@ def in_turns(args, systems, bytes_each, keys, cells, results):
 
     The systems get each load directly after each other, so that they meet the same speed of the machine.
     """
-    values = ["--value-size", bytes_each, "--keys", keys]
-    needed = {ETCD, OURS}.union(*(names for *_, names in cells))
+    needed = {name for *_, names in cells for name in names} or {ETCD, OURS}
+    needed |= {OURS} if API in needed else set()
+    counts = {name: MANY_KEYS if name == MANY else keys for name in needed}
+    values = {name: ["--value-size", bytes_each, "--keys", count] for name, count in counts.items()}
     with contextlib.ExitStack() as running:
         clusters = {}
         for name in filter(needed.__contains__, systems):
             servers = clusters[name] = running.enter_context(systems[name]())
             # After this write, the servers have opened their ports, and the next cluster can look for free ones.
-            servers.bench(*values, "--put", "-c", 1, "-n", 1)
+            servers.bench(*values[name], "--put", "-c", 1, "-n", 1)
             results.rest_mib.setdefault(name, []).append(servers.memory() / (1 << 20))
             if cells:
-                servers.bench(*values, "--put", "-c", 64, "-n", keys, "--key-dist", "seq")
+                servers.bench(*values[name], "--put", "-c", 64, "-n", counts[name], "--key-dist", "seq")
                 servers.settle()
+        if API in needed:
+            clusters[API] = copy.copy(clusters[OURS])
+            clusters[API].system = Etcd.system
         for number in range(1, args.rounds + 1) if cells else []:
             say(f"round {number} of {args.rounds}: values of {common.bytes_in_words(bytes_each)}")
             for part, clients, options, names in cells:
                 for name in names if number % 2 else reversed(names):
-                    figures = common.measure(clusters[name], [*values, *options], 0, args.measured_s)
+                    figures = common.measure(clusters[name], [*values[name], *options], 0, duration(args, part))
                     results.add((part, bytes_each, clients), name, figures)
                     clusters[name].settle()
 
