@@ -15,8 +15,8 @@ from goals import MIB
 
 ABOUT = """\
 Fills a cluster on this machine. Then 100 clients overwrite random keys until each node has written a further snapshot.
-The script kills and restarts a node, and adds a member. The largest state needs about three times its size
-in memory, and four times on the disk. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
+The script kills and restarts a node, and adds a member. In the end, each node and the new member have the
+whole state in memory and on the disk. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
 """
 
 # The memory of a key besides its value, and the shortest load.
