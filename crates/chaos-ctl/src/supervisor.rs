@@ -45,8 +45,8 @@ pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
 /// How long a node may take to answer when all nodes are asked at once.
 const TIME_LIMIT: Duration = Duration::from_millis(100);
 
-/// The same during the start, when nothing else is due. A busy machine must not make the nodes look dead.
-const START_PATIENCE: Duration = Duration::from_secs(1);
+/// The same during the start, and before a command is refused. A busy machine must not make the nodes look dead.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The nodes of a cluster, and what is known of them.
 #[derive(Debug)]
@@ -299,7 +299,7 @@ impl Supervisor {
         // no-op entry at the start of its term.
         let mut opening: Option<(NodeId, u64, u64)> = None;
         loop {
-            let view = self.watch.poll(START_PATIENCE).await;
+            let view = self.watch.poll(PATIENCE).await;
             self.check_identities(&view)?;
             if let Some((leader, claim)) = view.leader() {
                 let known = opening.filter(|(id, term, _)| (*id, *term) == (leader, claim.term));

@@ -20,9 +20,9 @@ use crate::NodeId;
 use crate::control::{Answer, CommandSocket, ControlCommand, PendingCommand};
 use crate::events::{Event, Shown, micros};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::status::{View, recorded_role};
 use crate::plan::{Choice, Target};
-use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
+use crate::supervisor::{EndedNode, ExitCause, PATIENCE, Shutdown, Supervisor};
 
 /// How long a command waits for a leader.
 const LEADER_MAX: Duration = Duration::from_secs(3);
@@ -159,16 +159,10 @@ impl FaultInjector {
             let all = names(&nodes.into_iter().collect());
             return Err(Failure::usage(format!("there is no node {unknown}; the nodes are {all}")));
         }
-        let deadline = Instant::now() + LEADER_MAX;
-        let mut view = self.supervisor.observe().await;
-        while matches!(target, Target::Leader | Target::Follower) && view.leader().is_none() {
-            if deadline < Instant::now() {
-                return Err(Failure::usage("there is no leader")
-                    .hint("name the node, or wait until `chaos-ctl status` shows a leader"));
-            }
-            self.supervisor.wait_until(Duration::from_millis(50), |_| false).await?;
-            view = self.supervisor.observe().await;
-        }
+        let view = match target {
+            Target::Leader | Target::Follower => self.await_leader().await?,
+            _ => self.supervisor.observe().await,
+        };
         if matches!(target, Target::Any | Target::Follower | Target::Next) {
             nodes.retain(|id| qualifies(&self.supervisor, *id));
         }
@@ -180,6 +174,30 @@ impl FaultInjector {
             return Err(Failure::usage(format!("no node is `{target}` now")));
         }
         Ok((view, chosen))
+    }
+
+    /// Returns a view with a leader. The error has the last answers of the nodes.
+    async fn await_leader(&mut self) -> Result<View, Failure> {
+        let deadline = Instant::now() + LEADER_MAX;
+        while Instant::now() < deadline {
+            let view = self.supervisor.observe().await;
+            if view.leader().is_some() {
+                return Ok(view);
+            }
+            self.supervisor.wait_until(Duration::from_millis(50), |_| false).await?;
+        }
+        let view = self.supervisor.observe_within(PATIENCE).await;
+        if view.leader().is_some() {
+            return Ok(view);
+        }
+        let answers = self.supervisor.members().into_iter().map(|id| match view.nodes.get(&id) {
+            Some(Ok(status)) => format!("{id}: {} in term {}", recorded_role(status), status.term),
+            Some(Err(why)) => format!("{id}: {why}"),
+            None => format!("{id}: down"),
+        });
+        let answers = answers.collect::<Vec<_>>().join("; ");
+        Err(Failure::usage(format!("there is no leader ({answers})"))
+            .hint("name the node, or wait until `chaos-ctl status` shows a leader"))
     }
 
     /// Selects running nodes. An error if no node of the target runs.

@@ -335,11 +335,16 @@ impl Supervisor {
 
     /// Asks the running nodes for their status, and updates the state of the supervisor.
     pub(crate) async fn observe(&mut self) -> View {
+        self.observe_within(TIME_LIMIT).await
+    }
+
+    /// The same, with another time limit for the answers.
+    pub(crate) async fn observe_within(&mut self, time_limit: Duration) -> View {
         let running = |id| {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        let view = self.watch.poll_nodes(running, TIME_LIMIT).await;
+        let view = self.watch.poll_nodes(running, time_limit).await;
         self.polled = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");

@@ -126,6 +126,10 @@ fn commands_stop_start_and_pause_nodes() {
     assert!(served.refused(&["pause", "n3"], 2).contains("already paused"));
     let said = served.ordered(&["kill", "n2"]);
     assert!(said.contains("\n1 of 3 nodes up"), "a paused node does not answer: {said}");
+    wait_for("the loss of the leader", || served.status()["leader"].is_null().then_some(()));
+    let said = served.refused(&["kill", "leader"], 2);
+    assert!(said.starts_with("error: there is no leader (n1: "), "{said}");
+    assert!(said.contains("; n2: down; n3: no answer in 1000 ms)\n"), "{said}");
     served.ordered(&["start", "n2"]);
     let said = served.ordered(&["resume", "n3"]);
     assert!(said.contains("SIGCONT; was paused"), "{said}");
@@ -146,7 +150,7 @@ fn commands_stop_start_and_pause_nodes() {
     assert_eq!(of_kind(&seen, "crash").len(), 0, "an order is no crash: {seen:?}");
     let orders = of_kind(&seen, "order");
     assert_eq!(orders[0]["what"], "stop n2");
-    assert_eq!(of_kind(&seen, "refused").len(), 7, "{seen:?}");
+    assert_eq!(of_kind(&seen, "refused").len(), 8, "{seen:?}");
     assert_eq!(of_kind(&seen, "terminate")[0]["node"], 2, "{seen:?}");
     let signals: Vec<&Value> = of_kind(&seen, "kill").iter().map(|kill| &kill["signal"]).collect();
     assert_eq!(signals, ["SIGKILL", "SIGABRT", "SIGKILL"]);
