@@ -87,7 +87,10 @@ impl BatchReplies {
             }
         }
         self.unanswered -= 1;
-        self.shared.lock().fill(self.positions.end - 1 - later_writes, || reply);
+        let position = self.positions.end - 1 - later_writes;
+        let mut slots = self.shared.lock();
+        let is_first = self.positions.contains(&position) && slots.fill(position, || reply);
+        assert!(is_first || slots.is_closed, "a write ends once");
     }
 
     /// Gives all unanswered writes this result.
@@ -124,14 +127,15 @@ impl SharedSlots {
 }
 
 impl Slots {
-    /// Stores the result of a write, unless the write has had a result or the stream has ended.
-    fn fill(&mut self, position: u64, reply: impl FnOnce() -> ReplyMessage) {
+    /// Stores the result of a write, unless the write has had a result or the stream has ended. Returns
+    /// whether it did.
+    fn fill(&mut self, position: u64, reply: impl FnOnce() -> ReplyMessage) -> bool {
         let at = position.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());
-        if let Some(slot @ None) = at.and_then(|at| self.results.get_mut(at)) {
-            *slot = Some(reply());
-            if let Some(task) = self.task.take() {
-                task.wake();
-            }
+        let Some(slot @ None) = at.and_then(|at| self.results.get_mut(at)) else { return false };
+        *slot = Some(reply());
+        if let Some(task) = self.task.take() {
+            task.wake();
         }
+        true
     }
 }

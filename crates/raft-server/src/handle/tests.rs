@@ -1,5 +1,7 @@
 //! Tests which requests are accepted and which are refused.
 
+use raft_replica::Outcome;
+
 use super::*;
 
 fn handle() -> (Handle, DriverChannels) {
@@ -101,6 +103,16 @@ fn results_of_a_stream_keep_the_order_of_the_writes() {
     assert!(!third.is_gone());
     drop(results);
     assert!(third.is_gone());
+}
+
+#[test]
+#[should_panic(expected = "a write ends once")]
+fn second_result_of_a_write_is_a_bug() {
+    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let mut batch = results.batch(3);
+    for _ in 0..2 {
+        batch.send(1, ReplyMessage { ended: Err(Rejection::NoState), applied: None });
+    }
 }
 
 #[test]

@@ -61,7 +61,10 @@ impl Handler for PeerService {
             let (service, access) = (self.clone(), self.context.access_of(&self.remote));
             let stop = async move {
                 let Self { context, remote, stop, .. } = service;
-                stop.run_until_cancelled(context.access_ends(&remote, &access)).await;
+                // The peer may have been removed since `permit`.
+                if access.check_method(PROPOSE_STREAM).is_ok() {
+                    stop.run_until_cancelled(context.access_ends(&remote, &access)).await;
+                }
             };
             let (context, sender) = (self.context.clone(), self.sender());
             return Some(StreamHandler::new(|it| {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command as Process;
 
 use bytes::Bytes;
-use futures_util::stream::{self, Stream};
+use futures_util::stream::{self, Stream, StreamExt as _};
 use prost::Message;
 use raft_api::cluster::{AccessRules, ClientRights, TlsFiles};
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
@@ -56,6 +56,10 @@ pub(crate) fn edit(cluster: &Cluster, change: impl FnOnce(String) -> String) {
 
 /// Connects to the port for clients with the certificate of a client or a node.
 pub(crate) async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
+    dial_at(cluster, who, &cluster.client_address(1)).await
+}
+
+async fn dial_at(cluster: &Cluster, who: &str, address: &str) -> TlsStream<TcpStream> {
     let read = |name: &str| fs::read(cluster.dir.path().join("certs").join(name));
     let [chain, key] = ["crt", "key"].map(|ending| read(&format!("{who}.{ending}")));
     let (chain, key) = match read(&format!("{who}.pem")) {
@@ -63,7 +67,7 @@ pub(crate) async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
         Err(_) => (chain.unwrap(), key.unwrap()),
     };
     let credentials = Credentials::from_pem(&chain, &key, &read("ca.crt").unwrap()).unwrap();
-    let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+    let socket = TcpStream::connect(address).await.unwrap();
     credentials.connect(socket, "n1.test.raft-node.internal").await.unwrap()
 }
 
@@ -346,9 +350,19 @@ async fn the_certificate_of_a_node_has_rights_only_while_it_is_a_member() {
     set_members(&[1, 2]).await;
     assert_eq!(read().await, Ok(()));
     let begun = Begun::new(&connect(&cluster, "n2").await, "Kv/Put", put("secret")).await;
+    let mut peer =
+        Grpc::new(channel(dial_at(&cluster, "n2", &cluster.peer_address(1)).await).await);
+    peer.ready().await.unwrap();
+    let writes = Request::new(stream::iter([propose("secret")]).chain(stream::pending()));
+    let path = "/raft.v1.Forward/ProposeStream".try_into().unwrap();
+    let codec = ProstCodec::<_, pb::ProposeResponse>::default();
+    let mut forwarded = peer.streaming(writes, path, codec).await.unwrap().into_inner();
+    assert!(forwarded.message().await.unwrap().unwrap().success);
     set_members(&[1]).await;
     assert_eq!(read().await, Err(Code::PermissionDenied));
     begun.expect_end().await;
+    let end = timeout(TIME_LIMIT, forwarded.message()).await.expect("the stream is still open");
+    assert_eq!(end.ok().flatten(), None);
 }
 
 #[tokio::test]
