@@ -4,23 +4,20 @@
 //! in a directory durable. Only [`RealDisk`] uses `std::fs`.
 
 mod blocks;
+mod real_file;
 #[cfg(feature = "fault-injection")]
 mod volatile;
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, FileExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use rustix::fs::{
-    Advice, AtFlags, FallocateFlags, IFlags, StatxFlags, fadvise, fallocate, ioctl_getflags,
-    ioctl_setflags, statx,
-};
-use rustix::io::retry_on_intr;
+use rustix::fs::{IFlags, ioctl_getflags, ioctl_setflags};
 
-use self::blocks::BlockWriter;
+use self::real_file::RealFile;
 #[cfg(feature = "fault-injection")]
 #[doc(hidden)]
 #[deprecated(note = "renamed to `FaultInjector`")]
@@ -156,9 +153,6 @@ pub struct DirUser {
     pub pid: Option<u32>,
 }
 
-/// The file, and its writer after an append.
-struct RealFile(File, Option<BlockWriter>);
-
 struct RealLock {
     _dir: File,
 }
@@ -184,12 +178,12 @@ impl Disk for RealDisk {
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let file = private_file().read(true).create_new(true).open(path)?;
         overwrite_in_place(&file);
-        Ok(Box::new(RealFile(file, None)))
+        Ok(Box::new(RealFile::new(file)))
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         let file = OpenOptions::new().read(true).write(true).open(path)?;
-        Ok(Box::new(RealFile(file, None)))
+        Ok(Box::new(RealFile::new(file)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -272,7 +266,7 @@ impl Disk for ReadOnlyDisk {
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(RealFile(File::open(path)?, None)))
+        Ok(Box::new(RealFile::new(File::open(path)?)))
     }
 
     fn rename(&self, _: &Path, _: &Path) -> io::Result<()> {
@@ -325,78 +319,6 @@ fn holder(path: &Path) -> Option<u32> {
     let processes = Path::new("/proc");
     let has_exited = processes.join("self").exists() && !processes.join(format!("{pid}")).exists();
     (!has_exited).then_some(pid)
-}
-
-impl DiskFile for RealFile {
-    fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        let mut done = 0;
-        while let Some(rest) = buffer.get_mut(done..).filter(|rest| !rest.is_empty()) {
-            let position = offset.saturating_add(u64::try_from(done).unwrap_or(u64::MAX));
-            match self.0.read_at(rest, position) {
-                Ok(0) => break,
-                Ok(count) => done = done.saturating_add(count),
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => (),
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(done)
-    }
-
-    fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.1 = None;
-        self.0.write_all_at(data, offset)
-    }
-
-    fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
-        let mut writer = match self.1.take() {
-            Some(writer) if writer.end() == offset => writer,
-            Some(_) | None => BlockWriter::at(&self.0, offset)?,
-        };
-        writer.append(&self.0, data)?;
-        self.1 = Some(writer);
-        Ok(())
-    }
-
-    fn sync_data(&mut self) -> io::Result<()> {
-        self.0.sync_data()?;
-        // The bytes of a deleted file disappear when the process exits, so they are not durable.
-        if link_count(&self.0)? == 0 {
-            let text = "the file was deleted while it was in use";
-            return Err(io::Error::new(io::ErrorKind::NotFound, text));
-        }
-        Ok(())
-    }
-
-    fn len(&self) -> io::Result<u64> {
-        Ok(self.0.metadata()?.len())
-    }
-
-    fn has_other_names(&self) -> io::Result<bool> {
-        Ok(link_count(&self.0)? > 1)
-    }
-
-    fn set_len(&mut self, len: u64) -> io::Result<()> {
-        self.0.set_len(len)
-    }
-
-    fn reserve(&mut self, len: u64) -> io::Result<()> {
-        Ok(retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, len))?)
-    }
-
-    fn drop_cache(&self) {
-        // Without the advice, the file only takes more of the cache.
-        let _ignored = fadvise(&self.0, 0, None, Advice::DontNeed);
-    }
-}
-
-/// Returns the number of names of a file, without asking for its timestamps. After a process has read
-/// them, Linux 6.13 and later update them at the next write, which makes this write and its sync slower.
-fn link_count(file: &File) -> io::Result<u64> {
-    match statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK) {
-        Ok(found) if found.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(found.stx_nlink.into()),
-        // Old kernels and some sandboxes have no `statx`.
-        _ => Ok(file.metadata()?.nlink()),
-    }
 }
 
 impl DirLock for RealLock {}

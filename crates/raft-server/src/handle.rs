@@ -3,6 +3,7 @@
 mod answers;
 mod batch;
 mod inspections;
+mod request;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,16 +11,19 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
-use raft_replica::{Backup, Consistency, Outcome, Owner, Refused, RequestKind, Status};
+use raft_replica::{Backup, Consistency, Owner, Refused, RequestKind, Status};
 use raft_rpc::server::Responder;
-use smallvec::{SmallVec, smallvec};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
 pub(crate) use self::answers::AnswerCounters;
 pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
-use crate::latency::{StdInstant, WriteLatency};
+pub(crate) use self::request::{
+    ClientRequest, Operation, OperationKind, Rejection, ReplyChannel, ReplyMessage, RequestResult,
+    Write, Writes,
+};
+use crate::latency::WriteLatency;
 
 /// Passes requests from the services to the driver. It is cheap to clone.
 #[derive(Clone, Debug)]
@@ -52,142 +56,8 @@ pub(crate) struct Pending {
     _permit: OwnedSemaphorePermit,
 }
 
-/// A client's request in the channel to the driver.
-#[derive(Debug)]
-pub(crate) struct ClientRequest {
-    pub(crate) operation: Operation,
-    pub(crate) reply_channel: ReplyChannel,
-    /// When the request was accepted.
-    pub(crate) since: StdInstant,
-    /// The stream of writes to which the request belongs. The writes of a stream keep their order.
-    pub(crate) stream: Option<u64>,
-    /// For a batch: its share of the limit for waiting writes.
-    pub(crate) _places: Option<OwnedSemaphorePermit>,
-}
-
-/// The receiver of a request's result.
-#[derive(Debug)]
-pub(crate) enum ReplyChannel {
-    /// A task that waits for this result.
-    Waits(oneshot::Sender<ReplyMessage>),
-    /// The connection that received the call.
-    Calls(Responder<ReplyMessage>),
-    /// The stream that received a batch of writes.
-    Batch(BatchReplies),
-}
-
-/// The result of a request, as it is sent to its receiver.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct ReplyMessage {
-    pub(crate) ended: RequestResult,
-    /// When the write was applied. `None` for reads and refused writes.
-    pub(crate) applied: Option<StdInstant>,
-}
-
-impl ReplyChannel {
-    /// Sends the result. An error is ignored, because it means that the receiver no longer waits.
-    pub(crate) fn send_reply(self, ended: RequestResult) {
-        self.send(ReplyMessage { ended, applied: None });
-    }
-
-    /// Like [`ReplyChannel::send_reply`]. All unanswered writes of a batch get this result.
-    pub(crate) fn send(self, reply: ReplyMessage) {
-        match self {
-            Self::Waits(answer) => drop(answer.send(reply)),
-            Self::Calls(responder) => responder.tell(reply),
-            Self::Batch(mut batch) => batch.send_rest(&reply.ended),
-        }
-    }
-
-    /// Whether the receiver no longer waits.
-    pub(crate) fn is_gone(&self) -> bool {
-        match self {
-            Self::Waits(answer) => answer.is_closed(),
-            Self::Calls(responder) => responder.is_closed(),
-            Self::Batch(batch) => batch.is_closed(),
-        }
-    }
-
-    /// The number of results that the receiver waits for.
-    pub(crate) fn unanswered(&self) -> usize {
-        if let Self::Batch(batch) = self { batch.unanswered() } else { 1 }
-    }
-}
-
-/// The operation that a client requests.
-#[derive(Debug)]
-pub(crate) enum Operation {
-    /// Appends entries to the log: a single write, or a batch of small writes.
-    Propose(Writes),
-    /// Reads the state machine.
-    Query { query: Bytes, consistency: Consistency },
-    /// Runs a function on the key-value store. Even a stale inspection never sees the empty store that
-    /// stands in while a snapshot is loaded.
-    Inspect { inspection: SharedInspection, consistency: Consistency, kind: OperationKind },
-    /// Changes the members. The driver sets the token.
-    ChangeMembership(Box<MembershipChange>),
-    /// Transfers leadership.
-    Transfer { to: Option<NodeId> },
-    /// Raises the level of the formats to the highest level that this program supports.
-    Upgrade,
-    /// Provides a snapshot for a backup.
-    BackUp(Backup),
-}
-
-/// A request for an entry in the log, and its client.
-#[derive(Debug)]
-pub(crate) struct Write {
-    pub(crate) client: Owner,
-    pub(crate) kind: RequestKind,
-}
-
-pub(crate) type Writes = SmallVec<[Write; 1]>;
-
-impl Write {
-    /// The command, unless the write opens a session.
-    pub(crate) fn command(&self) -> Option<&Bytes> {
-        match &self.kind {
-            RequestKind::Command { command, .. } => Some(command),
-            RequestKind::OpenSession => None,
-        }
-    }
-
-    pub(crate) fn bytes(&self) -> usize {
-        self.command().map_or(0, Bytes::len)
-    }
-}
-
-/// The kinds of operations that monitoring distinguishes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum OperationKind {
-    Write,
-    Read,
-    /// A backup, or a change of the members, the leader or the level.
-    Admin,
-    /// A read for a task of the node, which monitoring does not count.
-    Own,
-}
-
 /// A request for the node's status, and for the digest of its state machine at the same entry.
 pub(crate) type StatusQuery = oneshot::Sender<(Status, Option<u64>)>;
-
-/// The result of a request. The outcome is never [`Outcome::Refused`].
-pub(crate) type RequestResult = Result<Outcome, Rejection>;
-
-/// The reason why a request was not served.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Rejection {
-    /// The replica refused.
-    Replica(Refused),
-    /// The client lacks the right for this write of a stream.
-    Denied(String),
-    /// The command or query is larger than the limit.
-    TooLarge { bytes: usize, max: usize },
-    /// The node has applied nothing since its start, so it cannot answer a read.
-    NoState,
-    /// The process is exiting, and the request had no effect.
-    Stopping,
-}
 
 /// The leader and the members, as far as this node knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -232,58 +102,6 @@ pub(crate) const SMALL_MAX: usize = 4 << 10;
 
 /// The memory that a request needs in addition to its own bytes.
 const OVERHEAD: usize = 256;
-
-impl ClientRequest {
-    /// Creates a request with the current time.
-    pub(crate) fn new(operation: Operation, reply_channel: ReplyChannel) -> Self {
-        Self { operation, reply_channel, since: StdInstant::now(), stream: None, _places: None }
-    }
-}
-
-impl Operation {
-    /// A single write.
-    pub(crate) fn write(kind: RequestKind, client: Owner) -> Self {
-        Self::Propose(smallvec![Write { client, kind }])
-    }
-
-    /// Whether the operation needs a leader, on this node or on another node.
-    pub(crate) fn needs_leader(&self) -> bool {
-        match self {
-            Self::Propose(..)
-            | Self::ChangeMembership(_)
-            | Self::Transfer { .. }
-            | Self::Upgrade
-            | Self::BackUp(_) => true,
-            Self::Query { consistency, .. } | Self::Inspect { consistency, .. } => {
-                *consistency == Consistency::Linearizable
-            }
-        }
-    }
-
-    pub(crate) fn kind(&self) -> OperationKind {
-        match self {
-            Self::Propose(..) => OperationKind::Write,
-            Self::Query { .. } => OperationKind::Read,
-            Self::Inspect { kind, .. } => *kind,
-            Self::ChangeMembership(_) | Self::Transfer { .. } | Self::Upgrade | Self::BackUp(_) => {
-                OperationKind::Admin
-            }
-        }
-    }
-
-    /// The size of the command or query in bytes.
-    pub(crate) fn bytes(&self) -> usize {
-        match self {
-            Self::Propose(writes) => writes.iter().map(Write::bytes).sum(),
-            Self::Query { query, .. } => query.len(),
-            Self::Inspect { .. }
-            | Self::ChangeMembership(_)
-            | Self::Transfer { .. }
-            | Self::Upgrade
-            | Self::BackUp(_) => 0,
-        }
-    }
-}
 
 impl NodeView {
     /// Creates the view of this node.

@@ -132,7 +132,9 @@ fn only_the_disk_touches_files() {
             let text = std::fs::read_to_string(&path).expect("readable");
             let uses = text.contains("std::fs") || text.contains("fs::File");
             let may = name == "raft-replica"
-                && (path.ends_with("src/disk.rs") || path.ends_with("src/disk/blocks.rs"))
+                && ["src/disk.rs", "src/disk/blocks.rs", "src/disk/real_file.rs"]
+                    .iter()
+                    .any(|file| path.ends_with(file))
                 || name == "raft-sim"
                     && (path.ends_with("src/plan_file.rs")
                         || path.ends_with("src/mutants_command/copy.rs"));
