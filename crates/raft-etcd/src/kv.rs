@@ -5,11 +5,10 @@ mod tests;
 
 use std::sync::Arc;
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
-use prost::encoding::{self, DecodeContext, WireType};
-use prost::{DecodeError, Message};
+use bytes::{Bytes, BytesMut};
+use prost::{Message, encoding};
 use raft_kv::messages::request_op::Request as Op;
-use raft_kv::messages::{RangeRequest, RangeResponse, ResponseHeader, TxnRequest, TxnResponse};
+use raft_kv::messages::{RangeRequest, TxnRequest};
 use raft_kv::request::{
     KeyUse, Request, Response, StoreError, check_range, check_txn, decode_txn, is_read_only,
     keys_of_txn,
@@ -57,56 +56,12 @@ struct KvCall {
 struct Encoder {
     backend: Backend,
     connection: ResponseBudget,
+    /// The memory for which the call has waited.
+    reserved: Option<Reservation>,
 }
 
-trait KvResponse: Message + 'static {
-    fn header(&mut self) -> &mut Option<ResponseHeader>;
-}
-
-impl KvResponse for RangeResponse {
-    fn header(&mut self) -> &mut Option<ResponseHeader> {
-        &mut self.header
-    }
-}
-
-impl KvResponse for TxnResponse {
-    fn header(&mut self) -> &mut Option<ResponseHeader> {
-        &mut self.header
-    }
-}
-
-/// The response to a write. Its other fields stay as the store has encoded them, because decoding many keys would
-/// delay heartbeats.
-#[derive(Debug)]
-struct Written {
-    header: ResponseHeader,
-    other_fields: Bytes,
-}
-
-impl Message for Written {
-    fn encode_raw(&self, out: &mut impl BufMut) {
-        encoding::message::encode(1, &self.header, out);
-        out.put_slice(&self.other_fields);
-    }
-
-    fn encoded_len(&self) -> usize {
-        encoding::message::encoded_len(1, &self.header) + self.other_fields.len()
-    }
-
-    fn merge_field(
-        &mut self,
-        number: u32,
-        kind: WireType,
-        input: &mut impl Buf,
-        context: DecodeContext,
-    ) -> Result<(), DecodeError> {
-        encoding::skip_field(kind, number, input, context)
-    }
-
-    fn clear(&mut self) {
-        (self.header, self.other_fields) = Default::default();
-    }
-}
+/// An encoded response, or the size of a response for which there is no memory now.
+type Encoded = Result<Bytes, usize>;
 
 impl Backend {
     /// Returns the handler for a call with this path, if it is a call of `KV`.
@@ -129,7 +84,7 @@ impl Backend {
         let requires_leader = requires_leader(headers);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
         Some(UnaryHandler::new(message_max, move |message, connection| async move {
-            let encoder = Encoder { backend, connection };
+            let encoder = Encoder { backend, connection, reserved: None };
             let call = KvCall { encoder, rights, until, requires_leader };
             Ok(call.serve(method, message).await?)
         }))
@@ -165,7 +120,11 @@ impl KvCall {
         check_range(&range)?;
         self.rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
         let is_serializable = range.serializable;
-        let read = move |store: &Store, budget| store.range(&range, budget);
+        let read = move |store: &Store, budget, encoder: &Encoder| {
+            let mut view = store.view_range(&range, budget)?;
+            view.header = encoder.backend.header(view.header.revision);
+            Ok(encoder.encode(view.encoded_len(), |out| view.encode(out)))
+        };
         self.read(is_serializable, read).await
     }
 
@@ -175,73 +134,71 @@ impl KvCall {
             self.rights.check(range, key_use)?;
         }
         let is_serializable = is_serializable(&txn);
-        let read = move |store: &Store, budget| store.read_txn(&txn, budget);
+        let read = move |store: &Store, budget, encoder: &Encoder| {
+            let mut response = store.read_txn(&txn, budget)?;
+            encoder.backend.fill(&mut response.header);
+            Ok(encoder.encode(response.encoded_len(), |out| response.encode_raw(out)))
+        };
         self.read(is_serializable, read).await
     }
 
-    /// Runs a read, and encodes its response on the same thread. If there is no memory for the response,
-    /// the read waits for memory and runs again.
-    async fn read<M: KvResponse>(
-        &self,
-        is_serializable: bool,
-        read: impl Fn(&Store, ReadBudget) -> Result<M, StoreError> + Send + Sync + 'static,
-    ) -> Result<Bytes, CallError> {
+    /// Runs a read that also encodes its response. If there is no memory for the response, the read waits
+    /// for memory and runs again.
+    async fn read<R>(&self, is_serializable: bool, read: R) -> Result<Bytes, CallError>
+    where
+        R: Fn(&Store, ReadBudget, &Encoder) -> Result<Encoded, StoreError> + Send + Sync + 'static,
+    {
         let freshness =
             if is_serializable { Freshness::Serializable } else { Freshness::Linearizable };
-        let (read, mut reserved) = (Arc::new(read), None);
+        let (read, mut encoder) = (Arc::new(read), self.encoder.clone());
         loop {
-            let (read, encoder) = (Arc::clone(&read), self.encoder.clone());
-            let attempt = move |store: &Store, budget| {
-                let mut response = read(store, budget)?;
-                encoder.backend.fill(response.header());
-                Ok(encoder.encode(&response, reserved.clone()))
-            };
-            reserved = match self.encoder.backend.read(freshness, self.until, attempt).await? {
+            let read = Arc::clone(&read);
+            let attempt = move |store: &Store, budget| read(store, budget, &encoder);
+            encoder = match self.encoder.backend.read(freshness, self.until, attempt).await? {
                 Ok(message) => return Ok(message),
                 // The response may grow until the next attempt.
-                Err(bytes) => Some(self.reserve(bytes, bytes / 8).await?),
+                Err(bytes) => self.reserve(bytes, bytes / 8).await?,
             };
         }
     }
 
-    /// Encodes the response to a write. A write cannot run again, so its result waits for memory.
+    /// Encodes the response to a write. A write cannot run again, so its result waits for memory. The fields
+    /// after the header stay as the store has encoded them, because decoding many keys would delay heartbeats.
     async fn written(&self, result: Bytes) -> Result<Bytes, CallError> {
         let (header, other_fields) =
             Response::split_header(&result).ok_or(NodeError::TimedOut)??;
-        let response =
-            Written { header: self.encoder.backend.header(header.revision), other_fields };
-        let bytes = match self.encoder.encode(&response, None) {
-            Ok(encoded) => return Ok(encoded),
-            Err(bytes) => bytes,
+        let header = self.encoder.backend.header(header.revision);
+        let bytes = encoding::message::encoded_len(1, &header) + other_fields.len();
+        let write = |out: &mut BytesMut| {
+            encoding::message::encode(1, &header, out);
+            out.extend_from_slice(&other_fields);
         };
+        if let Ok(encoded) = self.encoder.encode(bytes, write) {
+            return Ok(encoded);
+        }
         // The write is done, so the only correct error is the one for an unknown outcome.
         let _memory = self.encoder.backend.take_memory(bytes).or(Err(NodeError::TimedOut))?;
-        let reserved = Box::pin(self.reserve(bytes, 0)).await?;
-        Ok(self.encoder.encode(&response, Some(reserved)).expect("the reservation has this size"))
+        let encoder = Box::pin(self.reserve(bytes, 0)).await?;
+        Ok(encoder.encode(bytes, write).expect("the reservation has this size"))
     }
 
     /// Waits for the memory for a response of this size, and for some more.
-    async fn reserve(&self, bytes: usize, more: usize) -> Result<Reservation, NodeError> {
+    async fn reserve(&self, bytes: usize, more: usize) -> Result<Encoder, NodeError> {
         let reserving = self.encoder.budget_for(bytes).take(bytes + more);
-        timeout_at(self.until, reserving).await.or(Err(NodeError::TimedOut))
+        let reserved = timeout_at(self.until, reserving).await.or(Err(NodeError::TimedOut))?;
+        Ok(Encoder { reserved: Some(reserved), ..self.encoder.clone() })
     }
 }
 
 impl Encoder {
-    /// Returns the encoded response, which keeps its memory reserved until it is sent. The error is the
-    /// size of a response for which there is no memory now.
-    fn encode(
-        &self,
-        response: &impl Message,
-        reserved: Option<Reservation>,
-    ) -> Result<Bytes, usize> {
-        let bytes = response.encoded_len();
-        let mut reserved = reserved.filter(|reserved| reserved.fits(bytes));
+    /// Encodes a response of `bytes`, which `write` appends. Its memory stays reserved until it is sent.
+    fn encode(&self, bytes: usize, write: impl FnOnce(&mut BytesMut)) -> Encoded {
+        let mut reserved = self.reserved.clone().filter(|reserved| reserved.fits(bytes));
         if reserved.is_none() && Reservation::is_needed(bytes) {
             reserved = Some(self.budget_for(bytes).try_take(bytes).ok_or(bytes)?);
         }
         let mut out = BytesMut::new();
-        raft_rpc::put(response, &mut out);
+        raft_rpc::put_with(bytes, &mut out, write);
         Ok(match reserved {
             Some(reserved) => reserved.hold(out.freeze()),
             None => out.freeze(),

@@ -22,8 +22,9 @@ pub fn put(message: &impl Message, out: &mut BytesMut) {
     put_with(message.encoded_len(), out, |out| message.encode(out).expect("there is room"));
 }
 
-/// Like [`put`], for a message of `length` bytes that `encode` appends.
-pub(crate) fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
+/// Like [`put`], for a message of `length` bytes that `encode` appends. Internal.
+#[doc(hidden)]
+pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
     let end = out.len() + PREFIX + length;
     out.reserve(PREFIX + length);
     out.put_u8(0);

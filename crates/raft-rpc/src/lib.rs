@@ -32,7 +32,7 @@ pub mod tls;
 pub use body::{Disconnected, Incoming};
 #[doc(hidden)]
 pub use call_stream::{CallStream, Loss, StreamedCall};
-pub use frame::put;
+pub use frame::{put, put_with};
 #[doc(hidden)]
 pub use headers::header;
 pub use keepalive::KeepAlive;

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use raft_kv::messages::{
-    CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RequestOp,
+    CompactionRequest, Compare, DeleteRangeRequest, PutRequest, PutResponse, RangeResponse,
+    RequestOp, ResponseHeader, TxnResponse,
 };
 use raft_kv::{RULES_MAX, prefix_end};
 use tokio::time::timeout;
@@ -19,7 +20,7 @@ const MOMENT: Duration = Duration::from_millis(50);
 
 fn call(fixture: &Fixture) -> KvCall {
     let connection = ResponseBudget::shared(1 << 20);
-    let encoder = Encoder { backend: fixture.backend.clone(), connection };
+    let encoder = Encoder { backend: fixture.backend.clone(), connection, reserved: None };
     let until = Instant::now() + Duration::from_mins(1);
     KvCall { encoder, rights: Rights::All, until, requires_leader: false }
 }

@@ -4,7 +4,8 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use super::version::{Entry, Version};
+use super::range_view::{Found, RangeView};
+use super::version::Entry;
 use super::{Store, mix};
 use crate::KeyRange;
 use crate::key::Key;
@@ -28,8 +29,6 @@ const KEY_VALUE_OVERHEAD: usize = 192;
 
 /// The search for a revision in the history takes about as long as this many steps.
 const SEARCH_STEPS: u64 = 256;
-
-type Found<'a> = (&'a [u8], Version<'a>);
 
 impl ReadBudget {
     /// No limit.
@@ -60,10 +59,19 @@ impl Store {
     pub fn range(
         &self,
         request: &RangeRequest,
-        mut budget: ReadBudget,
+        budget: ReadBudget,
     ) -> Result<RangeResponse, StoreError> {
+        self.view_range(request, budget).map(RangeView::into_message)
+    }
+
+    /// Like [`Store::range`], but copies no keys.
+    pub fn view_range(
+        &self,
+        request: &RangeRequest,
+        mut budget: ReadBudget,
+    ) -> Result<RangeView<'_>, StoreError> {
         self.check_readable(request.revision)?;
-        self.read_range(request, &mut budget)
+        self.select(request, &mut budget)
     }
 
     /// A hash of all keys with their values, revisions and leases. A revision of 0 is the current one.
@@ -110,6 +118,14 @@ impl Store {
         request: &RangeRequest,
         budget: &mut ReadBudget,
     ) -> Result<RangeResponse, StoreError> {
+        self.select(request, budget).map(RangeView::into_message)
+    }
+
+    fn select(
+        &self,
+        request: &RangeRequest,
+        budget: &mut ReadBudget,
+    ) -> Result<RangeView<'_>, StoreError> {
         let mut selection = Selection::new(request);
         let range = KeyRange::new(&request.key, &request.range_end);
         let (mut count, mut planned) = (0, *budget);
@@ -125,11 +141,8 @@ impl Store {
         for (key, version) in &found {
             budget.take_bytes(key, if request.keys_only { &[] } else { version.value() })?;
         }
-        let kvs = found.into_iter().map(|(key, version)| {
-            if request.keys_only { version.without_value(key) } else { version.to_message(key) }
-        });
-        let header = ResponseHeader::at(self.revision);
-        Ok(RangeResponse { header, kvs: kvs.collect(), more, count })
+        let header = ResponseHeader { revision: self.revision, ..ResponseHeader::default() };
+        Ok(RangeView { header, found, keys_only: request.keys_only, more, count })
     }
 
     /// The current keys of a range, in ascending order.
