@@ -95,6 +95,17 @@ impl SnapshotStore {
         &mut self,
         job: SnapshotJob<S>,
     ) -> Result<SnapshotDone<S>, StorageError> {
+        self.run_and_keep(job, &mut None)
+    }
+
+    /// Like [`SnapshotStore::run`], but moves an image that the job has written to `kept`. Freeing the
+    /// old data of a large state takes a second, and writes may wait for the result. Internal.
+    #[doc(hidden)]
+    pub fn run_and_keep<S: StateMachine>(
+        &mut self,
+        job: SnapshotJob<S>,
+        kept: &mut Option<S::Image>,
+    ) -> Result<SnapshotDone<S>, StorageError> {
         let done = match job.0 {
             Job::Build { membership, image, retained } => {
                 let last = image.applied();
@@ -102,7 +113,9 @@ impl SnapshotStore {
                     Some(Retained { newest, needed }) => self.superfluous(&newest, &needed)?,
                     None => None,
                 };
-                match self.write_over(old, last, &membership, |sink| image.write_to(sink)) {
+                let written = self.write_over(old, last, &membership, |sink| image.write_to(sink));
+                *kept = Some(image.machine);
+                match written {
                     Ok(meta) => Done::Built(meta),
                     Err(StorageError::Disk(error)) if error.is_full() => {
                         self.give_up(last)?;

@@ -68,7 +68,7 @@ pub(crate) struct StateImage<I> {
     rules: u32,
     machine_name: &'static str,
     sessions: Table,
-    machine: I,
+    pub(crate) machine: I,
 }
 
 impl<S: StateMachine> State<S> {

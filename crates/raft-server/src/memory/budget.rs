@@ -23,6 +23,10 @@ use super::available;
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
 
+/// Besides the data, a snapshot has at most one part in this many of the overhead that the state has in
+/// memory. If a snapshot were larger than expected, writes would stop before its end.
+const WRITTEN_OVERHEAD_PART: u64 = 8;
+
 /// A snapshot is written at least this many times as fast as the log grows.
 const LEAD: u64 = 2;
 
@@ -156,8 +160,9 @@ impl MemoryBudget {
     /// The part of the initial room that belongs to the unwritten part of the snapshot.
     fn unearned(&self) -> u64 {
         let (room, data) = (get(&self.free_before), get(&self.data));
-        let unwritten = data.saturating_sub(get(&self.written));
-        let part = u128::from(room) * u128::from(unwritten) / u128::from(data.max(1));
+        let size = data + get(&self.state).saturating_sub(data) / WRITTEN_OVERHEAD_PART;
+        let unwritten = size.saturating_sub(get(&self.written));
+        let part = u128::from(room) * u128::from(unwritten) / u128::from(size.max(1));
         u64::try_from(part).unwrap_or(room)
     }
 
@@ -245,6 +250,21 @@ mod tests {
         assert_eq!(budget.room(false), 4 * MIB);
         budget.begin_job(false);
         assert!(500 * MIB < budget.room(false));
+    }
+
+    /// A million keys with 20 bytes of data each. The snapshot adds up to 30 bytes to a key.
+    #[test]
+    fn writes_get_room_until_a_snapshot_of_small_values_ends() {
+        let budget = MemoryBudget::new(450 * MIB, u64::MAX);
+        set(&budget.data, 20 * MIB);
+        set(&budget.state, (20 + 264) * MIB);
+        set(&budget.free, 60 * MIB);
+        budget.begin_job(true);
+        for step in 0..50 {
+            set(&budget.free, get(&budget.free) - budget.room(true));
+            budget.must_hurry_after_step();
+            assert_ne!(budget.room(true), 0, "after {step} MiB");
+        }
     }
 
     /// Writes never get more than the replica's room. While a snapshot is written, they get it step

@@ -45,8 +45,13 @@ pub(crate) fn run<S: StateMachine>(
             budget.begin_job(job.is_build());
             let (resumed, received) = (store.resumed_bytes(), job.received_bytes());
             let began = Instant::now();
-            let done =
-                if job.is_load() { load(&mut store, job, completions) } else { store.run(job) };
+            // The thread frees the image after it has sent the result.
+            let mut image = None;
+            let done = if job.is_load() {
+                load(&mut store, job, completions)
+            } else {
+                store.run_and_keep(job, &mut image)
+            };
             budget.begin_job(false);
             if let Some(meta) = done.as_ref().ok().and_then(SnapshotDone::built) {
                 let (last, ms) = (meta.last, began.elapsed().as_millis());
