@@ -14,7 +14,7 @@ DATA = "docs/measured/etcd.json"
 
 ABOUT = f"""\
 Writes the figures of {DATA} into README.md and docs/performance.md. It replaces the text between the lines
-`<!-- figures: NAME -->` and `<!-- end of figures -->`. `scripts/bench-vs-etcd.sh --out {DATA}` measures new figures.
+`<!-- figures: NAME -->` and `<!-- end of figures -->`. `scripts/bench-vs-etcd.sh` measures new figures.
 """
 
 Parts = dict[str, Callable[[Run], str]]
@@ -30,7 +30,6 @@ PAGES: dict[str, Parts] = {
         "memory": tables.memory,
         "failover": tables.failover,
         "failover steps": tables.failover_steps,
-        "builds": tables.builds,
         "machine": tables.machine,
     },
 }
@@ -56,15 +55,19 @@ def run() -> None:
     parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page has other figures")
     parser.add_argument("--root", type=Path, default=common.ROOT, metavar="DIR", help="directory of the project [that of this script]")
     args = parser.parse_args()
+    update(args.root, args.check)
+
+
+def update(root: Path, check: bool) -> None:
     try:
-        figures = Run(json.loads((args.root / DATA).read_bytes()))
-        old = {page: (args.root / page).read_text(encoding="utf-8") for page in PAGES}
+        figures = Run(json.loads((root / DATA).read_bytes()))
+        old = {page: (root / page).read_text(encoding="utf-8") for page in PAGES}
         new = {page: generate(figures, page, text) for page, text in old.items()}
         outdated = [page for page in PAGES if new[page] != old[page]]
-        if args.check and outdated:
+        if check and outdated:
             raise Refused(f"the figures in {' and '.join(outdated)} are not those of {DATA}", "run scripts/bench-pages")
         for page in outdated:
-            (args.root / page).write_text(new[page], encoding="utf-8")
+            (root / page).write_text(new[page], encoding="utf-8")
             print(f"updated {page}")
     except OSError as error:
         raise Refused(f"{error.filename}: {error.strerror}") from None

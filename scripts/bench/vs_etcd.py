@@ -14,6 +14,7 @@ from pathlib import Path
 
 import common
 import failover
+import pages
 import tables
 from common import Cluster, Etcd, Refused, say
 from tables import API, ETCD, MANY, MANY_KEYS, OTHER, OURS
@@ -43,7 +44,9 @@ parts, for --only:
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
 
 ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
-and builds nothing. Do not use the machine during the measurement. Compare only figures of the same table.
+and builds nothing. A run without options and without RAFT_BIN also writes its figures into docs/measured/etcd.json,
+docs/performance.md and README.md. Do not use the machine during the measurement.
+Compare only figures of the same table.
 """
 
 # The client options of each part.
@@ -149,7 +152,10 @@ def run():
     told = data(about, results)
     if args.out:
         write(args.out, told)
-    print(tables.report(tables.Run(told)))
+    print(tables.report(tables.Run(told)), flush=True)
+    if not sys.argv[1:] and not os.environ.get("RAFT_BIN"):
+        write(common.ROOT / pages.DATA, told)
+        pages.update(common.ROOT, check=False)
 
 
 def version(etcd):
