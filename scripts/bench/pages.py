@@ -25,11 +25,14 @@ PAGES: dict[str, Parts] = {
     "docs/performance.md": {
         "setup": tables.setup,
         "rates": tables.rates,
+        "api": tables.api,
         "latency": lambda run: tables.compared(run, "p99_ms"),
         "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
         "memory": tables.memory,
         "failover": tables.failover,
         "failover steps": tables.failover_steps,
+        "keys": tables.many_keys,
+        "limits": tables.limits,
         "machine": tables.machine,
     },
 }
