@@ -77,7 +77,7 @@ def number(text):
     """A count: `500`, `10k` or `1m`."""
     found = re.fullmatch(r"([1-9]\d*)([km]?)", text, re.IGNORECASE)
     if not found:
-        raise Unfit(f"invalid number `{text}`: expected a number such as 500, 10k or 1m")
+        raise Unfit(f"invalid number `{text}`: expected a positive number such as 500, 10k or 1m")
     return int(found[1]) * {"k": 1000, "m": 1_000_000}.get(found[2].lower(), 1)
 
 
@@ -153,7 +153,7 @@ class Workplace:
         try:
             self.path.mkdir(parents=True)
         except FileExistsError:
-            hint = "if no other benchmark uses it, remove it, or choose another directory with --dir"
+            hint = "choose a new directory with --dir, or remove this one if an interrupted benchmark has left it"
             raise Refused(f"{self.path} already exists", hint) from None
         except OSError as error:
             raise Refused(f"could not create {self.path}: {error.strerror}") from None
@@ -323,6 +323,8 @@ class Cluster:
         if done.returncode not in (0, 4):
             self.each(lambda pid: None)
             words = " / ".join(done.stderr.strip().splitlines()[-3:])
+            if words.startswith("{") and "\n" not in done.stderr.strip():
+                words = json.loads(words).get("message", words)
             raise Refused(f"raft-client bench failed on {self.system} (exit code {done.returncode}): {words}")
         return json.loads(done.stdout)
 

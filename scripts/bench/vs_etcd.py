@@ -120,10 +120,12 @@ def run():
                       "Debian, Ubuntu: apt-get install etcd-server; or name the program with ETCD=/path/to/etcd")
     etcd = str(Path(etcd).resolve())
     etcd_version = version(etcd)
+    if args.out and (args.out.is_dir() or not os.access(args.out if args.out.exists() else args.out.parent, os.W_OK)):
+        raise Refused(f"--out: cannot write a file {args.out}")
     kills = "kills" in args.only
     other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server", "raft-client"])
     bin_dir = common.programs("raft-server", "raft-client", *(["chaos-ctl"] if kills else []))
-    say(f"this takes about {minutes(args):.0f} min")
+    say(f"this takes about {max(1, minutes(args)):.0f} min")
     results, before, commit = Results(), common.load(), common.commit()
     with common.Workplace(args.dir) as place:
         machine = common.machine(place)
