@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use raft_api::pb;
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::cause::NodeFault;
 use crate::identity::ClusterBinding;
@@ -220,13 +220,25 @@ impl Directory {
     /// operation.
     pub(crate) async fn search(&self, within: Duration) -> Result<(), Reasons> {
         let since = Instant::now();
-        let mut last = self.searching.lock().await;
-        if self.known.borrow().leader.is_some() {
-            return Ok(());
-        }
-        if let Some((_, reasons)) = last.as_ref().filter(|(ended, _)| since <= *ended) {
-            return Err(reasons.clone());
-        }
+        let mut last = loop {
+            let (last, has_waited) = match self.searching.try_lock() {
+                Ok(last) => (last, false),
+                Err(_busy) => (self.searching.lock().await, true),
+            };
+            if self.known.borrow().leader.is_some() {
+                return Ok(());
+            }
+            if let Some((_, reasons)) = last.as_ref().filter(|(ended, _)| since <= *ended) {
+                return Err(reasons.clone());
+            }
+            if !has_waited {
+                break last;
+            }
+            // The other search ended without a result, for example at its caller's deadline. The oldest
+            // operation has the least time for the next search, so younger operations go first.
+            drop(last);
+            sleep(STRAGGLERS.min(since.elapsed() / 8)).await;
+        };
         match self.ask_all(within).await {
             Ok(leader) => {
                 self.adopt(leader.clone());

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use raft_api::pb::MemberRole;
 use raft_client::{Client, ClientError, Consistency, FailedKind, FaultKind, Options, ReadFrom};
+use tokio::task::JoinSet;
+use tokio::time::{interval, timeout};
 
 use crate::fake::{Act, Fakes, mute, nobody};
 
@@ -24,6 +26,30 @@ async fn any_living_endpoint_leads_to_the_leader() {
     assert_eq!((leader.node, leader.addr, leader.term), (1, fakes.addr(1), 1));
     let known: Vec<String> = client.status_all().await.into_iter().map(|node| node.addr).collect();
     assert!(fakes.addrs().iter().all(|addr| known.contains(addr)), "the members are learnt");
+}
+
+/// Callers arrive steadily, and give up after a second. If the next search always belonged to the caller
+/// that has waited longest, each search would be cancelled after 20 ms.
+#[tokio::test]
+async fn search_succeeds_although_its_callers_give_up_in_turn() {
+    let fakes = Fakes::start(1);
+    fakes.world().late = Duration::from_hours(1);
+    let attempt_timeout = Duration::from_mins(1);
+    let options = Options::new(fakes.addrs());
+    let client =
+        Client::new(Options { attempt_timeout, operation_timeout: attempt_timeout, ..options });
+    let (mut callers, mut arrivals) = (JoinSet::new(), interval(Duration::from_millis(20)));
+    for _ in 0..500 {
+        arrivals.tick().await;
+        let client = client.clone();
+        callers.spawn(timeout(Duration::from_secs(1), async move { client.get_leader().await }));
+        match callers.try_join_next().transpose().unwrap() {
+            Some(Ok(leader)) => return assert_eq!(leader.unwrap().node, 1),
+            Some(Err(_elapsed)) => fakes.world().late = Duration::from_millis(200),
+            None => (),
+        }
+    }
+    panic!("no caller found the leader");
 }
 
 /// A removed node answers that it was removed, and names the last members that it knew. The client
