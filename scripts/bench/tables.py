@@ -230,17 +230,18 @@ def machine(run: Run) -> str:
 
 
 def headline(run: Run) -> str:
-    ours, theirs = (run.spread(HEADLINE, system, "per_s") for system in (OURS, ETCD))
-    if not (ours and theirs and run.kills):
+    ours, same, theirs = (run.spread(HEADLINE, system, "per_s") for system in (OURS, API, ETCD))
+    if not (ours and same and theirs and run.kills):
         return ""
     _, value_bytes, clients = HEADLINE
     rate = f"writes per second, {clients} clients, values of {common.bytes_in_words(value_bytes)}"
     outages = [f"{figure(run.kills[name]['median_ms'])} ms" for name in ("ours", "etcd")]
     rows: list[list[object]] = [
-        [f"{rate}, median of {counted(ours.count, 'round')}", figure(ours.median), figure(theirs.median)],
-        [f"time without a write after the leader is killed, median of {counted(run.kills['ours']['count'], 'kill')}", *outages],
+        [f"{rate}, the same requests for both", figure(same.median), figure(theirs.median)],
+        ["the same with our client, whose concurrent writes share messages", figure(ours.median), "–"],
+        ["time without a write after the leader's process is killed", *outages],
     ]
-    where = f"three nodes and their clients on one {run.about['machine']['cores']}-core machine"
+    where = f"medians; three nodes and their clients on one {run.about['machine']['cores']}-core machine"
     return table([where, f"this project, profile `{run.about['profile']}`", f"etcd {run.about['etcd']}"], rows)
 
 
@@ -250,9 +251,10 @@ def report(run: Run) -> str:
     return paragraphs(
         f"### Comparison with etcd {run.about['etcd']}",
         setup(run),
-        "A figure is the median of all rounds, with the lowest and the highest. Ratios are taken within each round.",
+        "A figure is the median of all rounds, with the lowest and the highest. Ratios are taken within each round. "
+        "Our client lets concurrent writes share messages; through etcd's API, both systems get the same requests.",
         machine(run),
-        table(["goals (×: divided by the figure of etcd)", "measured", "minimum", "goal", "reached"], reached),
+        table(["the project's own goals (×: divided by the figure of etcd)", "measured", "minimum", "goal", "reached"], reached),
         *(compared(run, metric) for metric in METRICS if metric != "per_s"),
         memory(run),
         long_load(run),

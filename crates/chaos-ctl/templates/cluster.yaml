@@ -22,7 +22,7 @@ raft:
   fast_failover: true           # If the process of the leader ends, it is replaced at once.
   command_max: 4MiB             # Larger writes are refused.
   snapshot:
-    bytes: 32MiB         # A node takes a snapshot after this size of entries, or twice that of its state.
+    bytes: 32MiB         # A node takes a snapshot when its new entries reach this size, and twice that of its last snapshot.
     trailing: 10k        # Entries that are kept for slower nodes.
 
 storage:

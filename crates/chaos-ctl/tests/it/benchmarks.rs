@@ -82,7 +82,10 @@ fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
     printed("bench-pages", &["--root", copy]);
     printed("bench-pages", &["--root", copy, "--check"]);
     let [readme, page] = pages(dir.path());
-    assert!(readme.contains("median of 3 rounds | 4 000 | 2 000 |"), "{readme}");
+    assert!(
+        readme.contains("| 2 000 |\n| the same with") && readme.contains("messages | 4 000 |"),
+        "{readme}"
+    );
     let row = "| 4 000 (3 000–20 000) | 2 000 (1 000–4 000) | **3.00×** (1.00–10.0) |";
     assert!(page.contains(row), "{page}");
 }
