@@ -1626,6 +1626,31 @@ pub struct GetDigestResponse {
     #[prost(fixed64, optional, tag = "3")]
     pub digest: ::core::option::Option<u64>,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FoundRequest {
+    /// The incarnation of the node. The client must have read it before it checked the other nodes.
+    #[prost(fixed64, tag = "1")]
+    pub incarnation: u64,
+    /// The ids of the nodes that the client has found empty. They must be the nodes of this node's cluster file.
+    #[prost(uint64, repeated, tag = "2")]
+    pub empty_nodes: ::prost::alloc::vec::Vec<u64>,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FoundResponse {}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetStopNoticeRequest {
+    #[prost(bool, tag = "1")]
+    pub is_announced: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetStopNoticeResponse {}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetStopNoticeRequest {}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetStopNoticeResponse {
+    #[prost(bool, tag = "1")]
+    pub is_announced: bool,
+}
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct BackupRequest {}
 /// While the node prepares the snapshot, it sends an empty response every second. Then it sends the file in the order
@@ -1868,6 +1893,78 @@ pub mod cluster_rpc_client {
             req.extensions_mut().insert(GrpcMethod::new("raft.v1.ClusterRpc", "Backup"));
             self.inner.server_streaming(req, path, codec).await
         }
+        /// Makes a node that waits to join a cluster the only member of a new cluster. The node answers first, and then
+        /// closes its ports for a moment. It refuses with FAILED_PRECONDITION unless its data directory is unused and it
+        /// has the lowest id of its cluster file.
+        pub async fn found(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FoundRequest>,
+        ) -> std::result::Result<tonic::Response<super::FoundResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/raft.v1.ClusterRpc/Found");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("raft.v1.ClusterRpc", "Found"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Announces that this node will stop soon, or withdraws the announcement. The node only remembers it, for 30 s.
+        /// So clients that are about to stop different nodes can notice each other.
+        pub async fn set_stop_notice(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetStopNoticeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetStopNoticeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/SetStopNotice",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "SetStopNotice"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns whether a stop of this node is announced.
+        pub async fn get_stop_notice(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetStopNoticeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetStopNoticeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/GetStopNotice",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetStopNotice"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1935,6 +2032,36 @@ pub mod cluster_rpc_server {
             request: tonic::Request<super::BackupRequest>,
         ) -> std::result::Result<
             tonic::Response<BoxStream<super::BackupResponse>>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Makes a node that waits to join a cluster the only member of a new cluster. The node answers first, and then
+        /// closes its ports for a moment. It refuses with FAILED_PRECONDITION unless its data directory is unused and it
+        /// has the lowest id of its cluster file.
+        async fn found(
+            &self,
+            request: tonic::Request<super::FoundRequest>,
+        ) -> std::result::Result<tonic::Response<super::FoundResponse>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Announces that this node will stop soon, or withdraws the announcement. The node only remembers it, for 30 s.
+        /// So clients that are about to stop different nodes can notice each other.
+        async fn set_stop_notice(
+            &self,
+            request: tonic::Request<super::SetStopNoticeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetStopNoticeResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Returns whether a stop of this node is announced.
+        async fn get_stop_notice(
+            &self,
+            request: tonic::Request<super::GetStopNoticeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetStopNoticeResponse>,
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
@@ -2239,6 +2366,139 @@ pub mod cluster_rpc_server {
                                 max_encoding_message_size,
                             );
                         let res = grpc.server_streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/Found" => {
+                    #[allow(non_camel_case_types)]
+                    struct FoundSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<T: ClusterRpc> tonic::server::UnaryService<super::FoundRequest>
+                    for FoundSvc<T> {
+                        type Response = super::FoundResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::FoundRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::found(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = FoundSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/SetStopNotice" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetStopNoticeSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::SetStopNoticeRequest>
+                    for SetStopNoticeSvc<T> {
+                        type Response = super::SetStopNoticeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetStopNoticeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::set_stop_notice(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetStopNoticeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/GetStopNotice" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetStopNoticeSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::GetStopNoticeRequest>
+                    for GetStopNoticeSvc<T> {
+                        type Response = super::GetStopNoticeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetStopNoticeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::get_stop_notice(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetStopNoticeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)

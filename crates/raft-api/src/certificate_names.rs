@@ -29,6 +29,12 @@ pub fn client_and_cluster(name: &str) -> Option<(&str, &str)> {
     name.strip_suffix(CLIENT_DOMAIN)?.strip_suffix('.')?.split_once('.')
 }
 
+/// Whether a name is that of a node of any cluster. It is internal to the project.
+#[doc(hidden)]
+pub fn is_of_node(name: &str) -> bool {
+    name.strip_suffix(NODE_DOMAIN).is_some_and(|rest| rest.ends_with('.'))
+}
+
 /// Whether the name of a cluster can be a part of a DNS name.
 pub fn is_usable_cluster(name: &str) -> bool {
     name.split('.').all(is_usable_client)

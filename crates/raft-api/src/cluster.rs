@@ -7,6 +7,7 @@
 mod etcd;
 mod listen;
 mod node_options;
+mod port_tls;
 mod raw;
 mod security;
 mod validate;
@@ -25,6 +26,8 @@ use raft_console::yaml::Source;
 pub use self::etcd::{EtcdConfig, Retention};
 #[doc(hidden)]
 pub use self::node_options::ListenLists;
+#[doc(hidden)]
+pub use self::port_tls::{PortTls, TlsPorts};
 pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
 #[expect(deprecated, reason = "the former path")]
 pub use crate::compat::ClusterConfig;

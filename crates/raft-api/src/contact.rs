@@ -23,6 +23,69 @@ pub struct NodeAddresses {
     pub http: String,
 }
 
+/// All that the log stores about a member: the fields of [`NodeAddresses`], and the details for etcd's
+/// API, which older programs skip. It is internal to the project.
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct MemberRecord {
+    /// Address for other members.
+    #[prost(string, tag = "1")]
+    pub peer: String,
+    /// Address for clients.
+    #[prost(string, tag = "2")]
+    pub client: String,
+    /// Address for health checks.
+    #[prost(string, tag = "3")]
+    pub http: String,
+    /// The name that the running member has published.
+    #[prost(string, tag = "16")]
+    pub name: String,
+    /// The URLs for other members, as they were given. The first one has the address `peer`.
+    #[prost(string, repeated, tag = "17")]
+    pub peer_urls: Vec<String>,
+    /// The URLs for clients, as they were given. The first one has the address `client`.
+    #[prost(string, repeated, tag = "18")]
+    pub client_urls: Vec<String>,
+    /// Whether this learner becomes a voter as soon as it has caught up.
+    #[prost(bool, tag = "19")]
+    pub wants_vote: bool,
+}
+
+impl MemberRecord {
+    /// The record of a member. It is empty if the configuration has none, or a damaged one.
+    pub fn of(membership: &Membership, id: NodeId) -> Self {
+        Self::decode(membership.contact(id)).unwrap_or_default()
+    }
+
+    fn has_details(&self) -> bool {
+        !self.name.is_empty() || !self.peer_urls.is_empty() || self.wants_vote
+    }
+}
+
+/// Adds the details from `present` to the members for which `target` has only addresses. URLs stay only
+/// with their address. It is internal to the project.
+#[doc(hidden)]
+pub fn keep_details(target: &mut Membership, present: &Membership) {
+    for (&id, seat) in target.seats.iter_mut().filter(|(_, seat)| !seat.contact.is_empty()) {
+        let new = MemberRecord::decode(seat.contact.clone()).unwrap_or_default();
+        let mut record = MemberRecord::of(present, id);
+        if new.has_details() || !record.has_details() {
+            continue;
+        }
+        if new.peer != record.peer {
+            (record.peer, record.peer_urls) = (new.peer, Vec::new());
+        }
+        // A cluster file lacks the addresses that the member announces.
+        if !new.client.is_empty() {
+            if new.client != record.client {
+                (record.client, record.client_urls) = (new.client, Vec::new());
+            }
+            record.http = new.http;
+        }
+        seat.contact = record.encode_to_vec().into();
+    }
+}
+
 /// Why a list of members is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MembersError {

@@ -9,6 +9,7 @@ mod bench;
 mod bytes;
 mod cas;
 mod closed_input;
+mod cluster_view;
 mod del;
 #[cfg(test)]
 mod emulator;
@@ -116,8 +117,8 @@ struct Arguments {
     #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
     cert: Option<PathBuf>,
 
-    /// Time limit of a command, with all its attempts [default: 5s, 1m for `set-config`, none for
-    /// `backup`]. For `watch` and `lock`, it limits each request. `bench` has its own time limits.
+    /// Time limit of a command, with all its attempts [default: 5s, 1m for `set-config` and
+    /// `--can-stop`, none for `backup`]. For `watch` and `lock`, it limits each request. `bench` has its own time limits.
     #[arg(
         long,
         global = true,
@@ -348,6 +349,10 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
         }
         return Box::pin(bench.run(&ClusterTarget::default(), format)).await;
     }
+    let config = match &command {
+        Command::SetConfig(command) => config.or_else(|| command.reconciled_file().map(Into::into)),
+        _ => config,
+    };
     let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
     if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
         say(format, "note", &format!("note: {note}"));

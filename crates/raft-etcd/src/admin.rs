@@ -1,20 +1,20 @@
-//! The services `Cluster`, `Maintenance` and `Auth`, as far as they exist here.
+//! The services `Maintenance` and `Auth`, as far as they exist here.
 
 use raft_api::etcd::alarm_request::AlarmAction;
 use raft_api::etcd::auth_server::Auth;
-use raft_api::etcd::cluster_server::Cluster;
 use raft_api::etcd::maintenance_server::Maintenance;
 use raft_api::etcd::{
     AlarmRequest, AlarmResponse, AuthDisableRequest, AuthDisableResponse, AuthStatusRequest,
     AuthStatusResponse, AuthenticateRequest, AuthenticateResponse, DefragmentRequest,
     DefragmentResponse, HashKvRequest, HashKvResponse, HashRequest, HashResponse,
-    MemberListRequest, MemberListResponse, MoveLeaderRequest, MoveLeaderResponse, ResponseHeader,
-    StatusRequest, StatusResponse,
+    MoveLeaderRequest, MoveLeaderResponse, ResponseHeader, SnapshotRequest, StatusRequest,
+    StatusResponse,
 };
 use raft_kv::{ReadBudget, Store};
 use tonic::{Code, Request, Response, Status};
 
 use crate::errors::known;
+use crate::snapshot::SnapshotParts;
 use crate::{Backend, Freshness, NodeError};
 
 /// The version of etcd whose API the services have. Clients choose their features by it.
@@ -28,14 +28,10 @@ pub(crate) struct AdminService(pub(crate) Backend);
 pub fn unsupported(path: &str) -> Option<Status> {
     let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
     let instead = match (service, method) {
-        ("Auth", "AuthDisable" | "AuthStatus" | "Authenticate") | ("Cluster", "MemberList") => {
-            return None;
-        }
+        ("Auth", "AuthDisable" | "AuthStatus" | "Authenticate") => return None,
         ("Auth", _) => {
             "it has no users and roles, and the section `access` of the cluster file gives rights to certificates"
         }
-        ("Cluster", _) => "use `raft-client set-config`",
-        ("Maintenance", "Snapshot") => "use `raft-client backup`",
         ("Maintenance", "Downgrade") => "a cluster cannot return to older formats",
         ("KV", "RangeStream") => "use `Range` with a limit",
         _ => return None,
@@ -92,22 +88,9 @@ impl AdminService {
 }
 
 #[tonic::async_trait]
-impl Cluster for AdminService {
-    async fn member_list(
-        &self,
-        request: Request<MemberListRequest>,
-    ) -> Result<Response<MemberListResponse>, Status> {
-        let is_linearizable = request.get_ref().linearizable;
-        let freshness = if is_linearizable { Freshness::Linearizable } else { Freshness::Applied };
-        self.begin(&request, freshness).await?;
-        let members = self.0.node().status().await?.members;
-        // etcd has no revision in the responses of this service.
-        Ok(Response::new(MemberListResponse { header: Some(self.0.header(0)), members }))
-    }
-}
-
-#[tonic::async_trait]
 impl Maintenance for AdminService {
+    type SnapshotStream = SnapshotParts;
+
     async fn alarm(
         &self,
         request: Request<AlarmRequest>,
@@ -158,6 +141,13 @@ impl Maintenance for AdminService {
         request: Request<HashKvRequest>,
     ) -> Result<Response<HashKvResponse>, Status> {
         self.hash_at(&request, request.get_ref().revision).await.map(Response::new)
+    }
+
+    async fn snapshot(
+        &self,
+        request: Request<SnapshotRequest>,
+    ) -> Result<Response<SnapshotParts>, Status> {
+        self.0.snapshots().send(&self.0, &request).await.map(Response::new)
     }
 
     async fn move_leader(

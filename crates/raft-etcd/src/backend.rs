@@ -14,8 +14,10 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::CallError;
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
+use crate::metrics::CallCounters;
 use crate::reads::LongReads;
 use crate::services::MESSAGE_SLACK;
+use crate::snapshot::SnapshotSender;
 use crate::{Freshness, Node, NodeError, Rights, Settings, View};
 
 /// A node counts as without a leader, for `hasleader`, after this number of election timeouts. So a
@@ -31,18 +33,20 @@ struct Shared {
     node: Arc<dyn Node>,
     settings: Settings,
     reads: LongReads,
+    snapshots: SnapshotSender,
     /// The memory for the calls of `KV`.
     calls: Semaphore,
     large_responses: ResponseBudget,
     /// Whether the store is known to follow version 2 of the rules.
     is_upgraded: AtomicBool,
     watchers: AtomicU64,
+    counters: CallCounters,
 }
 
 impl Backend {
     /// Creates the backend, and starts its thread for long reads.
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
-        let reads = LongReads::start()?;
+        let (reads, snapshots) = (LongReads::start()?, SnapshotSender::default());
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
@@ -50,9 +54,23 @@ impl Backend {
         let calls = Semaphore::new(settings.call_bytes_max.max(call_max));
         let large_responses =
             ResponseBudget::shared(settings.response_bytes_max.try_into().unwrap_or(usize::MAX));
-        let shared =
-            Shared { node, settings, reads, calls, large_responses, is_upgraded, watchers };
+        let shared = Shared {
+            node,
+            settings,
+            reads,
+            snapshots,
+            calls,
+            large_responses,
+            is_upgraded,
+            watchers,
+            counters: CallCounters::new(),
+        };
         Ok(Self(Arc::new(shared)))
+    }
+
+    /// The calls that have ended on this node.
+    pub fn counters(&self) -> &CallCounters {
+        &self.0.counters
     }
 
     /// The number of watchers on this node.
@@ -71,6 +89,10 @@ impl Backend {
 
     pub(crate) fn node(&self) -> &dyn Node {
         &*self.0.node
+    }
+
+    pub(crate) fn snapshots(&self) -> &SnapshotSender {
+        &self.0.snapshots
     }
 
     pub(crate) fn settings(&self) -> &Settings {
@@ -169,7 +191,8 @@ impl Backend {
             return Err(NodeError::TooLarge.into());
         }
         self.upgraded(until).await?;
-        Ok(self.node().write(command, until).await?)
+        let written = self.node().write(command, until).await;
+        Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
     }
 
     /// Runs a short function on the store for a client. Fails under version 1 of the rules.

@@ -4,10 +4,12 @@
 //! and all programs that read a cluster file work with such a member.
 
 mod cluster_file;
+mod joining;
 mod sources;
 mod table;
 #[cfg(test)]
 mod tests;
+mod tls;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -16,6 +18,7 @@ use std::path::{Path, PathBuf};
 use raft_console::exit::Failure;
 
 pub use self::cluster_file::StoredMember;
+pub use self::joining::FirstStart;
 use self::table::Treatment;
 
 /// The environment variables of a process.
@@ -37,10 +40,27 @@ Member:
   --log-format FORMAT                  console or json [default: console]
   --config-file FILE                   Read all settings from this YAML file of etcd
 
-New cluster:
+First start:
   --initial-cluster NAME=URL,...       All members [default: only this member]
   --initial-advertise-peer-urls URLS   [default: this member's URL in --initial-cluster]
+  --initial-cluster-state STATE        new, or existing after `etcdctl member add` [default: new]
   --initial-cluster-token TOKEN        [default: etcd-cluster]
+
+TLS, for the https URLs:
+  --cert-file FILE                     The certificate of the port for clients
+  --key-file FILE                      Its key
+  --trusted-ca-file FILE               Clients need a certificate from these authorities
+  --client-cert-allowed-hostname LIST  Clients need a certificate for one of these hosts
+  --peer-cert-file FILE                The certificate for the host of the peer URL
+  --peer-key-file FILE                 Its key
+  --peer-trusted-ca-file FILE          Peers need a certificate from these authorities
+  --peer-client-cert-file FILE         For connections to peers [default: --peer-cert-file]
+  --peer-client-key-file FILE          Its key
+  --peer-cert-allowed-cn LIST          Peers need one of these common names
+  --peer-cert-allowed-hostname LIST    Peers need a certificate for one of these hosts
+  --tls-min-version VERSION            TLS1.2 or TLS1.3 [default: TLS1.2]
+  --tls-max-version VERSION            [default: TLS1.3]
+  --cipher-suites LIST                 [default: all with ECDHE and AES-GCM or ChaCha20]
 
 Timing and limits:
   --heartbeat-interval MS              [default: 100]
@@ -52,8 +72,8 @@ Timing and limits:
   --auto-compaction-retention N        Hours, a duration, or revisions [default: 0, which is off]
   --watch-progress-notify-interval D   [default: 5s]
 
-Each flag is also a variable, such as ETCD_DATA_DIR. Flags that only tune etcd are ignored. The flags
-for TLS and for joining a cluster are refused: use a cluster file, see `raft-server --help`.
+Each flag is also a variable, such as ETCD_DATA_DIR. Flags that only tune etcd are ignored. A flag for
+TLS that cannot take effect stops the start.
 ";
 
 /// What the command line asks for.
@@ -119,6 +139,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     flags.add(given)?;
     if let Some(path) = flags.values.remove("config-file") {
         // Like etcd, the program then reads only the file.
+        flags.refuse_tls_beside_file()?;
         let replaced = std::mem::take(&mut flags.values).into_keys();
         flags.ignored.extend(replaced.map(|name| format!("--{name} (because of --config-file)")));
         flags.add(sources::file(Path::new(&path))?)?;

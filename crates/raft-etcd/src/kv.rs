@@ -18,6 +18,7 @@ use raft_rpc::server::UnaryHandler;
 use raft_rpc::{Reservation, ResponseBudget};
 use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderMap;
+use tonic::{Code, Status};
 
 use crate::caller::{requires_leader, time_limit};
 use crate::errors::CallError;
@@ -33,13 +34,24 @@ pub(crate) const OPERATION_BYTES: usize = 256;
 /// A larger response does not count for its connection, whose other calls would have to wait for it.
 const CONNECTION_RESPONSE_MAX: usize = 2 << 20;
 
-#[derive(Clone, Copy, Debug)]
-enum KvMethod {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KvMethod {
     Range,
     Put,
     DeleteRange,
     Txn,
     Compact,
+}
+
+/// A call of `KV` whose headers have arrived.
+#[derive(Debug)]
+pub(crate) struct BegunCall {
+    backend: Backend,
+    method: KvMethod,
+    rights: Rights,
+    began: Instant,
+    until: Instant,
+    requires_leader: bool,
 }
 
 /// A call of `KV`, without its message.
@@ -63,6 +75,22 @@ struct Encoder {
 /// An encoded response, or the size of a response for which there is no memory now.
 type Encoded = Result<Bytes, usize>;
 
+impl KvMethod {
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Range, Self::Put, Self::DeleteRange, Self::Txn, Self::Compact];
+
+    pub(crate) fn of(path: &str) -> Option<Self> {
+        Some(match path.strip_prefix("/etcdserverpb.KV/")? {
+            "Range" => Self::Range,
+            "Put" => Self::Put,
+            "DeleteRange" => Self::DeleteRange,
+            "Txn" => Self::Txn,
+            "Compact" => Self::Compact,
+            _ => return None,
+        })
+    }
+}
+
 impl Backend {
     /// Returns the handler for a call with this path, if it is a call of `KV`.
     pub fn kv_handler(
@@ -71,23 +99,37 @@ impl Backend {
         headers: &HeaderMap,
         rights: &Rights,
     ) -> Option<UnaryHandler> {
-        let method = match path.strip_prefix("/etcdserverpb.KV/")? {
-            "Range" => KvMethod::Range,
-            "Put" => KvMethod::Put,
-            "DeleteRange" => KvMethod::DeleteRange,
-            "Txn" => KvMethod::Txn,
-            "Compact" => KvMethod::Compact,
-            _ => return None,
-        };
-        let (backend, rights) = (self.clone(), rights.clone());
-        let until = Instant::now() + time_limit(headers);
-        let requires_leader = requires_leader(headers);
+        let call = self.kv_call(KvMethod::of(path)?, headers, rights);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
-        Some(UnaryHandler::new(message_max, move |message, connection| async move {
-            let encoder = Encoder { backend, connection, reserved: None };
-            let call = KvCall { encoder, rights, until, requires_leader };
-            Ok(call.serve(method, message).await?)
-        }))
+        Some(UnaryHandler::new(message_max, |message, connection| call.serve(message, connection)))
+    }
+
+    pub(crate) fn kv_call(
+        &self,
+        method: KvMethod,
+        headers: &HeaderMap,
+        rights: &Rights,
+    ) -> BegunCall {
+        let (backend, rights, began) = (self.clone(), rights.clone(), Instant::now());
+        let (until, requires_leader) = (began + time_limit(headers), requires_leader(headers));
+        BegunCall { backend, method, rights, began, until, requires_leader }
+    }
+}
+
+impl BegunCall {
+    /// Returns the response with gRPC's prefix.
+    pub(crate) async fn serve(
+        self,
+        message: Bytes,
+        connection: ResponseBudget,
+    ) -> Result<Bytes, Status> {
+        let Self { backend, method, rights, began, until, requires_leader } = self;
+        let encoder = Encoder { backend, connection, reserved: None };
+        let call = KvCall { encoder, rights, until, requires_leader };
+        let answer = call.serve(method, message).await.map_err(Status::from);
+        let code = answer.as_ref().map_or_else(Status::code, |_| Code::Ok);
+        call.encoder.backend.counters().count_kv(method, code, began.elapsed());
+        answer
     }
 }
 

@@ -13,14 +13,19 @@ mod compaction;
 mod election;
 mod errors;
 pub mod flags;
+mod json;
 mod kv;
 mod lease;
 mod lock;
+mod members;
+mod metrics;
 mod node;
 mod reads;
 mod responses;
 mod rights;
+mod schema;
 mod services;
+pub mod snapshot;
 #[cfg(test)]
 mod testing;
 mod watch;
@@ -28,6 +33,11 @@ mod watch;
 pub use self::admin::unsupported;
 pub use self::backend::Backend;
 pub use self::caller::{Client, until_of};
+pub use self::members::{
+    ChangeKind, ChangedMembers, ClusterMember, ClusterMembers, MemberChange, MemberError, split_url,
+};
+pub use self::json::json_error;
+pub use self::metrics::{CallCounters, MethodCounts};
 pub use self::node::{Freshness, Inspection, Node, NodeError, NodeStatus, Settings, View};
 pub use self::rights::{Rights, denials};
 pub use self::services::add_services;

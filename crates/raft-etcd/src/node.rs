@@ -10,6 +10,8 @@ use raft_kv::Store;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use crate::{ChangedMembers, MemberChange, MemberError};
+
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
 pub trait Node: Debug + Send + Sync + 'static {
@@ -43,6 +45,13 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// The node's log and the members.
     async fn status(&self) -> Result<NodeStatus, NodeError>;
+
+    /// Changes the members at the leader, and waits until the change is committed.
+    async fn change_members(
+        &self,
+        change: MemberChange,
+        until: Instant,
+    ) -> Result<ChangedMembers, MemberError>;
 
     /// Makes another voter the leader. The error is a text for people.
     async fn transfer_leadership(&self, to: u64) -> Result<(), String>;

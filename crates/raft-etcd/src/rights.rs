@@ -72,6 +72,11 @@ impl Rights {
         require(self.allows(range, key_use))
     }
 
+    /// Fails unless the client may do everything.
+    pub(crate) fn check_all(&self) -> Result<(), StoreError> {
+        require(*self == Self::All)
+    }
+
     /// Fails unless the client may append this request to the log.
     pub fn check_request(&self, request: &Request) -> Result<(), StoreError> {
         require(self.allows_request(request))

@@ -15,6 +15,8 @@ use crate::Backend;
 use crate::admin::AdminService;
 use crate::lease::LeaseService;
 use crate::lock::LockService;
+use crate::members::MemberService;
+use crate::metrics::CountedService;
 use crate::watch::{WatchService, Watches};
 
 /// gRPC accepts a message that is this much larger than a request may be, as in etcd.
@@ -36,15 +38,15 @@ pub fn add_services(
                 .max_decoding_message_size(message_max)
                 .accept_compressed(tonic::codec::CompressionEncoding::Gzip);
             names.push(name_of(&server));
-            routes.add_service(server);
+            routes.add_service(CountedService(server, backend.clone()));
         }};
     }
-    add!(ClusterServer::new(AdminService(backend.clone())));
+    add!(ClusterServer::new(MemberService(backend.clone())));
     add!(MaintenanceServer::new(AdminService(backend.clone())));
     add!(AuthServer::new(AdminService(backend.clone())));
     let watches = Watches::new(backend);
     names.push(WatchService::NAME);
-    routes.add_service(WatchService(watches.clone()));
+    routes.add_service(CountedService(WatchService(watches.clone()), backend.clone()));
     tasks.spawn(watches.clone().run());
     let (leases, expiries) = LeaseService::new(backend);
     add!(LeaseServer::new(leases));

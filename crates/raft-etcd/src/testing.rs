@@ -15,8 +15,8 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use crate::{
-    Backend, Client, Freshness, Inspection, Node, NodeError, NodeStatus, Rights, Settings, View,
-    add_services,
+    Backend, ChangedMembers, Client, Freshness, Inspection, MemberChange, MemberError, Node,
+    NodeError, NodeStatus, Rights, Settings, View, add_services,
 };
 
 /// The id of the node, and of its cluster.
@@ -128,6 +128,14 @@ impl Node for MemoryNode {
         let applied = *self.applied.borrow();
         let members = vec![Member { id: MEMBER_ID, name: "n1".to_owned(), ..Member::default() }];
         Ok(NodeStatus { committed: applied, applied, members })
+    }
+
+    async fn change_members(
+        &self,
+        _change: MemberChange,
+        _until: Instant,
+    ) -> Result<ChangedMembers, MemberError> {
+        Err(MemberError::NotFound)
     }
 
     async fn transfer_leadership(&self, _to: u64) -> Result<(), String> {

@@ -13,6 +13,7 @@
 mod execution;
 mod history;
 mod image;
+mod import;
 mod leases;
 mod long_commands;
 mod range;

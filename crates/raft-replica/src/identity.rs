@@ -1,5 +1,5 @@
-//! The identity of a data directory. It is written once, before the node votes or acknowledges
-//! anything.
+//! The identity of a data directory. It is written before the node votes or acknowledges anything, and
+//! never changes afterwards.
 //!
 //! ```text
 //! IDENTITY    magic 8 bytes · version u32 · cluster u64 · node u64 · incarnation u64
@@ -151,6 +151,18 @@ impl Identity {
             Some((read, its_level)) if read == *self && its_level == level => Ok(()),
             _ => Err(StorageError::damaged(&path, Some(0), "it does not read as it was written")),
         }
+    }
+
+    /// Replaces the identity of a directory in one atomic step.
+    pub(crate) fn replace(&self, disk: &dyn Disk, dir: &Path, level: u32) -> Result<(), DiskError> {
+        let path = dir.join(FILE);
+        let temporary = disk::temporary(&path);
+        disk::remove_if_there(disk, &temporary)?;
+        let mut file = disk.create_new(&temporary).during("create", &temporary)?;
+        file.write_at(0, &self.encode(level)).during("write", &temporary)?;
+        file.sync_data().during("sync", &temporary)?;
+        disk.rename(&temporary, &path).during("rename", &temporary)?;
+        disk.sync_dir(dir).during("sync", dir)
     }
 
     /// The options to open this node's log.

@@ -37,6 +37,10 @@ const SKIPPED_REVISIONS: i64 = 1_000_000_000;
 pub struct KvImage(StoreImage);
 
 impl KvStore {
+    pub(crate) fn with_store(store: Store) -> Self {
+        Self { store, ..Self::default() }
+    }
+
     /// The store, for reads with revisions, watches and leases. Internal.
     #[doc(hidden)]
     pub fn store(&self) -> &Store {
@@ -84,7 +88,7 @@ impl StateMachine for KvStore {
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        Ok(Self { store: Store::restore(source)?, ..Self::default() })
+        Store::restore(source).map(Self::with_store)
     }
 
     fn digest(&self) -> Option<u64> {

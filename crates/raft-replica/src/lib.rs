@@ -62,12 +62,15 @@ pub use inspection::{EntryContent, EntryInspection, Inspection, SnapshotInspecti
 pub use jobs::{SnapshotDone, SnapshotJob};
 #[cfg(feature = "kv")]
 pub use kv_store::{KvImage, KvStore};
-pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level};
+pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level, set_initial_members};
 pub use recording::RecordSink;
 #[doc(hidden)]
 pub use replica::Reachability;
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
+#[cfg(feature = "kv")]
+#[doc(hidden)]
+pub use restore::restore_store;
 pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup};
 pub use sessions::Owner;
 pub use snapshot::{SnapshotReader, SnapshotStore, Staged, check_snapshot};

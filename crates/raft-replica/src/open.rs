@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use raft_core::record::Recorded;
 use raft_core::{
-    ClusterId, Config, Incarnation, Index, Instant, Membership, NodeId, RestoreError, Restored,
+    ClusterId, Config, HardState, Incarnation, Index, Instant, Membership, NodeId, RestoreError,
+    Restored,
 };
 
 use crate::check::CheckPolicy;
@@ -201,6 +202,30 @@ pub fn open_at_level<S: StateMachine>(
     };
     let replica = Replica::new(node, state, policy, founded_at, random);
     Ok(Opened { replica, wal, snapshots, lock, report })
+}
+
+/// Gives initial members to the directory of a node that has waited to join a cluster. Returns `false`
+/// and changes nothing if the node has heard of a cluster. Internal: for the server.
+#[doc(hidden)]
+pub fn set_initial_members(
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+    bootstrap: Membership,
+    segment_bytes: u64,
+) -> Result<bool, OpenError> {
+    let _lock = disk.lock(dir)?;
+    let Some(identity) = Identity::load(&**disk, dir)? else { return Ok(false) };
+    let (_, log, _) =
+        Wal::open_synced(Arc::clone(disk), dir, &identity.wal_options(segment_bytes))?;
+    let is_unused = identity.bootstrap.is_empty()
+        && log.hard_state == HardState::default()
+        && log.snapshot.is_none()
+        && log.entries.is_empty();
+    if is_unused {
+        let identity = Identity { bootstrap, ..identity };
+        identity.replace(&**disk, dir, LEVEL_MAX).map_err(StorageError::Disk)?;
+    }
+    Ok(is_unused)
 }
 
 /// The content of a data directory, except for its identity.

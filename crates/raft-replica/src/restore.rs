@@ -94,6 +94,20 @@ pub fn restore_backup<S: StateMachine>(
     Ok(found_cluster(state, disk, into, node, new, meta.last.term)?)
 }
 
+/// Like [`restore_backup`], for a store that comes from no log. Internal.
+#[cfg(feature = "kv")]
+pub fn restore_store(
+    store: raft_kv::Store,
+    (disk, into): (&Arc<dyn Disk>, &Path),
+    (node, new): (NodeId, NewCluster),
+) -> Result<ForcedNewCluster, ForceNewClusterError> {
+    // A snapshot must stand for at least one entry.
+    let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
+    let rules = store.rules();
+    let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };
+    found_cluster(state, disk, into, node, new, applied.term)
+}
+
 fn read<S: StateMachine>(
     disk: &dyn Disk,
     path: &Path,

@@ -24,7 +24,12 @@ const CHUNK: usize = 64 << 10;
 
 impl<T> ReadAhead<T> {
     pub(crate) fn new(stream: T) -> Self {
-        Self { stream, ahead: BytesMut::new(), more: false }
+        Self::after(BytesMut::new(), stream)
+    }
+
+    /// Continues a stream from which `ahead` has been read.
+    pub(crate) fn after(ahead: BytesMut, stream: T) -> Self {
+        Self { stream, ahead, more: false }
     }
 }
 

@@ -4,6 +4,8 @@ mod completion_queue;
 mod connection;
 mod fallback;
 mod frame_filter;
+mod http1;
+mod http_handler;
 mod message_check;
 mod read_limit;
 mod unary;
@@ -30,6 +32,8 @@ pub use self::completion_queue::Responder;
 #[deprecated(note = "renamed to `Responder`")]
 pub use self::completion_queue::Responder as Teller;
 use self::connection::{Connection, until_revoked};
+#[doc(hidden)]
+pub use self::http_handler::{HttpBody, HttpHandler, HttpRequest};
 #[doc(hidden)]
 pub use self::message_check::MessageCheck;
 #[doc(hidden)]
@@ -93,6 +97,13 @@ pub trait Handler: Send + Unpin + 'static {
     /// another way. This method is internal to the project.
     #[doc(hidden)]
     fn unary_handler(&self, _path: &str, _headers: &http::HeaderMap) -> Option<UnaryHandler> {
+        None
+    }
+
+    /// Returns the handler for the requests of this connection that are not gRPC calls. Without it, the server
+    /// refuses them, and serves only HTTP/2. This method is internal to the project.
+    #[doc(hidden)]
+    fn http_handler(&self) -> Option<HttpHandler> {
         None
     }
 

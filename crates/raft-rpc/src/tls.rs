@@ -1,8 +1,12 @@
-//! TLS connections, in which both ends have a certificate.
+//! TLS connections, in which usually both ends have a certificate.
 //!
 //! A certificate contains DNS names that identify a process, and no addresses. So a proxy, a new
 //! address or a changed DNS entry needs no new certificate.
 
+#[doc(hidden)]
+pub mod former;
+#[doc(hidden)]
+pub mod hosts;
 mod messages;
 #[doc(hidden)]
 pub mod pem;
@@ -20,7 +24,6 @@ use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::sign::CertifiedKey;
-use rustls::version::TLS13;
 use rustls::{
     CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig,
     ServerConnection,
@@ -28,6 +31,7 @@ use rustls::{
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, ReadBuf};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
+use self::hosts::Protocols;
 #[doc(hidden)]
 pub use self::messages::of_names as lacks_name;
 use self::pem::Blocks;
@@ -35,6 +39,7 @@ use crate::read_ahead::ReadAhead;
 
 /// The protocol that both ends announce in the handshake.
 const HTTP2: &[u8] = b"h2";
+const HTTP1: &[u8] = b"http/1.1";
 
 /// The limit of rustls for a message in a handshake. Each certificate needs five more bytes there.
 const CHAIN_BYTES_MAX: usize = 0xffff;
@@ -45,7 +50,8 @@ pub struct Credentials {
     /// Why the authorities did not vouch for the certificate when it was read.
     flaw: Option<Arc<str>>,
     client: Arc<ClientConfig>,
-    server: Arc<ServerConfig>,
+    /// `None` for a client without a certificate.
+    server: Option<Arc<ServerConfig>>,
     names: Arc<[String]>,
     expires_at: Option<i64>,
 }
@@ -80,42 +86,46 @@ impl Credentials {
     /// authorities that this process trusts. One file may serve for several of them. A block that
     /// would have no effect is an error.
     pub fn from_pem(chain: &[u8], key: &[u8], roots: &[u8]) -> Result<Self, CredentialsError> {
+        Self::with_protocols(chain, key, Some(roots), &Protocols::newest())
+    }
+
+    /// Like [`Credentials::from_pem`]. Without `roots`, a server asks its clients for no certificate,
+    /// and a client trusts no server. Internal.
+    #[doc(hidden)]
+    pub fn with_protocols(
+        chain: &[u8],
+        key: &[u8],
+        roots: Option<&[u8]>,
+        protocols: &Protocols,
+    ) -> Result<Self, CredentialsError> {
         let Parts { chain, key, roots } = Parts::read(chain, key, roots)?;
         let (own, between) = chain.split_first().expect("a chain is not empty");
         let names = dns_names(own).map_err(CredentialsError::Certificate)?;
         let expires_at = expiry_of(own);
-        let has_other_root = roots.iter().any(|root| root != own);
-        let mut trusted = RootCertStore::empty();
-        for root in roots {
-            trusted.add(root).map_err(|error| CredentialsError::Authorities(error.to_string()))?;
-        }
-        let (trusted, provider) = (Arc::new(trusted), Arc::new(provider()));
-        let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
-        let mut client = ClientConfig::builder_with_provider(Arc::clone(&provider))
-            .with_protocol_versions(&[&TLS13])
-            .map_err(unusable)?
-            .with_root_certificates(Arc::clone(&trusted))
-            .with_client_auth_cert(chain.clone(), key.clone_key())
-            .map_err(unusable)?;
-        client.alpn_protocols = vec![HTTP2.to_vec()];
-        // A resumed connection would skip the check of the certificates.
-        client.resumption = Resumption::disabled();
-        let verifier =
-            WebPkiClientVerifier::builder_with_provider(trusted, Arc::clone(&provider)).build();
-        let verifier =
-            verifier.map_err(|error| CredentialsError::Authorities(error.to_string()))?;
-        let flaw = match verifier.verify_client_cert(own, between, UnixTime::now()) {
-            Ok(_) => None,
-            Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer))
-                if !has_other_root =>
+        let (trusted, provider) = (trust(&roots)?, Arc::clone(&protocols.provider));
+        let client = client_config(&trusted, Some((&chain, &key)), protocols)?;
+        let verifier = if roots.is_empty() {
+            WebPkiClientVerifier::no_client_auth()
+        } else {
+            let built = WebPkiClientVerifier::builder_with_provider(trusted, Arc::clone(&provider));
+            built.build().map_err(|error| CredentialsError::Authorities(error.to_string()))?
+        };
+        let checked = verifier
+            .offer_client_auth()
+            .then(|| verifier.verify_client_cert(own, between, UnixTime::now()));
+        let flaw = match checked {
+            None | Some(Ok(_)) => None,
+            Some(Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)))
+                if roots.iter().all(|root| root == own) =>
             {
                 let why = "the file has no certificate of an authority, so this process would trust no node";
                 return Err(CredentialsError::Authorities(why.to_owned()));
             }
-            Err(error) => Some(messages::of_handshake(&error).cause().into()),
+            Some(Err(error)) => Some(messages::of_handshake(&error).cause().into()),
         };
+        let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
         let mut server = ServerConfig::builder_with_provider(provider)
-            .with_protocol_versions(&[&TLS13])
+            .with_protocol_versions(&protocols.versions)
             .map_err(unusable)?
             .with_client_cert_verifier(verifier)
             .with_single_cert(chain, key)
@@ -123,18 +133,49 @@ impl Credentials {
         server.alpn_protocols = vec![HTTP2.to_vec()];
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        let (client, server) = (Arc::new(client), Arc::new(server));
-        Ok(Self { flaw, client, server, names: names.into(), expires_at })
+        Ok(Self { flaw, client, server: Some(Arc::new(server)), names: names.into(), expires_at })
+    }
+
+    /// For a client that has no certificate, and trusts these authorities. Internal.
+    #[doc(hidden)]
+    pub fn anonymous(roots: &[u8], protocols: &Protocols) -> Result<Self, CredentialsError> {
+        let roots = with_certificates(roots).map_err(CredentialsError::Authorities)?;
+        if dns_names(&roots.certificates[0]).is_ok_and(|names| !names.is_empty()) {
+            // This is no authority, but a certificate whose key was forgotten.
+            roots.key().map_err(CredentialsError::Key)?;
+        }
+        let client = client_config(&trust(&roots.certificates)?, None, protocols)?;
+        Ok(Self { flaw: None, client, server: None, names: Arc::default(), expires_at: None })
+    }
+
+    /// Lets a server also accept clients that announce only HTTP/1.1. Internal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_http1(mut self) -> Self {
+        if let Some(server) = &mut self.server {
+            Arc::make_mut(server).alpn_protocols.push(HTTP1.to_vec());
+        }
+        self
+    }
+
+    fn server(&self) -> io::Result<Arc<ServerConfig>> {
+        self.server.clone().ok_or_else(|| io::Error::other("a server needs a certificate"))
     }
 
     /// Performs a handshake with itself, in memory, and returns why it fails. So the certificate passes
     /// all checks for a client and for a server called `name`. Internal.
     #[doc(hidden)]
     pub fn try_handshake(&self, name: &str) -> Result<(), String> {
+        self.try_handshake_with(self, name)
+    }
+
+    /// The same with other credentials for the server. Internal.
+    #[doc(hidden)]
+    pub fn try_handshake_with(&self, server: &Self, name: &str) -> Result<(), String> {
         let handshake = || -> io::Result<()> {
             let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
             let client = ClientConnection::new(Arc::clone(&self.client), name);
-            let server = ServerConnection::new(Arc::clone(&self.server));
+            let server = ServerConnection::new(server.server()?);
             let mut from = Connection::from(client.map_err(io::Error::other)?);
             let mut to = Connection::from(server.map_err(io::Error::other)?);
             while from.is_handshaking() || to.is_handshaking() {
@@ -199,9 +240,46 @@ impl Credentials {
         T: AsyncRead + AsyncWrite + Unpin,
     {
         let stream = ReadAhead::new(stream);
-        let accepting = TlsAcceptor::from(Arc::clone(&self.server)).accept(stream);
+        let accepting = TlsAcceptor::from(self.server()?).accept(stream);
         Ok(TlsStream(accepting.await?.into()))
     }
+}
+
+fn trust(roots: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, CredentialsError> {
+    let mut trusted = RootCertStore::empty();
+    for root in roots {
+        let added = trusted.add(root.clone());
+        added.map_err(|error| CredentialsError::Authorities(error.to_string()))?;
+    }
+    Ok(Arc::new(trusted))
+}
+
+fn client_config(
+    trusted: &Arc<RootCertStore>,
+    own: Option<(&[CertificateDer<'static>], &PrivateKeyDer<'static>)>,
+    protocols: &Protocols,
+) -> Result<Arc<ClientConfig>, CredentialsError> {
+    let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
+    let builder = ClientConfig::builder_with_provider(Arc::clone(&protocols.provider))
+        .with_protocol_versions(&protocols.versions)
+        .map_err(unusable)?
+        .with_root_certificates(Arc::clone(trusted));
+    let mut client = match own {
+        Some((chain, key)) => {
+            builder.with_client_auth_cert(chain.to_vec(), key.clone_key()).map_err(unusable)?
+        }
+        None => builder.with_no_client_auth(),
+    };
+    client.alpn_protocols = vec![HTTP2.to_vec()];
+    // A resumed connection would skip the check of the certificates.
+    client.resumption = Resumption::disabled();
+    Ok(Arc::new(client))
+}
+
+/// Reads a file that must contain a certificate.
+fn with_certificates(pem: &[u8]) -> Result<Blocks, String> {
+    let blocks = Some(Blocks::read(pem)?).filter(|blocks| !blocks.certificates.is_empty());
+    blocks.ok_or_else(|| "the file contains no certificate in PEM format".to_owned())
 }
 
 /// The algorithms. X25519 and P-256 are the fastest ones, and AES-128 is faster than AES-256.
@@ -234,19 +312,14 @@ struct Parts {
 
 impl Parts {
     /// Reads the files, and checks that they fit together and that each block has a use.
-    fn read(chain: &[u8], key: &[u8], roots: &[u8]) -> Result<Self, CredentialsError> {
+    fn read(chain: &[u8], key: &[u8], roots: Option<&[u8]>) -> Result<Self, CredentialsError> {
         use CredentialsError::{Authorities, Certificate, Key, Mismatch};
-        let certificates = |pem| match Blocks::read(pem)? {
-            blocks if blocks.certificates.is_empty() => {
-                Err("the file contains no certificate in PEM format".to_owned())
-            }
-            blocks => Ok(blocks),
-        };
-        let chain = certificates(chain).map_err(Certificate)?;
+        let chain = with_certificates(chain).map_err(Certificate)?;
         let key_file = Blocks::read(key).map_err(Key)?;
         let key = key_file.key().map_err(Key)?.clone_key();
         let signing_key = pem::signing_key(&key).map_err(Key)?;
-        let roots = certificates(roots).map_err(Authorities)?;
+        let roots = roots.map(with_certificates).transpose().map_err(Authorities)?;
+        let roots = roots.unwrap_or_default();
         let fits = |certificate: &CertificateDer<'static>| {
             let pair = CertifiedKey::new(vec![certificate.clone()], Arc::clone(&signing_key));
             pair.keys_match().is_ok()
@@ -322,6 +395,19 @@ impl<T> TlsStream<T> {
     pub fn remote_names(&self) -> Vec<String> {
         let certificates = self.0.get_ref().1.peer_certificates().unwrap_or_default();
         certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
+    }
+
+    /// The certificate of the other end in DER format, if it has sent one. Internal.
+    #[doc(hidden)]
+    pub fn remote_certificate(&self) -> Option<&[u8]> {
+        self.0.get_ref().1.peer_certificates()?.first().map(AsRef::as_ref)
+    }
+
+    /// The protocol that both ends have chosen, such as `h2`. `None` if the client has announced none.
+    /// Internal.
+    #[doc(hidden)]
+    pub fn alpn(&self) -> Option<&[u8]> {
+        self.0.get_ref().1.alpn_protocol()
     }
 
     /// The Unix time at which the certificate of the other end expires. Internal.

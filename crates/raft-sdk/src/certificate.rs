@@ -3,8 +3,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
-use raft_api::certificate_names::{client_and_cluster, of_any_node};
+use raft_api::certificate_names::{client_and_cluster, is_of_node, of_any_node};
+use raft_rpc::tls::former::FormerAuthorities;
+use raft_rpc::tls::hosts::{Protocols, host_of};
+use raft_rpc::tls::pem::Blocks;
 use raft_rpc::tls::{Credentials, CredentialsError, TlsStream, few_days_until};
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -15,8 +19,9 @@ pub struct ClientCertificate {
     /// The file, which may be replaced while the client runs.
     path: Option<PathBuf>,
     current: Arc<Mutex<CertificateContent>>,
-    /// The name that the certificate of every node of the cluster contains.
-    pub(crate) node_name: String,
+    /// The name that the certificate of every node of the cluster contains. `None` if the
+    /// certificates name hosts. Only the client's own certificate decides this, and never a server.
+    node_name: Option<String>,
     /// Whether the client also connects to nodes that do not use TLS.
     pub(crate) is_optional: bool,
 }
@@ -24,9 +29,17 @@ pub struct ClientCertificate {
 /// The content in use.
 #[derive(Debug)]
 struct CertificateContent {
+    /// The last valid content of the file.
     pem: Vec<u8>,
+    former: FormerAuthorities,
+    /// The content with the former authorities, from which the credentials come.
+    trusted: Vec<u8>,
     credentials: Credentials,
 }
+
+/// How long after a change of its file a running client still trusts the former authorities. The new
+/// files may reach the nodes later.
+const OVERLAP: Duration = Duration::from_mins(5);
 
 /// Why a client cannot use a certificate.
 #[derive(Debug, thiserror::Error)]
@@ -54,11 +67,23 @@ const NO_NAME: &str = "no DNS name (subjectAltName)";
 
 impl ClientCertificate {
     /// Reads a file that contains the certificate, its key and the authorities in PEM format. The
-    /// certificate of the client comes first.
+    /// certificate of the client comes first. `path` can also be a directory with the three files
+    /// `tls.crt`, `tls.key` and `ca.crt`.
     pub fn read(path: &Path) -> Result<Self, CertificateError> {
-        let pem = std::fs::read(path)
-            .map_err(|error| CertificateError::Unreadable { path: path.to_owned(), error })?;
-        Ok(Self { path: Some(path.to_owned()), ..Self::from_pem(&pem)? })
+        Ok(Self { path: Some(path.to_owned()), ..Self::from_pem(&content(path)?)? })
+    }
+
+    /// Like [`ClientCertificate::read`], but also accepts a certificate without any name of a client or
+    /// a node, and a file with only authorities. The client then checks the host of each node. Internal.
+    #[doc(hidden)]
+    pub fn read_any(path: &Path) -> Result<Self, CertificateError> {
+        let pem = content(path)?;
+        let read = match Self::from_pem(&pem) {
+            Err(CertificateError::NoClient(_)) => Self::for_hosts(&pem),
+            Err(_) if has_no_key(&pem) => Self::for_hosts(&pem),
+            other => other,
+        };
+        Ok(Self { path: Some(path.to_owned()), ..read? })
     }
 
     /// Uses the content of such a file.
@@ -71,21 +96,56 @@ impl ClientCertificate {
             let names = if names.is_empty() { NO_NAME.to_owned() } else { names.join(", ") };
             return Err(CertificateError::NoClient(names));
         };
-        let node_name = of_any_node(cluster);
-        let current = Arc::new(Mutex::new(CertificateContent { pem: pem.to_vec(), credentials }));
-        Ok(Self { path: None, current, node_name, is_optional: false })
+        Ok(Self::new(pem, Some(of_any_node(cluster)), credentials))
+    }
+
+    fn for_hosts(pem: &[u8]) -> Result<Self, CertificateError> {
+        let credentials = if has_no_key(pem) {
+            Credentials::anonymous(pem, &Protocols::all())?
+        } else {
+            Credentials::with_protocols(pem, pem, Some(pem), &Protocols::all())?
+        };
+        let names = credentials.names();
+        if names.iter().any(|name| is_of_node(name)) {
+            return Err(CertificateError::NoClient(names.join(", ")));
+        }
+        Ok(Self::new(pem, None, credentials))
+    }
+
+    fn new(pem: &[u8], node_name: Option<String>, credentials: Credentials) -> Self {
+        let (pem, former) = (pem.to_vec(), FormerAuthorities::default());
+        let content = CertificateContent { trusted: pem.clone(), pem, former, credentials };
+        let current = Arc::new(Mutex::new(content));
+        Self { path: None, current, node_name, is_optional: false }
+    }
+
+    /// The name that the certificate of the node at `host:port` must contain.
+    pub(crate) fn name_at<'a>(&'a self, address: &'a str) -> &'a str {
+        self.node_name.as_deref().unwrap_or_else(|| host_of(address))
     }
 
     /// The certificate for a new connection. If the file has valid new content for the same cluster, the
     /// client uses it.
     pub(crate) fn credentials(&self) -> Credentials {
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
-        let pem = self.path.as_ref().and_then(|path| std::fs::read(path).ok());
-        if let Some(pem) = pem.filter(|pem| *pem != current.pem)
-            && let Ok(new) = Self::from_pem(&pem)
-            && new.node_name == self.node_name
+        let (current, now) = (&mut *current, Instant::now());
+        let Some(path) = &self.path else { return current.credentials.clone() };
+        let parse = if self.node_name.is_some() { Self::from_pem } else { Self::for_hosts };
+        let valid = |pem: &[u8]| parse(pem).ok().filter(|new| new.node_name == self.node_name);
+        if let Some(pem) = content(path).ok().filter(|pem| *pem != current.pem)
+            && let Some(new) = valid(&pem)
         {
-            *current = CertificateContent { pem, credentials: new.credentials() };
+            // The client may notice the change days later.
+            let age = path.metadata().ok().and_then(|it| it.modified().ok()?.elapsed().ok());
+            current.former.keep(&current.pem, now, OVERLAP.saturating_sub(age.unwrap_or(OVERLAP)));
+            (current.trusted, current.credentials) = (pem.clone(), new.credentials());
+            current.pem = pem;
+        }
+        let trusted = current.former.added_to(&current.pem, now);
+        if trusted != current.trusted
+            && let Some(new) = valid(&trusted)
+        {
+            (current.trusted, current.credentials) = (trusted, new.credentials());
         }
         current.credentials.clone()
     }
@@ -102,7 +162,9 @@ impl ClientCertificate {
     where
         T: AsyncRead + AsyncWrite + Unpin,
     {
-        Ok(self.credentials().connect(stream, &self.node_name).await?)
+        let name =
+            self.node_name.as_ref().ok_or_else(|| io::Error::other("the host is unknown"))?;
+        Ok(self.credentials().connect(stream, name).await?)
     }
 
     /// Also connects to nodes without TLS. This is necessary only while a running cluster changes to
@@ -111,4 +173,20 @@ impl ClientCertificate {
     pub fn or_without_tls(self) -> Self {
         Self { is_optional: true, ..self }
     }
+}
+
+/// Reads a file, or the files of a secret of Kubernetes in a directory.
+fn content(path: &Path) -> Result<Vec<u8>, CertificateError> {
+    let read = |path: PathBuf| {
+        std::fs::read(&path).map_err(|error| CertificateError::Unreadable { path, error })
+    };
+    if !path.is_dir() {
+        return read(path.to_owned());
+    }
+    let files = ["tls.crt", "tls.key", "ca.crt"].into_iter().map(|name| read(path.join(name)));
+    Ok(files.collect::<Result<Vec<_>, _>>()?.join(&b'\n'))
+}
+
+fn has_no_key(pem: &[u8]) -> bool {
+    Blocks::read(pem).is_ok_and(|blocks| blocks.keys.is_empty())
 }

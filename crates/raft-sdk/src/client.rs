@@ -5,6 +5,7 @@ mod digest;
 mod first_attempt;
 mod follower_reads;
 mod leader;
+mod lifecycle;
 mod memory;
 mod nodes;
 mod relay;

@@ -63,17 +63,16 @@ pub async fn channel(
         keepalive,
     };
     if let Some(certificate) = certificate {
-        let ClientCertificate { node_name, is_optional, .. } = certificate;
         let credentials = certificate.credentials();
         // On the heap, because a handshake needs much more memory than any request.
-        let connecting = Box::pin(credentials.connect(stream, node_name));
+        let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
         let connecting = timeout(within, connecting).await;
         match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake took too long"))? {
             Ok(stream) => {
                 let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
                 return channel.map_err(|error| unreachable(&error));
             }
-            Err(TlsError::Plain | TlsError::Lost(_)) if *is_optional => {
+            Err(TlsError::Plain | TlsError::Lost(_)) if certificate.is_optional => {
                 stream = dial(&authority, within).await?;
             }
             Err(TlsError::Lost(error)) => return Err(unreachable(&error)),

@@ -137,7 +137,8 @@ struct Serve {
 
     /// Join a running cluster instead of forming a new one
     ///
-    /// If the data directory is new, the node waits until `raft-client set-config --add` adds it.
+    /// If the data directory is new, the node waits until `raft-client set-config` adds it, or founds
+    /// a cluster with --found.
     #[arg(long)]
     join: bool,
 
@@ -275,7 +276,7 @@ impl NodeProcess {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::usage(format!("could not start: {error}")))?;
-        if matches!(options.config.tls, TlsMode::On(_)) {
+        if matches!(options.config.tls, TlsMode::On(_) | TlsMode::Ports(_)) {
             drop(runtime.spawn(survive_hangups()));
         }
         drop(runtime.spawn(service_manager::report_ready(self.serving.clone())));

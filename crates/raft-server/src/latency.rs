@@ -88,7 +88,7 @@ impl WriteLatency {
 
     /// Returns the name and the times of each stage, without taking a lock.
     pub(crate) fn buckets(&self) -> [(&'static str, BucketCounts); 8] {
-        self.all().map(|stage| (stage.name, stage.buckets.read()))
+        self.all().map(|stage| (stage.name, stage.buckets()))
     }
 
     fn all(&self) -> [&LatencyHistogram; 8] {
@@ -103,6 +103,11 @@ impl LatencyHistogram {
         let times = Histogram::new_with_bounds(min, max, DIGITS);
         let times = Mutex::new(times.expect("the bounds are far apart"));
         Self { name, times, buckets: LatencyBuckets::default() }
+    }
+
+    /// Returns the times, without taking a lock.
+    pub(crate) fn buckets(&self) -> BucketCounts {
+        self.buckets.read()
     }
 
     /// Records a time.

@@ -2,3 +2,4 @@
 
 pub(crate) mod access;
 pub(crate) mod certificates;
+pub(crate) mod presented;

@@ -8,9 +8,12 @@ pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
 mod leader_channel;
+pub(crate) mod lifecycle;
 pub(crate) mod management;
+pub(crate) mod members;
 mod own_sessions;
 mod owners;
+pub(crate) mod pages;
 pub(crate) mod peer;
 pub(crate) mod proposals;
 mod relay;
@@ -37,6 +40,7 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use self::backup::BackupSender;
+use self::lifecycle::Lifecycle;
 use crate::driver::Counters;
 use crate::handle::{Handle, Rejection, RequestResult};
 use crate::identity::ClusterIdentity;
@@ -72,6 +76,7 @@ pub(crate) struct NodeFacts {
     pub(crate) services: Services,
     pub(crate) security: Security,
     pub(crate) backups: BackupSender,
+    pub(crate) lifecycle: Arc<Lifecycle>,
 }
 
 /// The services that a node offers to clients.
@@ -100,8 +105,7 @@ impl ServiceContext {
     /// Looks up the rights of the process at the other end of a connection.
     pub(crate) fn access_of(&self, remote: &Remote) -> Access {
         let has_keys = self.node.services == Services::WithKv;
-        let members = || self.node.address_book.members();
-        self.node.security.access_of(remote.names.as_deref(), members, has_keys)
+        self.node.security.access_of(remote, &self.node.address_book, has_keys)
     }
 
     /// Waits until the other end of a connection no longer has the rights `access`, or until its
@@ -120,10 +124,13 @@ impl ServiceContext {
 
     /// The owner of the sessions of the process at the other end of a connection.
     pub(crate) fn owner_of(&self, remote: &Remote) -> Owner {
-        let (Some(tls), Some(names)) = (self.node.security.tls(), &remote.names) else {
-            return Owner::ANONYMOUS;
-        };
-        owners::of_certificate(names, tls.cluster(), &self.access_of(remote))
+        let Some(certificate) = &remote.certificate else { return Owner::ANONYMOUS };
+        match self.node.security.cluster() {
+            Some(cluster) => {
+                owners::of_certificate(&certificate.names, cluster, &self.access_of(remote))
+            }
+            None => owners::of_client(certificate.common_name.as_deref()),
+        }
     }
 
     /// Returns the header of an answer about the state at `index`.

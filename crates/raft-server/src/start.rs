@@ -3,6 +3,8 @@
 mod addresses;
 mod announced;
 mod builder;
+mod founder;
+mod joining;
 mod origin;
 mod preflight;
 
@@ -30,6 +32,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::addresses::describe;
 pub use self::builder::ServerBuilder;
+pub(crate) use self::joining::first_start;
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};
@@ -43,6 +46,8 @@ use crate::process::limits::Limits;
 use crate::process::private_files;
 use crate::process::recording::Recording;
 use crate::service::backup::BackupSender;
+use crate::service::lifecycle::Lifecycle;
+use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
 use crate::service::{NodeFacts, ServiceContext, Services};
 use crate::storage::Completion;
@@ -80,40 +85,62 @@ pub(crate) async fn run<S: StateMachine + Default>(
     serving: CancellationToken,
 ) -> Result<(), ServerError> {
     preflight::check_settings(&options.config)?;
-    let node = find_node(&options)?;
+    let mut disk = None;
+    loop {
+        let (node, lifecycle) = (find_node(&options)?, Arc::new(Lifecycle::new(&stop)));
+        Box::pin(run_once::<S>(&options, &node, &mut disk, &lifecycle, &serving)).await?;
+        let Some(disk) = disk.as_ref().filter(|_| lifecycle.founds() && !stop.is_cancelled())
+        else {
+            tracing::info!(node = %node.id, "stopped");
+            return Ok(());
+        };
+        founder::prepare_directory(&options.config, &node, disk)?;
+    }
+}
+
+/// Runs a node until it is stopped, or shall found a cluster. `disk` is created in the first run.
+async fn run_once<S: StateMachine + Default>(
+    options: &ServerBuilder,
+    node: &NodeConfig,
+    disk: &mut Option<Arc<dyn Disk>>,
+    lifecycle: &Arc<Lifecycle>,
+    serving: &CancellationToken,
+) -> Result<(), ServerError> {
     let (config, id) = (&options.config, options.id);
     let security = preflight::security(config, id)?;
     let clock = Clock::start();
-    let budget = Arc::new(MemoryBudget::of(config, &node));
+    let budget = Arc::new(MemoryBudget::of(config, node));
     let limits = Limits::raise(budget.for_buffers());
     if options.joins && options.join_address.is_none() {
-        preflight::check_address(config, &node).await?;
+        preflight::check_address(config, node).await?;
     }
-    preflight::wait_for_data_dir(&node).await?;
+    preflight::wait_for_data_dir(node).await?;
     // The ports are bound now, so that a node without a port creates no data directory. They are
     // opened only after the log is read: a peer can handle a refused connection, but would treat a
     // silent connection as a fault.
-    let listen = config.listen_lists(&node);
-    let peers = Port::bind("peers", &listen.peer, id).await?;
-    let clients = Port::bind("clients", &listen.client, id).await?;
+    let listen = config.listen_lists(node);
+    let peers = Port::bind("peers", &listen.peer, &[], id).await?;
+    let plain = config.tls.plain_client_addresses();
+    let clients = Port::bind("clients", &listen.client, plain, id).await?;
     let instruments = Arc::new(OnceLock::new());
-    let (_http, health_queries) =
+    let (_http, health_queries, pages) =
         http::start(id, listen.http, Arc::clone(&instruments)).map_err(ServerError::Thread)?;
     let recording = options.record.clone().map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
-    let disk =
-        fault_injection::disk(Arc::<NodeDisk>::default(), &node, options.debug_faults.as_deref())?;
-    let opened = open::<S>(&options, &node, &disk, sink, clock, &budget)
-        .map_err(|error| open_error(error, config, &node))?;
+    let faults = options.debug_faults.as_deref();
+    let new_disk = || fault_injection::disk(Arc::<NodeDisk>::default(), node, faults);
+    let disk = &*disk.insert(disk.clone().map_or_else(new_disk, Ok)?);
+    let opened = open::<S>(options, node, disk, sink, clock, &budget)
+        .map_err(|error| open_error(error, config, node))?;
     let identity = Arc::new(identify(&opened.replica));
     let me = LocalNode::new(config, id, opened.report.incarnation, identity, security);
-    preflight::check_alone(&me, &node, opened.replica.node().membership()).await?;
+    preflight::check_alone(&me, node, opened.replica.node().membership()).await?;
     // The disk with injected faults has its own view of the directory.
     if options.debug_faults.is_none() {
-        note_origin(&node, &me.identity);
+        note_origin(node, &me.identity);
     }
     let bound = [peers.bound(), clients.bound()];
-    preflight::warn_of_ports(config, &node, &bound, &me.identity).await;
+    preflight::warn_of_ports(config, node, &bound, &me.identity).await;
     let ports = BoundPorts {
         peers: LimitedPort { port: peers.listen()?, limit: ConnectionLimit::new(limits.peers) },
         clients: LimitedPort {
@@ -124,21 +151,27 @@ pub(crate) async fn run<S: StateMachine + Default>(
     preflight::warn_of_settings(config, id);
     report_cut(id, &opened.report);
     let (report, waits) = (opened.report.clone(), opened.replica.node().membership().is_empty());
-    let running =
-        Running::start(&options, node.clone(), me, opened, budget, health_queries, clock)?;
+    let running = Running::start(
+        options,
+        node.clone(),
+        me,
+        opened,
+        (budget, Arc::clone(lifecycle)),
+        health_queries,
+        clock,
+    )?;
     instruments.get_or_init(|| running.instruments(&ports));
     // All threads run and the ports are open, so the start can no longer fail.
-    log_ready(config, &node, &bound, &report);
-    if waits {
-        log_waiting(&node);
+    log_ready(config, node, &bound, &report);
+    if waits && options.etcd_flags.is_none() {
+        log_waiting(node);
     }
     serving.cancel();
-    let _tasks = announced::spawn(&options, &running.context);
-    let ended = running.until_stopped(ports, stop).await;
+    let _tasks = announced::spawn(options, node, &running.context, &lifecycle.stop);
+    let ended = running.until_stopped(ports, pages, lifecycle.stop.clone()).await;
     if let Some(recording) = recording {
         recording.finish();
     }
-    tracing::info!(node = %id, "stopped");
     ended
 }
 
@@ -308,7 +341,8 @@ fn log_waiting(node: &NodeConfig) {
     let (id, address) = (node.id, preflight::address_to_add(node));
     tracing::info!(
         node = %id,
-        "waiting to join a cluster: add this node with `raft-client set-config --add {}={address}`",
+        "waiting to join a cluster: `raft-client set-config --add {}={address}` adds a new node. With \
+         --file, --reconcile also replaces a lost data directory, and --found founds a cluster",
         id.0
     );
 }
@@ -380,7 +414,7 @@ impl<S: StateMachine> Running<S> {
         node: NodeConfig,
         me: LocalNode,
         opened: Opened<S>,
-        budget: Arc<MemoryBudget>,
+        (budget, lifecycle): (Arc<MemoryBudget>, Arc<Lifecycle>),
         health_queries: mpsc::Receiver<HealthQuery>,
         clock: Clock,
     ) -> Result<Self, ServerError> {
@@ -437,6 +471,7 @@ impl<S: StateMachine> Running<S> {
             services: Services::of::<S>(),
             security,
             backups: BackupSender::new(leave.clone()),
+            lifecycle,
         };
         let context = ServiceContext { handle, node: Arc::new(facts) };
         Ok(Self {
@@ -470,6 +505,7 @@ impl<S: StateMachine> Running<S> {
     async fn until_stopped(
         self,
         ports: BoundPorts,
+        pages: PageQueries,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
         let node = self.context.node.id;
@@ -478,7 +514,7 @@ impl<S: StateMachine> Running<S> {
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
         let security = self.context.node.security.clone();
-        clients.spawn(routes::serve_clients(self.services, ports.clients));
+        clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
         let mut network = JoinSet::new();
         network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
@@ -496,6 +532,7 @@ impl<S: StateMachine> Running<S> {
         }
         // The connections still send the last answers.
         drop(timeout(CLOSE_MAX, clients.join_next()).await);
+        clients.shutdown().await;
         network.shutdown().await;
         drop(self.lock);
         tracing::debug!(
@@ -598,18 +635,13 @@ fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
         })
 }
 
-/// Returns the commands with which a node that lost its data directory becomes a member again: it
-/// is removed, and then added as a new member.
+/// Returns the steps with which a node that lost its data directory becomes a member again.
 fn rejoin_commands(config: &ClusterSpec, node: &NodeConfig) -> String {
-    let (id, file, dir) = (node.id.0, config.path.display(), node.data_dir.display());
-    let peer = &node.peer;
-    let addr = match config.node(node.id) {
-        Some(_) => String::new(),
-        None => format!(" --addr {peer}"),
-    };
+    let (id, file, dir) = (node.id, config.path.display(), node.data_dir.display());
+    let list =
+        if config.node(id).is_some() { String::new() } else { format!("write {id} into {file}, ") };
     format!(
-        "`raft-client set-config --config {file} --remove {id}`, `mv {dir} {dir}.lost`, `raft-server \
-         --id {id} --config {file} --join{addr}`, `raft-client set-config --config {file} --add \
-         {id}={peer} --wait`"
+        "{list}if the node has data, move {dir} away and start the node with --join. Then run `raft-client \
+         set-config --file {file} --reconcile`"
     )
 }

@@ -15,7 +15,7 @@ pub(crate) mod connection_limit;
 pub(crate) mod copies;
 mod exit_probe;
 mod fence;
-mod greeting;
+pub(crate) mod greeting;
 pub(crate) mod inbound;
 mod outbound;
 mod outbox;

@@ -3,11 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use super::ClusterSpec;
-use super::raw::security::{KeyRights, Rights, Tls};
-use super::validate::directory;
+use super::port_tls::{self, TlsPorts};
+use super::raw::security::{KeyRights, Rights, Tls, TlsSettings};
+use super::validate::{directory, within};
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
+use raft_console::units::HumanDuration;
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Part, Source};
 
@@ -22,6 +25,9 @@ pub enum TlsMode {
     Off,
     /// The cluster uses TLS.
     On(TlsFiles),
+    /// One port or both use TLS, with certificates that name hosts. It is internal to the project.
+    #[doc(hidden)]
+    Ports(Box<TlsPorts>),
 }
 
 /// The certificates of a cluster.
@@ -34,6 +40,8 @@ pub struct TlsFiles {
     pub name: String,
     /// Whether nodes and clients also accept connections without TLS.
     pub optional: bool,
+    /// How long a running node still trusts an authority that has left `ca.crt`.
+    pub overlap: Duration,
 }
 
 /// The rights of a client.
@@ -57,7 +65,7 @@ pub type AccessRules = BTreeMap<String, ClientRights>;
 impl TlsFiles {
     /// Requires TLS, with the certificates in `dir`. `name` is the name of the cluster in them.
     pub fn new(dir: impl Into<PathBuf>, name: impl Into<String>) -> Self {
-        Self { dir: dir.into(), name: name.into(), optional: false }
+        Self { dir: dir.into(), name: name.into(), optional: false, overlap: Duration::ZERO }
     }
 }
 
@@ -104,10 +112,15 @@ pub(super) fn check(
         }
     }
     let mode = tls_mode(source, tls, base, cluster)?;
-    let rules = access.map(|access| access_rules(source, access)).transpose()?;
-    if rules.is_some() && !matches!(mode, TlsMode::On(_)) {
+    let has_ports = matches!(mode, TlsMode::Ports(_));
+    let rules = access.map(|access| access_rules(source, access, &mode)).transpose()?;
+    if rules.is_some() && !mode.identifies_clients() {
         let error = source.error(&[Key("access")], "rights need TLS, which identifies the clients");
-        return Err(error.with_hint("add `tls: {dir: certs}`, and run `raft-server certs`"));
+        return Err(error.with_hint(if has_ports {
+            "give both `tls.clients` and `tls.peers` a `ca`, and remove `plain`"
+        } else {
+            "add `tls: {dir: certs}`, and run `raft-server certs`"
+        }));
     }
     Ok((mode, rules))
 }
@@ -121,9 +134,24 @@ fn tls_mode(
     let settings = match tls {
         None => return Ok(TlsMode::Unset),
         Some(Tls::Off) => return Ok(TlsMode::Off),
-        Some(Tls::On(settings)) => settings,
+        Some(Tls::On(settings)) => *settings,
     };
-    let dir = directory(source, &[Key("tls"), Key("dir")], base, &settings.dir, cluster)?;
+    let has_key = |key| source.line(&[Key("tls"), Key(key)]).is_some();
+    if settings.clients.is_some()
+        || settings.peers.is_some()
+        || has_key("clients")
+        || has_key("peers")
+    {
+        return ports(source, settings, base).map(|ports| TlsMode::Ports(ports.into()));
+    }
+    let Some(dir) = &settings.dir else {
+        let error = source.error(&[Key("tls")], "`tls` has no `dir`");
+        return Err(error.with_hint("write `tls: {dir: certs}`, or `tls: off`"));
+    };
+    let dir = directory(source, &[Key("tls"), Key("dir")], base, dir, cluster)?;
+    let bounds = [Duration::ZERO, Duration::from_hours(1)].map(HumanDuration);
+    let overlap = settings.overlap.unwrap_or(bounds[0]);
+    within(source, &[Key("tls"), Key("overlap")], overlap, bounds)?;
     let is_named = settings.name.is_some();
     let name = settings.name.unwrap_or_else(|| cluster.to_owned());
     if !is_usable_cluster(&name) {
@@ -132,17 +160,41 @@ fn tls_mode(
         let hint = "set `name` in `tls` to letters, digits and `-`, 63 at most between two dots";
         return Err(error.with_hint(hint));
     }
-    Ok(TlsMode::On(TlsFiles { dir, name, optional: settings.optional.unwrap_or_default() }))
+    let optional = settings.optional.unwrap_or_default();
+    Ok(TlsMode::On(TlsFiles { dir, name, optional, overlap: overlap.0 }))
+}
+
+fn ports(source: &Source, settings: TlsSettings, base: &Path) -> Result<TlsPorts, ConfigError> {
+    let at = |key| [Key("tls"), Key(key)];
+    let mut of_dir = ["dir", "name", "optional", "overlap"].into_iter();
+    if let Some(key) = of_dir.find(|&key| source.line(&at(key)).is_some()) {
+        let what = format!("`{key}` cannot be combined with `clients` or `peers`");
+        return Err(source.error(&at(key), what));
+    }
+    let port = |key, settings| match settings {
+        Some(settings) => port_tls::check(source, key, settings, base).map(Some),
+        None if source.line(&at(key)).is_some() => {
+            Err(source.error(&at(key), format!("`{key}` has no value")))
+        }
+        None => Ok(None),
+    };
+    Ok(TlsPorts {
+        clients: port("clients", settings.clients)?,
+        peers: port("peers", settings.peers)?,
+    })
 }
 
 fn access_rules(
     source: &Source,
     access: BTreeMap<String, Rights>,
+    mode: &TlsMode,
 ) -> Result<AccessRules, ConfigError> {
+    // A common name is any text, and its case counts.
+    let has_common_names = matches!(mode, TlsMode::Ports(_));
     let mut rules = AccessRules::new();
     for (client, rights) in access {
         let at = [Part::Key("access"), Part::Key(&client)];
-        if !is_usable_client(&client) {
+        if !has_common_names && !is_usable_client(&client) {
             let what = format!("`{client}` cannot be the name of a client in a certificate");
             let hint = "use 1 to 63 letters, digits, `_` or `-`";
             return Err(source.error_at(&at, what).with_hint(hint));
@@ -154,7 +206,8 @@ fn access_rules(
                 write: prefixes(source, &client, "write", write)?,
             },
         };
-        if rules.insert(client.to_ascii_lowercase(), rights).is_some() {
+        let name = if has_common_names { client.clone() } else { client.to_ascii_lowercase() };
+        if rules.insert(name, rights).is_some() {
             let what =
                 format!("the client `{client}` is here twice, in different upper and lower case");
             return Err(source.error_at(&at, what).with_hint("keep one of them"));

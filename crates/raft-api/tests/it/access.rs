@@ -123,3 +123,47 @@ fn a_file_that_disappears_or_changes_does_not_open_the_node() {
     let built = raft_api::ClusterConfig { path: dir.path().join("never-loaded.yaml"), ..config };
     assert_eq!(built.to_spec().unwrap().access, None);
 }
+
+const FILES: &str = "cert: a.crt, key: a.key";
+
+#[test]
+fn setting_of_a_port_takes_effect_or_is_an_error() {
+    for (tls, error) in [
+        ("{clients: }", "`clients` has no value"),
+        ("{clients: {FILES}, peers: ~}", "`peers` has no value"),
+        ("{dir: certs, peers: }", "`dir` cannot be combined"),
+        ("{optional: true, clients: {FILES}}", "`optional` cannot be combined"),
+        ("{peers: {FILES}}", "`ca` is missing"),
+        ("{clients: {FILES, ca: }}", "`ca` has no value"),
+        ("{clients: {FILES, ca: ''}}", "`ca` is an empty path"),
+        ("{clients: {FILES, ca: c, allowed_names: []}}", "`allowed_names` has no value"),
+        ("{clients: {FILES, ca: c, allowed_names: ['']}}", "`allowed_names` has no value"),
+        ("{clients: {FILES, allowed_hosts: [a]}}", "`allowed_hosts` needs `ca`"),
+        ("{clients: {FILES, check_host: true}}", "`check_host` is only for peers"),
+        ("{peers: {FILES, ca: c, plain: ['a:1']}}", "`plain` is only for clients"),
+        ("{peers: {FILES, ca: c, client_cert: b}}", "belong together"),
+        ("{clients: {FILES, min_version: TLS1.1}}", "TLS1.1"),
+        ("{clients: {FILES, min_version: TLS1.3, max_version: TLS1.2}}", "is above"),
+    ] {
+        let (line, _, what, _) =
+            load_err(&format!("nodes: [{{id: 1}}]\ntls: {}\n", tls.replace("FILES", FILES)));
+        assert!(line == 2 && what.contains(error), "{tls}: {line}: {what}");
+    }
+}
+
+#[test]
+fn rights_need_certificates_at_every_address_of_both_ports() {
+    let file = |tls: &str| {
+        let tls = tls.replace("FILES", FILES);
+        format!("nodes: [{{id: 1}}]\ntls: {tls}\naccess: {{'system:Web': all}}\n")
+    };
+    for tls in [
+        "{clients: {FILES, ca: c}}",
+        "{clients: {FILES}, peers: {FILES, ca: c}}",
+        "{clients: {FILES, ca: c, plain: ['a:1']}, peers: {FILES, ca: c}}",
+    ] {
+        assert!(load_err(&file(tls)).2.starts_with("rights need TLS"), "{tls}");
+    }
+    let rules = access(&file("{clients: {FILES, ca: c}, peers: {FILES, ca: c}}"));
+    assert_eq!(rules, Some([("system:Web".to_owned(), ClientRights::All)].into()));
+}

@@ -1,18 +1,32 @@
 //! The command `health`.
 
+mod can_stop;
+
 use raft_console::table::table;
 use serde_json::{Value, json};
 
+use super::address::node_id;
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Survey, name};
 use super::terminal::Terminal;
 use super::{Context, Done, Failure};
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct HealthCommand {}
+pub(crate) struct HealthCommand {
+    /// Wait until the cluster can spare this node, for a restart [default ID: `RAFT_ID`].
+    ///
+    /// Exits with 0 when the other voters are a healthy majority, or when waiting would not help. Stop the
+    /// node within 30 s: for this time, the same command for other nodes counts it as stopped.
+    #[arg(long, value_name = "ID", value_parser = node_id)]
+    #[expect(clippy::option_option, reason = "the option and its value are both optional")]
+    can_stop: Option<Option<u64>>,
+}
 
 impl HealthCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        if let Some(id) = self.can_stop {
+            return can_stop::run(context, id.map_or_else(own_id, Ok)?).await;
+        }
         let survey = Survey::take(context).await;
         let verdict = survey.verdict();
         let data = match context.format {
@@ -23,6 +37,16 @@ impl HealthCommand {
         };
         Ok(Done { code: verdict.health.code(), ..Done::with(data) })
     }
+}
+
+/// The node that runs in the same environment.
+fn own_id() -> Result<u64, Failure> {
+    let hint = Some("write --can-stop ID, or set RAFT_ID");
+    let id = std::env::var("RAFT_ID").unwrap_or_default();
+    if id.is_empty() {
+        return Err(Failure::usage("--can-stop needs the id of a node".to_owned(), hint));
+    }
+    node_id(&id).map_err(|why| Failure::usage(format!("RAFT_ID: {why}"), hint))
 }
 
 fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {

@@ -1,10 +1,13 @@
 //! The command `set-config`.
 
 mod failed;
+mod history;
 mod last_copy;
+mod next_step;
+mod reconcile;
 mod report;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ArgGroup;
@@ -23,6 +26,7 @@ use super::target::ClusterTarget;
 use super::{Context, Done, Failure, emit, say};
 
 use failed::{emptied, failed, left_behind, plan_failure, silent, with_current_members};
+use reconcile::{ReconcileOptions, Reconciler};
 pub(super) use report::member_json;
 use report::{Report, describe, moves};
 
@@ -53,10 +57,8 @@ Examples:
     raft-client set-config --promote 4
   Show the changes that would make the nodes of a file the members:
     raft-client set-config --file five.yaml --dry-run
-  Let n2 join again with an empty directory after it has lost its disk:
-    raft-client set-config --remove 2
-    raft-server --id 2 --config cluster.yaml --join
-    raft-client set-config --add 2
+  Make them the members, also if a member has lost its disk and runs with an empty directory:
+    raft-client set-config --file five.yaml --reconcile
 
 Start a new node before you add it. The leader first sends it the log, and makes it a voter when \
 it has caught up. A node that does not catch up in time stays a learner. If this command is \
@@ -104,6 +106,9 @@ pub(crate) struct SetConfig {
     pub(super) file: Option<PathBuf>,
 
     #[command(flatten)]
+    pub(super) reconcile_options: ReconcileOptions,
+
+    #[command(flatten)]
     pub(super) change_options: ChangeOptions,
 }
 
@@ -133,7 +138,16 @@ impl ChangeOptions {
 }
 
 impl SetConfig {
+    /// The file of --reconcile and its variants.
+    pub(super) fn reconciled_file(&self) -> Option<&Path> {
+        self.file.as_deref().filter(|_| self.reconcile_options.is_chosen())
+    }
+
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        if let Some(file) = self.reconciled_file() {
+            let waits = self.change_options.wait;
+            return Reconciler::new(context, &self.reconcile_options, file, waits)?.run().await;
+        }
         let (target, format) = (&context.target, context.format);
         let timeout = context.timeout.unwrap_or(TIMEOUT);
         let deadline = Instant::now() + timeout;
@@ -291,7 +305,7 @@ async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<
     })
 }
 
-/// The nodes of a cluster file, as voters.
+/// The nodes of a cluster file as voters, if the file describes this cluster.
 fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, Failure> {
     // If a file names no cluster, its name is `default`.
     if file.name != base.cluster && file.name != "default" {
@@ -303,6 +317,10 @@ fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, F
             Some("use a file with the name of this cluster, or without a name"),
         ));
     }
+    Ok(voters_of(file))
+}
+
+fn voters_of(file: &ClusterSpec) -> Vec<Member> {
     let member = |node: &NodeConfig| Member {
         id: node.id.0,
         role: MemberRole::Voter,
@@ -310,7 +328,7 @@ fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, F
         client: node.client.clone(),
         http: node.http.clone(),
     };
-    Ok(file.nodes.iter().map(member).collect())
+    file.nodes.iter().map(member).collect()
 }
 
 impl ClusterTarget {

@@ -123,17 +123,6 @@ impl ClusterTarget {
             .collect()
     }
 
-    /// The options that lead to this cluster, with a space before them. Empty if the client finds the
-    /// cluster without any option.
-    pub(super) fn as_options(&self) -> String {
-        let addrs: Vec<&str> = self.nodes.iter().map(|(_, addr)| &**addr).collect();
-        match &self.source {
-            _ if self.is_assumed => String::new(),
-            Some(file) => format!(" --config {}", file.display()),
-            None => format!(" --endpoints {}", addrs.join(",")),
-        }
-    }
-
     /// The path of the cluster file for messages, or `FILE` if the nodes come from elsewhere.
     pub(super) fn file_name(&self) -> String {
         self.source.as_ref().map_or_else(|| "FILE".to_owned(), |file| file.display().to_string())
@@ -158,6 +147,13 @@ impl ClusterTarget {
     ) -> Result<Option<ClientCertificate>, Failure> {
         let mode = self.spec.as_ref().map(|spec| spec.tls.clone()).unwrap_or_default();
         let in_environment = std::env::var_os(CERTIFICATE).filter(|value| !value.is_empty());
+        // With `tls.dir`, a certificate without the name of a client is a mistake.
+        let read = if matches!(mode, TlsMode::On(_)) {
+            ClientCertificate::read
+        } else {
+            ClientCertificate::read_any
+        };
+        let has_tls = mode.client_scheme() == "https";
         let (path, is_optional) = match (named, mode) {
             (Some(path), TlsMode::On(files)) => (path.to_owned(), files.optional),
             (Some(path), _) => (path.to_owned(), false),
@@ -166,13 +162,13 @@ impl ClusterTarget {
                 (in_environment.map_or_else(usual, PathBuf::from), files.optional)
             }
             // The cluster file knows that this cluster has no TLS.
-            (None, _) if self.source.is_some() => return Ok(None),
+            (None, _) if self.source.is_some() && !has_tls => return Ok(None),
             (None, _) => match in_environment {
                 Some(path) => (path.into(), false),
                 None => return Ok(None),
             },
         };
-        let read = ClientCertificate::read(&path).map_err(|error| {
+        let read = read(&path).map_err(|error| {
             let hint = "name your certificate with --cert or RAFT_CERT; `raft-server certs NAME` creates it";
             let text = match error {
                 CertificateError::Unreadable { .. } => error.to_string(),

@@ -31,15 +31,8 @@ fn a_wiped_node_degrades_the_status() {
     assert_eq!(code, 8, "{printed}");
     let line = "\nn2 answers, but makes no progress at index 0 of 4006: its data directory may have been \
                 replaced. Stop n2, and put its last data directory back. If that is lost, add n2 again as a new \
-                member: `raft-client set-config --endpoints ";
-    assert!(printed.contains(line), "{printed}");
-    let contact = format!("10.0.0.1:7002/{}/10.0.0.1:7202", fakes.addr(2));
-    let end = format!(
-        " --remove 2`, `mv /data/n2 /data/n2.lost`, `raft-server --id 2 --config FILE --join`, `raft-client \
-         set-config --endpoints {} --add 2={contact} --wait`\n",
-        fakes.addrs().join(",")
-    );
-    assert!(printed.ends_with(&end), "{printed}");
+                member: while it runs, run `raft-client set-config --file FILE --reconcile`\n";
+    assert!(printed.ends_with(line), "{printed}");
 }
 
 /// All nodes are idle. The status detects the problem because the node has once acknowledged more
@@ -52,7 +45,7 @@ fn a_node_on_an_older_copy_of_its_disk_degrades_the_status() {
     assert_eq!(code, 8, "{printed}");
     let line = "\nn3 has lost entries: its log ends at index 402, but n3 had acknowledged index 4006. Its \
                 data directory may be an older copy. Stop n3, and put its last data directory back. If that \
-                is lost, add n3 again as a new member: `raft-client set-config";
+                is lost, add n3 again as a new member: move /data/n3 away, start the node with --join, and";
     assert!(printed.contains(line), "{printed}");
     assert!(!printed.contains("recover"), "{printed}");
 }

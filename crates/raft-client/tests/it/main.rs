@@ -45,6 +45,8 @@ mod pipe;
 #[cfg(test)]
 mod real;
 #[cfg(test)]
+mod reconcile;
+#[cfg(test)]
 mod relay;
 #[cfg(test)]
 #[path = "generated/released.rs"]

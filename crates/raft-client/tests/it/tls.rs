@@ -3,9 +3,11 @@
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
+use std::time::{Duration, SystemTime};
 
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
+use raft_client::ClientCertificate;
 
 use crate::real::Real;
 
@@ -25,7 +27,7 @@ impl Real {
     /// Runs the client until the result is as expected. Nodes need a moment to start or to read new
     /// files.
     fn until(&self, arguments: &[&str], expected: impl Fn(&Output) -> bool) -> Output {
-        let time_limit = std::time::Instant::now() + std::time::Duration::from_mins(1);
+        let time_limit = std::time::Instant::now() + Duration::from_mins(1);
         loop {
             let output = self.run(arguments);
             if expected(&output) {
@@ -195,9 +197,66 @@ fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
     assert_eq!(report["forgotten"], serde_json::json!([]), "{}", text(&ended));
 }
 
+/// The client gets the files of the last step, while the node still has those from before the first.
+#[tokio::test]
+async fn running_client_trusts_a_removed_authority_only_shortly() {
+    let mut real = Real::prepared();
+    real.certs(&[]);
+    real.start_node(1);
+    real.until(&["status"], |output| text(output).contains("1/3 up"));
+    let next = real.dir.path().join("next");
+    copy(&real.dir.path().join("certs"), &next.join("certs"));
+    fs::copy(real.dir.path().join("cluster.yaml"), next.join("cluster.yaml")).unwrap();
+    let file = next.join("certs/admin.pem");
+    let [prompt, late] = [(); 2].map(|()| ClientCertificate::read(&file).unwrap());
+    for step in [&["--new-authority"][..], &[], &["--remove-old-authority"]] {
+        let done = real.run_server(&[&["certs", "--config", "next/cluster.yaml"], step].concat());
+        assert!(done.status.success(), "{}", text(&done));
+    }
+    let connects = async |certificate: &ClientCertificate| {
+        let socket = tokio::net::TcpStream::connect(real.client_address(1)).await.unwrap();
+        certificate.connect(socket).await.is_ok()
+    };
+    assert!(connects(&prompt).await);
+    assert!(!connects(&ClientCertificate::read(&file).unwrap()).await, "a new client");
+    let long_ago = SystemTime::now() - Duration::from_mins(6);
+    fs::File::open(&file).unwrap().set_modified(long_ago).unwrap();
+    assert!(!connects(&late).await);
+}
+
 impl Real {
     /// How often a node has begun to use new certificates.
     fn renewals(&self, id: usize) -> usize {
         self.log(id).matches("uses new certificates").count()
     }
+}
+
+/// The certificates of the nodes also name their host, so they serve for `tls.clients`.
+#[test]
+fn client_with_only_authorities_checks_the_host() {
+    let mut real = Real::prepared();
+    real.certs(&[]);
+    let file = real.dir.path().join("cluster.yaml");
+    let (with_dir, ports) =
+        (fs::read_to_string(&file).unwrap(), "clients: {cert: certs/n1.crt, key: certs/n1.key}");
+    let refused = real.run(&["--cert", "certs/ca.crt", "status"]);
+    assert_eq!(refused.status.code(), Some(2), "`tls.dir` needs a client: {}", text(&refused));
+    fs::write(&file, with_dir.replace("dir: certs", ports)).unwrap();
+    (1..=3).for_each(|id| real.start_node(id));
+    real.until(&["--cert", "certs/ca.crt", "put", "k", "1"], |output| output.status.success());
+
+    let secret = real.dir.path().join("secret");
+    fs::create_dir(&secret).unwrap();
+    let admin = fs::read_to_string(real.dir.path().join("certs/admin.pem")).unwrap();
+    let blocks: Vec<_> = admin.split("-----BEGIN").map(|it| format!("-----BEGIN{it}")).collect();
+    let key = blocks.iter().find(|block| block.contains("PRIVATE KEY")).unwrap();
+    fs::write(secret.join("tls.crt"), &blocks[1]).unwrap();
+    fs::write(secret.join("tls.key"), key).unwrap();
+    fs::copy(real.dir.path().join("certs/ca.crt"), secret.join("ca.crt")).unwrap();
+    let output = real.run(&["--cert", "secret", "get", "k"]);
+    assert!(output.status.success(), "{}", text(&output));
+
+    let other_host = real.client_address(1).replace("127.0.0.1", "localhost");
+    let refused = real.run(&["--cert", "certs/ca.crt", "--endpoints", &other_host, "status"]);
+    assert!(text(&refused).contains("and not for localhost"), "{}", text(&refused));
 }

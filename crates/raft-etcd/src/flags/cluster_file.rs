@@ -1,6 +1,6 @@
 //! Turns the flags into the file `cluster.yaml` in the data directory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::net::IpAddr;
@@ -9,12 +9,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_api::cluster::TlsMode;
-use raft_api::{ClusterSpec, NodeId, address};
+use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 use raft_console::files::write_whole;
 use raft_console::units::{ByteSize, HumanDuration, parse_duration};
 
-use super::{Flags, invalid, table};
+use super::{Flags, invalid};
+use crate::{ClusterMembers, split_url};
 
 /// The directory of the node inside etcd's data directory.
 pub(super) const NODE_DIR: &str = "raft";
@@ -26,60 +27,103 @@ const FIRST_LINE: &str = "# raft-server writes this file from etcd's flags at ea
 /// A command has at most 16 MiB, and is slightly longer than its request.
 const REQUEST_BYTES_MAX: u64 = 15 << 20;
 
-/// Who a member is. After the first start, this comes from its directory, and not from the flags.
-#[derive(Debug)]
+/// Who a member is, according to its directory or to the cluster that it joins.
+#[derive(Debug, PartialEq, Eq)]
 pub struct StoredMember {
     /// The name of the cluster.
     pub cluster: String,
     /// The id of the member.
     pub id: NodeId,
-    /// The initial members, and their addresses for peers.
+    /// The members, and their addresses for peers.
     pub peers: BTreeMap<NodeId, String>,
 }
 
 impl Flags {
-    /// Writes the cluster file, and returns its content and the id of the member. `stored` is `None` at
-    /// the first start.
+    /// Writes the cluster file, and returns its content and the id of the member. `stored` is `None` for
+    /// an initial member at its first start.
     pub fn write_cluster_file(
         &self,
         stored: Option<StoredMember>,
     ) -> Result<(ClusterSpec, NodeId), Failure> {
-        let dir = self.data_dir();
-        refuse_foreign_files(&dir)?;
-        let path = dir.join(FILE);
-        let state = self.choice("initial-cluster-state", &["new", "existing"])?;
+        // An invalid value stops every start.
+        self.expects_cluster()?;
         let (member, names) = match stored {
-            Some(stored) => {
-                let names = self.names_at_restart(&stored, &path);
+            Some(mut stored) => {
+                // The previous file has followed the changes of the members.
+                if let Some(previous) = self.previous_file(&stored) {
+                    stored.peers = previous.nodes.into_iter().map(|it| (it.id, it.peer)).collect();
+                }
+                let names = self.known_names(&stored);
                 (stored, names)
             }
-            None if state == "new" => self.new_member()?,
-            None => {
-                let error =
-                    "--initial-cluster-state existing: a member cannot join with etcd's flags";
-                return Err(Failure::usage(error).hint(
-                    "start the new node with `raft-server --join`, and a copy of the cluster.yaml in \
-                     the data directory of a member: see docs/etcd.md",
-                ));
-            }
+            None => self.new_member()?,
         };
-        let text = [FIRST_LINE, &self.nodes(&member, &names)?, &self.settings()?].concat();
-        let unwritable = |error: io::Error| {
-            Failure::usage(format!("could not write to {}: {error}", dir.display()))
-        };
-        DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(unwritable)?;
+        Ok((self.replace_file(&member, &names)?, member.id))
+    }
+
+    /// Writes the cluster file of the running member `id` again, with the present members.
+    pub fn update_cluster_file(&self, cluster: &ClusterMembers, id: NodeId) -> Result<(), Failure> {
+        let member = StoredMember::of(cluster, id);
+        let mut names = self.known_names(&member);
+        let started = cluster.members.iter().filter(|it| !it.record.name.is_empty());
+        names.extend(started.map(|it| (NodeId(it.id), it.record.name.clone())));
+        self.replace_file(&member, &names).map(drop)
+    }
+
+    /// Returns the settings that the cluster file would have, and does not replace that file.
+    pub(super) fn load_without_file(
+        &self,
+        member: &StoredMember,
+        names: &BTreeMap<NodeId, String>,
+    ) -> Result<ClusterSpec, Failure> {
+        let config = self.write_new_file(member, names)?;
+        fs::remove_file(&config.path).map_err(|error| self.unwritable(&error))?;
+        Ok(config)
+    }
+
+    fn replace_file(
+        &self,
+        member: &StoredMember,
+        names: &BTreeMap<NodeId, String>,
+    ) -> Result<ClusterSpec, Failure> {
         // Invalid settings must not replace the previous file.
+        let (new, path) = (self.write_new_file(member, names)?.path, self.data_dir().join(FILE));
+        fs::rename(new, &path).map_err(|error| self.unwritable(&error))?;
+        Ok(ClusterSpec::load(&path)?)
+    }
+
+    fn write_new_file(
+        &self,
+        member: &StoredMember,
+        names: &BTreeMap<NodeId, String>,
+    ) -> Result<ClusterSpec, Failure> {
+        let dir = self.data_dir();
+        refuse_foreign_files(&dir)?;
+        let text =
+            [FIRST_LINE, &self.nodes(member, names)?, &self.settings()?, &self.tls_section()?]
+                .concat();
+        let unwritable = |error| self.unwritable(&error);
+        DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(unwritable)?;
         let new = dir.join("cluster.new.yaml");
         write_whole(&new, text.as_bytes()).map_err(unwritable)?;
-        ClusterSpec::load(&new)?;
-        fs::rename(&new, &path).map_err(unwritable)?;
-        Ok((ClusterSpec::load(&path)?, member.id))
+        Ok(ClusterSpec::load(&new)?)
+    }
+
+    fn unwritable(&self, error: &io::Error) -> Failure {
+        Failure::usage(format!("could not write to {}: {error}", self.data_dir().display()))
+    }
+
+    /// The cluster file in the data directory, if it is valid and belongs to this member.
+    fn previous_file(&self, member: &StoredMember) -> Option<ClusterSpec> {
+        let config = ClusterSpec::load(&self.data_dir().join(FILE)).ok()?;
+        let is_own = config.node(member.id).is_some_and(|node| !node.client.is_empty());
+        (is_own && config.name == member.cluster).then_some(config)
     }
 
     /// Returns a member of a new cluster, and the names of all members. The ids follow the order of the
     /// names, and the cluster's name is a hash of all of them. So members with different lists refuse
     /// each other.
-    fn new_member(&self) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
+    pub(super) fn new_member(&self) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
         let (listed, name) = (self.initial_cluster()?, self.name());
         let numbered = || (1..).map(NodeId).zip(&listed);
         let Some((id, (_, peer))) = numbered().find(|(_, (listed, _))| *listed == name) else {
@@ -89,7 +133,7 @@ impl Flags {
         let advertised = self.addresses("initial-advertise-peer-urls")?;
         if !advertised.is_empty() && !advertised.iter().any(|it| may_be_same(it, peer)) {
             return Err(Failure::usage(format!(
-                "--initial-cluster has http://{peer} for {name}, but --initial-advertise-peer-urls \
+                "--initial-cluster has {peer} for {name}, but --initial-advertise-peer-urls \
                  does not"
             )));
         }
@@ -117,14 +161,17 @@ impl Flags {
         Ok(members)
     }
 
-    /// Finds the names of the members in `--initial-cluster`, or else in the previous file. As in etcd,
+    /// Finds the names of the members in the previous file, or else in `--initial-cluster`. As in etcd,
     /// a restart needs no valid `--initial-cluster`.
-    fn names_at_restart(&self, stored: &StoredMember, path: &Path) -> BTreeMap<NodeId, String> {
+    fn known_names(&self, member: &StoredMember) -> BTreeMap<NodeId, String> {
         let listed = self.initial_cluster().unwrap_or_default();
-        let previous = ClusterSpec::load(path).ok();
-        let names = stored.peers.iter().filter_map(|(&id, peer)| {
-            let listed = listed.iter().find(|(_, it)| *it == peer).map(|(name, _)| name.clone());
-            Some((id, listed.or_else(|| Some(previous.as_ref()?.node_name(id)))?))
+        let previous = self.previous_file(member);
+        let names = member.peers.iter().filter_map(|(&id, peer)| {
+            let name = match &previous {
+                Some(previous) => previous.node_name(id),
+                None => listed.iter().find(|(_, it)| *it == peer)?.0.clone(),
+            };
+            Some((id, name))
         });
         names.collect()
     }
@@ -160,7 +207,7 @@ impl Flags {
         let client = match self.addresses("advertise-client-urls")?.first() {
             Some(address) => address.clone(),
             None if is_unspecified(&clients[0]) => {
-                let error = format!("clients cannot connect to http://{}", clients[0]);
+                let error = format!("clients cannot connect to {}", clients[0]);
                 return Err(Failure::usage(error).hint("set --advertise-client-urls"));
             }
             None => clients[0].clone(),
@@ -174,8 +221,11 @@ impl Flags {
             format!("    http: {}", quoted(http.first().map_or("off", String::as_str))),
             format!("    listen: {{peer: {peers:?}, client: {clients:?}, http: {http:?}}}"),
         ];
+        // In etcd, a name can be empty, and two members can have the same name.
+        let mut taken = BTreeSet::from(["", self.name()]);
         for (id, peer) in member.peers.iter().filter(|(id, _)| **id != member.id) {
-            let name = names.get(id).map(|name| format!(" name: {},", quoted(name)));
+            let name = names.get(id).filter(|&name| taken.insert(name));
+            let name = name.map(|name| format!(" name: {},", quoted(name)));
             let (id, name, peer) = (id.0, name.unwrap_or_default(), quoted(peer));
             lines.push(format!(
                 "  - {{id: {id},{name} peer: {peer}, client: announced, http: 'off'}}"
@@ -261,7 +311,8 @@ fn refuse_foreign_files(dir: &Path) -> Result<(), Failure> {
         let error =
             format!("{} contains data of etcd, which this program cannot read", dir.display());
         return Err(Failure::usage(error).hint(
-            "start a new cluster with another --data-dir, and copy the keys with `etcdctl make-mirror`",
+            "move the data with `etcdctl snapshot save` and `raft-server restore`, into another \
+             --data-dir: see docs/etcd-migration.md",
         ));
     }
     // The file is not synced, so it can be empty or zeroed after a power loss.
@@ -271,27 +322,24 @@ fn refuse_foreign_files(dir: &Path) -> Result<(), Failure> {
         return Err(Failure::usage(error).hint("move this file away, or use another --data-dir"));
     }
     // `raft-server certs` adds TLS to the file. A new file would switch it off again.
-    if ClusterSpec::load(&dir.join(FILE)).is_ok_and(|it| matches!(it.tls, TlsMode::On(_))) {
+    let is_edited = |it: ClusterSpec| matches!(it.tls, TlsMode::On(_)) || it.access.is_some();
+    if ClusterSpec::load(&dir.join(FILE)).is_ok_and(is_edited) {
         let file = dir.join(FILE);
-        let error = format!("{} switches TLS on, which etcd's flags cannot do", file.display());
+        let error =
+            format!("{} has `tls.dir` or `access`, which etcd's flags cannot set", file.display());
         let hint = format!("start the node with `raft-server --id N --config {}`", file.display());
         return Err(Failure::usage(error).hint(hint));
     }
     Ok(())
 }
 
-fn items(list: &str) -> impl Iterator<Item = &str> {
+pub(super) fn items(list: &str) -> impl Iterator<Item = &str> {
     list.split(',').map(str::trim).filter(|item| !item.is_empty())
 }
 
 fn address_of(flag: &str, url: &str) -> Result<String, Failure> {
-    if url.starts_with("https://") {
-        let error = format!("--{flag}: https is not supported");
-        return Err(Failure::usage(error).hint(table::TLS));
-    }
-    let address = url.strip_prefix("http://").filter(|address| address::check(address).is_ok());
-    address
-        .map(str::to_owned)
+    split_url(url)
+        .map(|(_scheme, address)| address.to_owned())
         .ok_or_else(|| invalid(flag, url, "a URL such as http://10.0.0.1:2379"))
 }
 

@@ -76,14 +76,40 @@ pub(super) fn environment(
 /// Reads the file of `--config-file`. Its keys are the names of the flags.
 pub(super) fn file(path: &Path) -> Result<Given, Failure> {
     let keys: Option<BTreeMap<String, Value>> = Source::read(path)?.parse()?;
-    let settings = keys.into_iter().flatten().map(|(key, value)| {
+    let mut given = Given::new();
+    let mut add = |name: &str, key: &str, value: &Value| {
         let shown = format!("`{}` in {}", key.escape_debug(), path.display());
-        (table::canonical(&key).to_owned(), Setting { shown, value: flag_value(&value) })
-    });
-    Ok(settings.collect())
+        let setting = Setting { shown, value: flag_value(value) };
+        match given.insert(table::canonical(name).to_owned(), setting) {
+            Some(other) => Err(Failure::usage(format!("{} is set twice", other.shown))),
+            None => Ok(()),
+        }
+    };
+    for (key, value) in keys.into_iter().flatten() {
+        match (key.strip_suffix("-transport-security"), &value) {
+            (Some("client" | "peer"), Value::Null) => (),
+            (Some(port @ ("client" | "peer")), Value::Mapping(section)) => {
+                for (inner, value) in section {
+                    let inner = flag_value(inner);
+                    add(&flag_in_section(port, &inner), &format!("{key}.{inner}"), value)?;
+                }
+            }
+            _ => add(&key, &key, &value)?,
+        }
+    }
+    Ok(given)
 }
 
-/// Writes a value as on the command line. The two sections for TLS are empty if they switch nothing on.
+/// The flag for a key of `client-transport-security` or `peer-transport-security`.
+fn flag_in_section(port: &str, key: &str) -> String {
+    match (port, key) {
+        (_, "allowed-cn" | "allowed-hostname") => format!("{port}-cert-{key}"),
+        ("peer", _) => format!("peer-{key}"),
+        _ => key.to_owned(),
+    }
+}
+
+/// Writes a value as on the command line.
 fn flag_value(value: &Value) -> String {
     let list = |items: Vec<&Value>| {
         let texts = items.into_iter().map(flag_value).filter(|text| !text.is_empty());
@@ -95,9 +121,7 @@ fn flag_value(value: &Value) -> String {
         Value::Number(value) => value.to_string(),
         Value::String(value) => value.clone(),
         Value::Sequence(items) => list(items.iter().collect()),
-        Value::Mapping(keys) => {
-            list(keys.values().filter(|it| it.as_bool() != Some(false)).collect())
-        }
+        Value::Mapping(keys) => list(keys.values().collect()),
         Value::Tagged(tagged) => flag_value(&tagged.value),
     }
 }

@@ -17,11 +17,16 @@ pub(super) struct Flag {
     pub(super) is_switch: bool,
 }
 
-pub(super) const TLS: &str = "with etcd's flags, the cluster has no TLS. For TLS, start the nodes \
-    with a cluster file: see `raft-server certs --help`. etcd's clients can use its certificates";
+/// The flags for TLS that have a value, and the switches.
+const TLS: [&str; 2] = [
+    "cert-file key-file trusted-ca-file client-cert-allowed-cn client-cert-allowed-hostname \
+     peer-cert-file peer-key-file peer-trusted-ca-file peer-client-cert-file peer-client-key-file \
+     peer-cert-allowed-cn peer-cert-allowed-hostname cipher-suites tls-min-version tls-max-version",
+    "client-cert-auth peer-client-cert-auth peer-skip-client-san-verification",
+];
 
 /// Each row has the flags with a value, and then the switches.
-const FLAGS: [(Treatment, &str, &str); 9] = [
+const FLAGS: &[(Treatment, &str, &str)] = &[
     (
         Treatment::Used,
         "name data-dir config-file log-level log-format listen-client-urls listen-peer-urls \
@@ -50,15 +55,27 @@ const FLAGS: [(Treatment, &str, &str); 9] = [
          enable-lease-checkpoint enable-lease-checkpoint-persist memory-mlock \
          txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag unsafe-no-fsync",
     ),
+    (Treatment::Used, TLS[0], TLS[1]),
+    // With this certificate, etcd's gateway for JSON connects to its own member.
+    (Treatment::Ignored, "client-cert-file client-key-file", ""),
     (
-        Treatment::Refused(TLS),
-        "cert-file key-file trusted-ca-file client-cert-file client-key-file client-crl-file \
-         client-cert-allowed-hostname peer-cert-file peer-key-file peer-trusted-ca-file \
-         peer-client-cert-file peer-client-key-file peer-crl-file peer-cert-allowed-cn \
-         peer-cert-allowed-hostname cipher-suites tls-min-version tls-max-version \
-         client-transport-security peer-transport-security",
-        "client-cert-auth peer-client-cert-auth auto-tls peer-auto-tls \
-         peer-skip-client-san-verification",
+        Treatment::Refused(
+            "such certificates identify nobody: name files with --cert-file or --peer-cert-file",
+        ),
+        "",
+        "auto-tls peer-auto-tls",
+    ),
+    (
+        Treatment::Refused(
+            "this server reads no revocation lists: list the allowed names, or replace the authority",
+        ),
+        "client-crl-file peer-crl-file",
+        "",
+    ),
+    (
+        Treatment::Refused("write --trusted-ca-file or --peer-trusted-ca-file"),
+        "ca-file peer-ca-file",
+        "",
     ),
     (
         Treatment::Refused(
@@ -98,7 +115,11 @@ pub(super) fn find(name: &str) -> Option<Flag> {
     row.map(|&(treatment, _, switches)| Flag { treatment, is_switch: has(switches) })
 }
 
-/// Whether this value of a refused flag asks for nothing.
+pub(super) fn is_for_tls(name: &str) -> bool {
+    TLS.iter().flat_map(|names| names.split_whitespace()).any(|known| known == name)
+}
+
+/// Whether this value of a switch or of a refused flag asks for nothing.
 pub(super) fn is_off(name: &str, value: &str) -> bool {
     match name {
         "proxy" => value == "off",

@@ -4,9 +4,11 @@ use std::fs;
 use std::time::Duration;
 
 use raft_api::cluster::Retention;
+use raft_api::contact::MemberRecord;
 use raft_api::{ClusterSpec, NodeId};
 
 use super::*;
+use crate::{ClusterMember, ClusterMembers};
 
 const THREE: &str = "--initial-cluster c=http://h3:2380,a=http://h1:2380,b=http://h2:2380";
 
@@ -19,14 +21,14 @@ fn variables(line: &str) -> Environment {
     pairs.map(|(name, value)| (name.into(), value.into())).collect()
 }
 
-fn flags(line: &str, environment: &str) -> Result<Flags, Failure> {
+pub(super) fn flags(line: &str, environment: &str) -> Result<Flags, Failure> {
     match parse(&words(line), &variables(environment))? {
         Invocation::Start(flags) => Ok(flags),
         Invocation::Print(text) => panic!("{text}"),
     }
 }
 
-fn start_in(
+pub(super) fn start_in(
     dir: &Path,
     line: &str,
     stored: Option<StoredMember>,
@@ -34,7 +36,7 @@ fn start_in(
     flags(&format!("--data-dir {} {line}", dir.display()), "")?.write_cluster_file(stored)
 }
 
-fn start(line: &str) -> Result<(ClusterSpec, NodeId), Failure> {
+pub(super) fn start(line: &str) -> Result<(ClusterSpec, NodeId), Failure> {
     start_in(tempfile::tempdir().unwrap().path(), line, None)
 }
 
@@ -134,7 +136,7 @@ fn flag_replaces_variable_and_file_replaces_both() {
     assert_eq!((given.data_dir(), given.value("max-txn-ops")), ("c.etcd".into(), Some("9")));
     assert!(flags(&line, "ETCD_CERT_FILE=f").is_err());
     for (text, error) in [
-        (text.replace("auth: false", "auth: true"), "is not supported"),
+        (text.replace("client-cert-auth: false", "auto-tls: true"), "is not supported"),
         (text.replace("client-transport", "clients-transport"), "is not a flag"),
     ] {
         fs::write(&file, text).unwrap();
@@ -145,14 +147,12 @@ fn flag_replaces_variable_and_file_replaces_both() {
 #[test]
 fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
     for (line, error) in [
-        ("--client-cert-auth", "--client-cert-auth is not supported"),
-        ("--peer-cert-file false", "--peer-cert-file is not supported"),
+        ("--peer-crl-file false", "--peer-crl-file is not supported"),
         ("--auth-token jwt", "--auth-token is not supported"),
         ("--force-new-cluster", "--force-new-cluster is not supported"),
-        ("--listen-client-urls https://h:1", "https is not supported"),
         ("--listen-client-urls unix://h:1", "`unix://h:1` is not a URL"),
         ("--listen-client-urls http://0.0.0.0:1", "clients cannot connect"),
-        ("--initial-cluster-state existing", "cannot join"),
+        ("--initial-cluster-state old", "is not one of"),
         ("--initial-cluster a=http://h:1", "no member with the name `default`"),
         (
             "--initial-cluster default=http://h:1 --initial-advertise-peer-urls http://h:2",
@@ -184,6 +184,57 @@ fn restart_keeps_the_cluster_and_ignores_the_initial_flags() {
     assert_eq!(second.node_name(NodeId(3)), "c");
 }
 
+/// A cluster with members of these ids, addresses for peers and published names.
+fn cluster_of(name: &str, members: &[(u64, &str, &str)]) -> ClusterMembers {
+    let member = |&(id, peer, name): &(u64, &str, &str)| {
+        let record = MemberRecord { peer: peer.into(), name: name.into(), ..Default::default() };
+        ClusterMember { id, is_initial: id < 100, record }
+    };
+    let members = members.iter().map(member).collect();
+    ClusterMembers { cluster: name.to_owned(), members, ..ClusterMembers::default() }
+}
+
+#[test]
+fn first_start_follows_the_answer_of_the_cluster() {
+    let ours = start(&format!("--name b {THREE}")).unwrap().0.name;
+    let ours = ours.as_str();
+    for (state, answer, expected) in [
+        ("new", None, "Found"),
+        ("existing", None, "no other member"),
+        ("new", Some((ours, (2, "h2:2380", ""))), "Found"),
+        ("existing", Some((ours, (2, "h2:2380", ""))), "Found"),
+        ("existing", Some(("other", (2, "h2:2380", ""))), "has never started"),
+        ("new", Some((ours, (2, "h2:2380", "b"))), "member 2 (b) has run before"),
+        ("new", Some(("other", (2, "h2:2380", "b"))), "Found"),
+        ("existing", Some(("other", (255, "h2:2380", "b"))), "member ff (b) has run before"),
+        ("existing", Some(("other", (255, "h2:2380", ""))), "Join 255"),
+        ("new", Some(("other", (255, "h2:2380", ""))), "Join 255"),
+        ("new", Some((ours, (3, "h3:2380", "c"))), "has no member at h2:2380"),
+    ] {
+        let given = flags(&format!("--name b {THREE} --initial-cluster-state {state}"), "");
+        let answer = answer.map(|(name, member)| cluster_of(name, &[(1, "h1:2380", "a"), member]));
+        let found = match given.unwrap().first_start(answer.ok_or_else(String::new)) {
+            Ok(FirstStart::Found) => "Found".to_owned(),
+            Ok(FirstStart::Join(member)) => format!("Join {}", member.id.0),
+            Err(failure) => failure.error,
+        };
+        assert!(found.contains(expected), "{state}, {expected}: {found}");
+    }
+}
+
+#[test]
+fn restart_keeps_the_members_that_the_running_member_has_written() {
+    let dir = tempfile::tempdir().unwrap();
+    let given =
+        flags(&format!("--data-dir {} --name b {THREE}", dir.path().display()), "").unwrap();
+    let (first, id) = given.write_cluster_file(None).unwrap();
+    let members = [(2, "moved:1", "b"), (3, "h3:2380", ""), (120, "h4:1", "b"), (130, "h5:1", "e")];
+    given.update_cluster_file(&cluster_of(&first.name, &members), id).unwrap();
+    let (second, _) = given.write_cluster_file(Some(stored(&first, id))).unwrap();
+    let nodes = second.nodes.iter().map(|it| format!("{} {}", second.node_name(it.id), it.peer));
+    assert_eq!(nodes.collect::<Vec<_>>(), ["b moved:1", "c h3:2380", "n120 h4:1", "e h5:1"]);
+}
+
 #[test]
 fn data_of_etcd_and_foreign_cluster_file_are_refused() {
     for (name, error) in [("member", "data of etcd"), ("cluster.yaml", "was not written from")] {
@@ -201,7 +252,7 @@ fn restart_does_not_switch_tls_off() {
     let with_tls = fs::read_to_string(&config.path).unwrap() + "tls: {dir: certs}\n";
     fs::write(&config.path, &with_tls).unwrap();
     let error = start_in(dir.path(), "", Some(stored(&config, id))).unwrap_err().error;
-    assert!(error.contains("switches TLS on"), "{error}");
+    assert!(error.contains("has `tls.dir`"), "{error}");
     assert_eq!(fs::read_to_string(&config.path).unwrap(), with_tls);
 }
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use raft_core::{ClusterId, Incarnation, Membership, NodeId, Persist};
-use raft_replica::{Disk, Identity, LockError, RealDisk, StorageError, Wal};
+use raft_replica::{Disk, Identity, LockError, RealDisk, StorageError, Wal, set_initial_members};
 
-use crate::mem_disk::MemDisk;
-use crate::support::{root, segment, term};
+use crate::mem_disk::{Crash, Fault, MemDisk};
+use crate::support::{Rng, root, segment, term};
 
 fn identity() -> Identity {
     Identity {
@@ -94,6 +94,47 @@ fn a_log_without_its_identity_is_not_a_leftover() {
     snapshot.create_dir(&root().join("snapshots")).unwrap();
     snapshot.set_bytes(&root().join("snapshots/incoming.part"), vec![1]);
     assert_eq!(refused(&snapshot), "snapshots/incoming.part");
+}
+
+/// The directory of a node that waits to join a cluster.
+fn joining() -> (MemDisk, Identity) {
+    let (disk, waiting) =
+        (MemDisk::new(), Identity { bootstrap: Membership::default(), ..identity() });
+    waiting.create(&disk, root(), 8 << 10).unwrap();
+    (disk, waiting)
+}
+
+fn set_members(disk: &MemDisk) -> Option<bool> {
+    let disk: Arc<dyn Disk> = Arc::new(disk.clone());
+    set_initial_members(&disk, root(), identity().bootstrap, 8 << 10).ok()
+}
+
+#[test]
+fn node_that_has_heard_of_a_cluster_gets_no_initial_members() {
+    let (disk, waiting) = joining();
+    let (mut wal, ..) =
+        Wal::open(Arc::new(disk.clone()), root(), &waiting.wal_options(8 << 10)).unwrap();
+    wal.run(vec![Persist { seq: 1, hard_state: Some(term(1)), ..Persist::default() }]).unwrap();
+    drop(wal);
+    assert_eq!(set_members(&disk), Some(false));
+    assert_eq!(Identity::load(&disk, root()).unwrap(), Some(waiting));
+}
+
+#[test]
+fn initial_members_survive_a_crash_entirely_or_not_at_all() {
+    for call in 1.. {
+        let (disk, waiting) = joining();
+        disk.fail(Fault::DeadFrom(call));
+        let is_done = set_members(&disk) == Some(true);
+        disk.crash(Crash::Something, &mut Rng::new(call));
+        let is_waiting = Identity::load(&disk, root()).unwrap() == Some(waiting);
+        assert!(!(is_done && is_waiting), "call {call}");
+        assert_eq!(set_members(&disk), Some(is_waiting), "call {call}");
+        assert_eq!(Identity::load(&disk, root()).unwrap(), Some(identity()), "call {call}");
+        if is_done {
+            break;
+        }
+    }
 }
 
 #[test]

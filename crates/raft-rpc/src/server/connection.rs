@@ -25,10 +25,11 @@ use super::completion_queue::CompletionQueue;
 use super::fallback;
 use super::fallback::{Encoding, no_call, out_of_time, refuse, unknown_encoding};
 use super::frame_filter::{Cancelled, FrameFilter};
+use super::http_handler::HttpService;
 use super::read_limit::{Metered, ReadLimit, step_back};
 use super::unary::{Unary, is_ours};
 use super::unary_handler::{Answered, Answering, UnaryCall};
-use super::{Handler, MessageCheck, Options};
+use super::{Handler, MessageCheck, Options, http1};
 use crate::batching::BatchingSocket;
 use crate::body::{Incoming, send};
 use crate::budget::Budget;
@@ -48,6 +49,8 @@ pub(super) struct Connection<T, D: Handler> {
     response_budget: ResponseBudget,
     handler: D,
     routes: Routes,
+    /// Serves the requests that are not gRPC calls.
+    http_service: Option<HttpService>,
     message_bytes_max: usize,
     queue: Arc<CompletionQueue<D::Ended>>,
     /// The calls in progress.
@@ -109,7 +112,7 @@ const AT_ONCE: usize = 16 << 10;
 const OUT_BYTES: usize = 8 << 10;
 
 /// The maximum size of a call's headers.
-const HEADERS_MAX: u32 = 16 << 10;
+pub(super) const HEADERS_MAX: u32 = 16 << 10;
 
 /// How long a connection accepts new calls after the server has announced its end. HTTP/2 alone would
 /// accept them until the client confirms the announcement, so a client could keep rights that it has
@@ -133,9 +136,25 @@ where
         response_budget: ResponseBudget,
         queue: Arc<CompletionQueue<D::Ended>>,
     ) {
+        let http_service = handler.http_handler().map(|handler| HttpService {
+            handler,
+            routes: routes.clone(),
+            budget: budget.clone(),
+            response_budget: response_budget.clone(),
+        });
+        let socket = match &http_service {
+            None => ReadAhead::new(socket),
+            Some(service) => match http1::detect(socket, service.handler.version).await {
+                Ok((socket, false)) => socket,
+                Ok((socket, true)) => {
+                    return Box::pin(http1::serve(socket, service.clone(), &queue)).await;
+                }
+                Err(_broken) => return,
+            },
+        };
         let (read_limit, cancelled) = (ReadLimit::default(), Cancelled::default());
         read_limit.begin();
-        let batching = BatchingSocket::new(ReadAhead::new(socket));
+        let batching = BatchingSocket::new(socket);
         let socket = FrameFilter::new(batching.clone(), cancelled.clone());
         let handshake = h2::server::Builder::new()
             .initial_window_size(options.stream_window)
@@ -157,6 +176,7 @@ where
             response_budget,
             handler,
             routes,
+            http_service,
             message_bytes_max: options.message_bytes_max,
             queue,
             calls: Slab::new(),
@@ -317,6 +337,10 @@ where
             return respond.send_reset(h2::Reason::REFUSED_STREAM);
         }
         if let Some(answer) = no_call(&request) {
+            if let Some(service) = &self.http_service {
+                let serving = service.serve_stream(request, respond);
+                return self.slow.push(Box::pin(serving.map(|()| None)));
+            }
             // An error is ignored: the client has cancelled the request.
             return drop(respond.send_response(answer, true));
         }

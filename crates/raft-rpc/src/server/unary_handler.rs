@@ -42,9 +42,11 @@ pub(super) struct Answered {
     until: Option<Instant>,
 }
 
-/// A client has this time to read an answer, and a second for each MiB. The memory of the answer may be
-/// missing for other clients meanwhile.
-const READING_MAX: Duration = Duration::from_mins(1);
+/// The time that a client has to read an answer: a minute, and a second for each MiB. The memory of the answer
+/// may be missing for other clients meanwhile.
+pub(super) fn reading_max(bytes: usize) -> Duration {
+    Duration::from_mins(1) + Duration::from_secs(bytes as u64 >> 20)
+}
 
 impl UnaryHandler {
     /// Creates the handler of a call whose message may have `message_bytes_max` bytes. `answer` gets the
@@ -105,7 +107,7 @@ impl fmt::Debug for UnaryHandler {
 }
 
 async fn send_rest(Rest { mut stream, message }: Rest, until: Option<Instant>) {
-    let latest = Instant::now() + READING_MAX + Duration::from_secs(message.len() as u64 >> 20);
+    let latest = Instant::now() + reading_max(message.len());
     tokio::select! {
         biased;
         sent = send(message, &mut stream) => if sent.is_ok() {

@@ -1,5 +1,6 @@
 //! Explains the errors of the TLS library in plain words.
 
+use rustls::pki_types::ServerName;
 use rustls::{
     AlertDescription, CertificateError, Error, ExtendedKeyPurpose, InvalidMessage, PeerIncompatible,
 };
@@ -23,7 +24,11 @@ pub(super) fn of_handshake(error: &Error) -> TlsError {
         Error::NoApplicationProtocol => lacks("HTTP/2 (h2)"),
         Error::PeerIncompatible(what) => match what {
             PeerIncompatible::NoKxGroupsInCommon => lacks(GROUPS),
-            PeerIncompatible::NoCipherSuitesInCommon => lacks("AES-GCM or ChaCha20-Poly1305"),
+            PeerIncompatible::NoCipherSuitesInCommon => lacks("an allowed cipher suite"),
+            PeerIncompatible::Tls12NotOffered
+            | PeerIncompatible::SignatureAlgorithmsExtensionRequired => {
+                lacks("an allowed version of TLS")
+            }
             PeerIncompatible::NoSignatureSchemesInCommon
             | PeerIncompatible::NoCertificateRequestSignatureSchemesInCommon => {
                 lacks("a signature algorithm that fits the keys")
@@ -34,7 +39,7 @@ pub(super) fn of_handshake(error: &Error) -> TlsError {
         Error::InvalidMessage(
             InvalidMessage::HandshakePayloadTooLarge | InvalidMessage::CertificatePayloadTooLarge,
         ) => "the certificates of the other end are larger than 64 KiB".to_owned(),
-        _ => "the other end sent a message that is not valid in TLS 1.3".to_owned(),
+        _ => "the other end sent a message that is not valid in TLS".to_owned(),
     };
     TlsError::Handshake(format!("this process refuses the TLS handshake: {why}"))
 }
@@ -59,10 +64,12 @@ fn of_alert(alert: AlertDescription) -> TlsError {
         AlertDescription::BadCertificate
         | AlertDescription::CertificateUnknown
         | AlertDescription::AccessDenied => "only the other end knows the reason",
-        AlertDescription::ProtocolVersion => return handshake("it does not support TLS 1.3"),
+        AlertDescription::ProtocolVersion => return handshake("it needs another version of TLS"),
         AlertDescription::NoApplicationProtocol => return handshake("it does not support HTTP/2"),
         AlertDescription::HandshakeFailure | AlertDescription::InsufficientSecurity => {
-            return handshake(&format!("it may lack TLS 1.3, or {GROUPS}"));
+            return handshake(&format!(
+                "it may need another version of TLS or cipher suite, or lack {GROUPS}"
+            ));
         }
         other => {
             return handshake(&format!("only it knows the reason (alert {})", u8::from(other)));
@@ -85,6 +92,12 @@ fn of_certificate(why: &CertificateError) -> String {
         CertificateError::Expired | CertificateError::ExpiredContext { .. } => EXPIRED.into(),
         CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
             "it is not valid yet, or the clocks differ".into()
+        }
+        CertificateError::NotValidForNameContext {
+            expected: ip @ ServerName::IpAddress(_),
+            ..
+        } => {
+            format!("its subjectAltName lacks the IP address {}", ip.to_str())
         }
         CertificateError::NotValidForNameContext { expected, presented } => {
             // The library writes a name as `DnsName("example.com")`.

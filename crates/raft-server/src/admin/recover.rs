@@ -1,6 +1,7 @@
 //! Makes a new cluster from the data of a surviving node, after a majority of the old cluster is
 //! permanently lost.
 
+mod etcd_snapshot;
 mod piped;
 mod place;
 mod restore;
@@ -18,8 +19,10 @@ use raft_replica::{
 
 use crate::error::{RecoveryError, ServerError};
 
+pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
 pub(crate) use self::piped::BackupSource;
-pub(crate) use self::restore::{RestoreError, Restored, hint_for, restore};
+pub(crate) use self::place::{missing_dirs, remove_empty};
+pub(crate) use self::restore::{RestoreError, RestoreOptions, Restored, hint_for, restore};
 
 /// The result of a recovery.
 #[derive(Debug)]

@@ -23,7 +23,7 @@ Examples:
   Create certificates for two more clients:
     raft-server certs web backup
 
-  Replace the authority without an interruption. Copy the files after each step:
+  Replace the authority without an interruption. Copy the files after each step, or set `tls.overlap`:
     raft-server certs --new-authority
     raft-server certs
     raft-server certs --remove-old-authority
@@ -76,6 +76,11 @@ impl Certs {
         }
         let (dir, cluster) = match &config.tls {
             TlsMode::On(TlsFiles { dir, name, .. }) => (dir.clone(), name.clone()),
+            TlsMode::Ports(_) => {
+                let file = config.path.display();
+                return Err(Failure::usage(format!("{file} names certificates from another source"))
+                    .hint("renew the files of `tls.clients` and `tls.peers` there"));
+            }
             TlsMode::Off => {
                 return Err(Failure::usage(format!("{} says `tls: off`", config.path.display()))
                     .hint("remove this line to use TLS"));

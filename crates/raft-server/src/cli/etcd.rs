@@ -1,17 +1,18 @@
 //! Runs a node with etcd's flags.
 
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use raft_api::NodeAddresses;
 use raft_console::exit::Failure;
-use raft_etcd::flags::{self, Environment, Flags, Invocation, StoredMember};
+use raft_etcd::flags::{self, Environment, FirstStart, Flags, Invocation, StoredMember};
 use raft_replica::disk::DirUser;
 use raft_replica::{Identity, LockError, ReadOnlyDisk, StateMachine};
 
 use super::{NodeProcess, emit};
 use crate::logging::{LogFormat, LogLevel};
 use crate::service::Services;
-use crate::start::ServerBuilder;
+use crate::start::{self, ServerBuilder};
 
 /// Returns `None` if the command line is not for etcd.
 pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failure>> {
@@ -22,11 +23,11 @@ pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failur
     }
     Some(flags::parse(&arguments[1..], &environment).and_then(|invocation| match invocation {
         Invocation::Print(text) => emit(&text).map(|()| ExitCode::SUCCESS),
-        Invocation::Start(flags) => serve::<S>(&flags),
+        Invocation::Start(flags) => serve::<S>(flags),
     }))
 }
 
-fn serve<S: StateMachine + Default>(flags: &Flags) -> Result<ExitCode, Failure> {
+fn serve<S: StateMachine + Default>(flags: Flags) -> Result<ExitCode, Failure> {
     let level = flags.log_level().map(|level| match level {
         "debug" => LogLevel::Debug,
         "info" => LogLevel::Info,
@@ -45,8 +46,18 @@ fn serve<S: StateMachine + Default>(flags: &Flags) -> Result<ExitCode, Failure> 
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
     }
-    let (config, id) = flags.write_cluster_file(identity.map(stored_member))?;
-    let options = ServerBuilder { has_etcd_flags: true, ..ServerBuilder::new(config, id) };
+    let stored = match identity {
+        Some(identity) => Some(stored_member(identity)),
+        None => match start::first_start(&flags)? {
+            FirstStart::Found => None,
+            FirstStart::Join(member) => Some(member),
+        },
+    };
+    // Only a new directory of an initial member begins with the members in the file.
+    let joins = stored.is_some();
+    let (config, id) = flags.write_cluster_file(stored)?;
+    let etcd_flags = Some(Arc::new(flags));
+    let options = ServerBuilder { joins, etcd_flags, ..ServerBuilder::new(config, id) };
     process.serve::<S>(options, Failure::from)
 }
 

@@ -2,6 +2,7 @@
 
 mod backup;
 mod entries;
+mod etcd_snapshot;
 mod json;
 mod text;
 
@@ -29,7 +30,7 @@ use crate::service::Services;
 /// Exit code: 0 the data is intact, 1 it is damaged or this program cannot start from it, 2 there is no data or it cannot be read.
 #[derive(Debug, clap::Args)]
 pub(super) struct Inspect {
-    /// The data directory of a node, or a backup. `-` reads a backup from standard input, and needs its size in TMPDIR
+    /// The data directory of a node, a backup, or a snapshot of etcd. `-` reads a file from standard input, and needs its size in TMPDIR
     #[arg(value_name = "DATA_DIR|FILE")]
     data_dir: PathBuf,
 

@@ -1,15 +1,19 @@
-//! `raft-server restore`: makes a new cluster from a backup.
+//! `raft-server restore`: makes a new cluster from a backup, or from a snapshot of etcd.
+
+mod etcd_flags;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use raft_api::cluster::ClusterSpec;
 use raft_core::NodeId;
-use raft_replica::StateMachine;
+use raft_replica::{BackupError, StateMachine};
 
+use self::etcd_flags::EtcdFlags;
 use super::Failure;
 use super::recover::{id_and_upgrade, next_steps, print};
-use crate::admin::recover::{RestoreError, Restored, restore};
+use crate::admin::recover::{RestoreError, RestoreOptions, Restored, restore};
+use crate::service::Services;
 
 const AFTER_HELP: &str = "\
 The new cluster has a new id, so its nodes and the nodes of the old cluster refuse each other, even if \
@@ -25,61 +29,112 @@ Steps:
        raft-server --id 1 --config new.yaml
   3. Add the other nodes, each with an empty data directory:
        raft-server --id 2 --config new.yaml --join --addr 127.0.0.1:7002
-       raft-client set-config --config new.yaml --add 2=127.0.0.1:7002";
+       raft-client set-config --config new.yaml --add 2=127.0.0.1:7002
 
-/// Make a new cluster from a backup
+With etcd's flags:
+  raft-server restore etcd.db --name a --data-dir a.data \\
+    --initial-advertise-peer-urls http://10.0.0.1:2380";
+
+const NEXT_STEPS_WITH_FLAGS: &str = "\
+Next, start this member with etcd's flags, and with the same --name, --data-dir and peer URL.
+Then add each other member with `etcdctl member add`, and start it with an empty data directory.
+";
+
+/// Make a new cluster from a backup, or from a snapshot of etcd
 ///
-/// `raft-client backup` makes backups. This command does not change the backup. The data directory of the
-/// new node must be missing or empty.
+/// `raft-client backup` and `etcdctl snapshot save` make these files. This command does not change the file. The data
+/// directory of the new node must be missing or empty.
 ///
-/// Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start
-/// until the command has succeeded.
+/// Exit code: 0 the new cluster was created, 2 it was not. A refused snapshot of etcd leaves nothing behind. After
+/// another failure, the node does not start until the command has succeeded.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
 pub(super) struct Restore {
-    /// The backup, or `-` for standard input. A backup from a pipe needs its size once more on the disk of the data
+    /// The backup or snapshot, or `-` for standard input. A file from a pipe needs its size once more on the disk of the data
     /// directory, until the command ends
     file: PathBuf,
 
     /// The id of the new cluster's first node
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-    id: u64,
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..),
+          required_unless_present = "etcd")]
+    id: Option<u64>,
 
     /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
+
+    /// Accept a snapshot of etcd with authentication enabled. Its users, passwords and roles are lost
+    #[arg(long)]
+    without_auth: bool,
+
+    /// Do not verify the checksum of etcd's file. The file member/snap/db of a data directory has none, and lacks
+    /// the last writes unless its member has stopped cleanly
+    #[arg(long, hide_short_help = true)]
+    skip_hash_check: bool,
+
+    #[command(flatten)]
+    etcd: EtcdFlags,
 }
 
 impl Restore {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
-        let config = super::load_config(self.config.as_deref())?;
-        let restored = restore::<S>(&self.file, NodeId(self.id), &config)?;
-        print(&describe::<S>(&restored, &config));
+        let (config, id) = match self.id {
+            Some(id) => (super::load_config(self.config.as_deref())?, NodeId(id)),
+            None if Services::of::<S>() == Services::WithKv => self.etcd.cluster()?,
+            None => return Err(Failure::usage("this program has no etcd flags").hint("set --id")),
+        };
+        let options = RestoreOptions {
+            skips_checksum: self.skip_hash_check,
+            ignores_auth: self.without_auth,
+            has_etcd_flags: self.id.is_none(),
+        };
+        let restored = restore::<S>(&self.file, (id, &config), options).map_err(|error| {
+            let is_same = matches!(error, RestoreError::Backup(BackupError::SameCluster { .. }));
+            if is_same && options.has_etcd_flags {
+                return Failure::usage(error).hint("set another --initial-cluster-token");
+            }
+            error.into()
+        })?;
+        let steps = if options.has_etcd_flags {
+            NEXT_STEPS_WITH_FLAGS.to_owned()
+        } else {
+            next_steps(id, &config)
+        };
+        print(&describe::<S>(&restored, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
 
 /// Describes the new cluster and the next steps.
-fn describe<S: StateMachine + Default>(restored: &Restored, config: &ClusterSpec) -> String {
-    let Restored { state, data_dir } = restored;
+fn describe<S: StateMachine + Default>(
+    restored: &Restored,
+    config: &ClusterSpec,
+    steps: &str,
+) -> String {
+    let Restored { state, data_dir, from_etcd } = restored;
     let (cluster_id, upgrade) = id_and_upgrade::<S>(data_dir);
+    let items = state.items;
+    let content = match from_etcd {
+        Some((revision, leases)) => {
+            format!("the {items} keys and {leases} leases that etcd had at revision {revision}")
+        }
+        None => format!(
+            "all writes up to entry {} of the old cluster: {items} items, {} client sessions, \
+             state hash {:016x}",
+            state.last.index, state.sessions, state.state_hash,
+        ),
+    };
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
-         It has all writes up to entry {index} of the old cluster: {items} items, {sessions} client sessions, \
-         state hash {hash:016x}.\n\
+         It has {content}.\n\
          Its data directory is {dir}\n\
          \n\
          {steps}{upgrade}",
         dir = data_dir.display(),
         node = state.node,
         name = config.name,
-        index = state.last.index,
-        items = state.items,
-        sessions = state.sessions,
-        hash = state.state_hash,
-        steps = next_steps(state.node, config),
     )
 }
 

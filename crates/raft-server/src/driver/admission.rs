@@ -2,6 +2,7 @@
 //! the log may grow.
 
 use bytes::Bytes;
+use raft_api::contact::keep_details;
 use raft_core::{Index, MembershipChange, Token};
 use raft_replica::{Consistency, Refused, Request, StateMachine};
 
@@ -115,7 +116,8 @@ impl<S: StateMachine> Driver<S> {
                 self.replica.await_machine(self.clock.now(), token, consistency);
             }
             Operation::ChangeMembership(change) => {
-                let change = MembershipChange { token, ..*change };
+                let mut change = MembershipChange { token, ..*change };
+                keep_details(&mut change.target, self.replica.node().membership());
                 self.replica.change_membership(self.clock.now(), change);
             }
             Operation::Transfer { to } => self.replica.transfer(self.clock.now(), token, to),

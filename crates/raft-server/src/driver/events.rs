@@ -225,9 +225,8 @@ impl Reporter {
             tracing::warn!(
                 %node, %from,
                 "ignoring a peer with another data directory than before: it may have lost votes and log \
-                 entries. Restore its old directory. If that is lost, remove the node (`raft-client \
-                 set-config --remove {}`), and add it again with an empty directory and --join",
-                from.0
+                 entries. Restore its old directory. If that is lost, start the node with an empty directory and \
+                 --join, and run `raft-client set-config --file FILE --reconcile`"
             );
         } else if reason == DropReason::Forgotten && self.forgotten != Some((from, term)) {
             self.forgotten = Some((from, term));

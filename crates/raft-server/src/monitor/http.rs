@@ -1,5 +1,5 @@
 //! Serves `/livez` and `/readyz` for process managers, container platforms and load balancers, and
-//! `/metrics` and `/status` for monitoring.
+//! `/metrics` and `/status` for monitoring. `/health` has the same checks in the format of etcd.
 //!
 //! A separate thread serves them, so that it answers while the node reads a long log or its disk
 //! hangs, and delays no write. It has a queue to the driver of its own, and writes no log line for a
@@ -18,17 +18,20 @@ use futures_util::stream::{self, StreamExt as _};
 use hyper::header::{self, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Method, Response, StatusCode};
+use hyper::{Method, Response, StatusCode, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use raft_core::NodeId;
+use serde_json::json;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
+use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
 use crate::driver::{HealthQuery, NodeHealth};
+use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
 
@@ -91,12 +94,14 @@ const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// Starts the thread, which serves until the guard is dropped. It asks the driver through the
 /// returned receiver. If another program uses the port, the node starts nevertheless, because it
-/// can work without health checks and monitoring.
+/// can work without health checks and monitoring. The port for clients gets the same pages through the returned
+/// sender.
 pub(crate) fn start(
     node: NodeId,
     addresses: Vec<String>,
     instruments: Arc<OnceLock<Instruments>>,
-) -> io::Result<(DropGuard, mpsc::Receiver<HealthQuery>)> {
+) -> io::Result<(DropGuard, mpsc::Receiver<HealthQuery>, PageQueries)> {
+    let (pages, page_queries) = mpsc::channel(CONNECTIONS_MAX);
     let (driver, health_queries) = mpsc::channel(CONNECTIONS_MAX + 1);
     let stop = CancellationToken::new();
     let guard = stop.clone().drop_guard();
@@ -110,10 +115,20 @@ pub(crate) fn start(
             host: HostStats::of_this_process(),
         };
         runtime.block_on(stop.run_until_cancelled(async {
-            tokio::join!(serve(node, &addresses, &service), service.watch());
+            let pages = serve_queries(page_queries, &service);
+            tokio::join!(serve(node, &addresses, &service), pages, service.watch());
         }));
     })?;
-    Ok((guard, health_queries))
+    Ok((guard, health_queries, pages))
+}
+
+/// Answers the requests that have arrived at the port for clients.
+async fn serve_queries(queries: mpsc::Receiver<PageQuery>, service: &HealthService) {
+    let answer = async |PageQuery { method, uri, answer }| {
+        // An error is ignored: the client has left.
+        drop(answer.send(service.respond(&method, &uri).await));
+    };
+    ReceiverStream::new(queries).for_each_concurrent(CONNECTIONS_MAX, answer).await;
 }
 
 async fn serve(node: NodeId, addresses: &[String], service: &HealthService) {
@@ -180,7 +195,7 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
 async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service: &HealthService) {
     let service = service_fn(async |request: hyper::Request<hyper::body::Incoming>| {
         slot.keep();
-        Ok::<_, Infallible>(service.respond(request.method(), request.uri().path()).await)
+        Ok::<_, Infallible>(service.respond(request.method(), request.uri()).await)
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(CONNECTION_MAX);
@@ -190,10 +205,10 @@ async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service
 }
 
 impl HealthService {
-    async fn respond(&self, method: &Method, path: &str) -> Response<String> {
-        let (status, kind, text) = match path {
+    async fn respond(&self, method: &Method, uri: &Uri) -> Response<String> {
+        let (status, kind, text) = match uri.path() {
             // Some load balancers and monitors use HEAD.
-            "/livez" | "/readyz" | "/metrics" | "/status"
+            "/livez" | "/readyz" | "/health" | "/metrics" | "/status"
                 if ![Method::GET, Method::HEAD].contains(method) =>
             {
                 let text = "only GET and HEAD are served\n".to_owned();
@@ -201,10 +216,11 @@ impl HealthService {
             }
             "/livez" => answer(self.check_live()),
             "/readyz" => answer(self.check_ready().await),
+            "/health" => self.health(uri.query().unwrap_or_default()).await,
             "/metrics" => self.metrics().await.unwrap_or_else(unavailable),
             "/status" => self.status().await.unwrap_or_else(unavailable),
             _ => {
-                let text = "there are /livez, /readyz, /metrics and /status\n".to_owned();
+                let text = "there are /livez, /readyz, /health, /metrics and /status\n".to_owned();
                 (StatusCode::NOT_FOUND, PLAIN, text)
             }
         };
@@ -263,6 +279,16 @@ impl HealthService {
             }
             sleep(ASK_AGAIN).await;
         }
+    }
+
+    /// With `serializable=true`, etcd needs no leader, and people use that as the check of liveness.
+    async fn health(&self, query: &str) -> HttpAnswer {
+        let is_local = query.split('&').any(|pair| pair == "serializable=true");
+        let checked = if is_local { self.check_live() } else { self.check_ready().await };
+        let is_healthy = checked.is_ok();
+        let status = if is_healthy { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+        let reason = checked.err().unwrap_or_default();
+        (status, JSON, json!({ "health": is_healthy.to_string(), "reason": reason }).to_string())
     }
 
     async fn metrics(&self) -> Result<HttpAnswer, String> {

@@ -4,14 +4,16 @@
 //! code, and it takes no lock that a write could need. What only the driver knows arrives in
 //! [`NodeHealth`].
 //!
-//! Every metric exists from the start. No label contains an address, a key or the name of a client.
+//! Every metric exists from the start, except the counters of failed gRPC calls. No label contains an address, a key or the name of a client.
 
+mod etcd;
 mod file_system;
 mod process;
 mod text;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use raft_core::NodeId;
 use raft_etcd::Backend;
@@ -62,6 +64,9 @@ impl Instruments {
         self.write_state(&mut text, health);
         self.write_disk(&mut text, disk);
         self.write_connections(&mut text);
+        if let Some(etcd) = &self.etcd {
+            self.write_etcd(&mut text, health, etcd);
+        }
         process::write(&mut text, host.start_time);
         text.0
     }
@@ -140,7 +145,8 @@ impl Instruments {
         let name = "raft_stage_seconds";
         text.begin(name, "histogram", "The time that each stage of a write takes.");
         for (stage, times) in self.context.node.stages.buckets() {
-            write_histogram(text, name, &stage.replace(' ', "_"), &times);
+            let stage = Labels::new("stage", stage.replace(' ', "_"));
+            text.histogram(name, &stage, stage_buckets(&times), times.sum);
         }
     }
 
@@ -192,7 +198,7 @@ impl Instruments {
             "At the leader, the time since the last answer of this peer. Otherwise 0.",
             peers.iter().map(|peer| {
                 let millis = peer.progress.map_or(0, |peer| peer.heard_ms);
-                (peer.label(), std::time::Duration::from_millis(millis).as_secs_f64())
+                (peer.label(), Duration::from_millis(millis).as_secs_f64())
             }),
         );
         text.gauges(
@@ -336,17 +342,7 @@ fn read(counter: &AtomicU64) -> u64 {
     counter.load(Ordering::Relaxed)
 }
 
-/// Adds the samples for one stage. Each bucket also contains the times of the smaller buckets.
-fn write_histogram(text: &mut MetricsText, name: &str, stage: &str, times: &BucketCounts) {
-    let limits = LIMITS.iter().map(|limit| limit.as_secs_f64().to_string());
-    let limits = limits.chain(["+Inf".to_owned()]);
-    let mut count = 0;
-    let buckets = limits.zip(times.counts).map(|(limit, more)| {
-        count += more;
-        (Labels::new("stage", stage).and("le", limit), count)
-    });
-    text.samples(&format!("{name}_bucket"), buckets);
-    let stage = || Labels::new("stage", stage);
-    text.samples(&format!("{name}_sum"), [(stage(), times.sum.as_secs_f64())]);
-    text.samples(&format!("{name}_count"), [(stage(), count)]);
+/// The upper limit and the count of each bucket.
+fn stage_buckets(times: &BucketCounts) -> impl Iterator<Item = (Duration, u64)> {
+    LIMITS.into_iter().chain([Duration::MAX]).zip(times.counts)
 }

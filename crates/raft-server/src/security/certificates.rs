@@ -5,6 +5,9 @@
 //! and `n1.key`. Each client has a single file, such as `admin.pem`, which also contains the
 //! authorities.
 //!
+//! An authority from here also signs its successor. `ca.key` keeps this cross-certificate, and the
+//! successor's certificates carry it, so that a process with the old files accepts them.
+//!
 //! The directory may also contain files of other programs. A private key counts as created here only if
 //! it belongs to a certificate with a subject that this module writes: `n1 of prod`, `admin of prod`, or
 //! `authority of prod 0123abcd`. No other key is ever replaced.
@@ -13,6 +16,7 @@ mod directory;
 mod error;
 mod key;
 pub(crate) mod node;
+pub(crate) mod ports;
 mod stored;
 #[cfg(test)]
 mod tests;
@@ -225,11 +229,18 @@ impl<'a> Issuer<'a> {
         let number: u32 = rand::random();
         let mut params = CertificateParams::new([])?;
         params.distinguished_name = named(&format!("{} {number:08x}", self.title("authority")));
-        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         (params.not_before, params.not_after) =
             (self.now - CLOCKS_DIFFER, self.now + AUTHORITY_VALID);
-        let pem = params.self_signed(&key)?.pem();
+        let mut pem = params.self_signed(&key)?.pem();
+        // The key of the old authority may be lost. The authority of somebody else signs no authority.
+        if self.authorities.first().is_some_and(|old| self.own.contains(old))
+            && let Ok(old) = self.signing_authority()
+        {
+            params.use_authority_key_identifier_extension = true;
+            pem += &params.signed_by(&key, &old)?.pem();
+        }
         self.dir.plan(CA_KEY, format!("{}{pem}", key.serialize_pem()));
         self.complete_authority().map(drop)
     }
@@ -364,9 +375,19 @@ impl<'a> Issuer<'a> {
             Some("this command cannot copy a subject that repeats an attribute, such as DC".into())
         };
         match flaw {
-            None => Ok((certificate, key)),
+            None => Ok((certificate + &self.cross_certificate(), key)),
             Some(why) => Err(IssueError::UnusableAuthority { path: self.dir.path(CA), why }),
         }
+    }
+
+    /// The newest authority as an older one has signed it, as long as that one is trusted.
+    fn cross_certificate(&self) -> String {
+        let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
+        let is_link = |it: &&StoredCertificate| {
+            it.public_key == self.authorities[0].public_key
+                && self.authorities[1..].iter().any(|old| old.has_issued(it))
+        };
+        in_key.iter().skip(1).filter(is_link).map(StoredCertificate::pem).collect()
     }
 
     /// Stops trusting all authorities but the newest, unless a certificate still needs one of them.

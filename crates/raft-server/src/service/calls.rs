@@ -10,14 +10,15 @@ use raft_api::pb;
 use raft_etcd::{Backend, Client};
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Handler, MessageCheck, Responder, UnaryHandler};
+use raft_rpc::server::{Handler, HttpHandler, MessageCheck, Responder, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
-use tonic::codegen::http::{Extensions, HeaderMap};
+use tonic::codegen::http::{Extensions, HeaderMap, Version};
 
 use super::forwarding::Forwarder;
 use super::owners::{Forwarded, NODES};
+use super::pages::{self, PageQueries};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
@@ -39,6 +40,9 @@ pub(crate) struct Calls {
     pub(crate) forwarder: Arc<Forwarder>,
     /// Serves etcd's API, if the state machine is the key-value store.
     pub(crate) etcd: Option<Backend>,
+    pub(crate) pages: PageQueries,
+    /// The version of HTTP, if the TLS handshake has chosen one.
+    pub(crate) http_version: Option<Version>,
 }
 
 /// A call of `raft.v1.ManagementRpc`.
@@ -73,13 +77,21 @@ impl Handler for Calls {
         self.etcd.as_ref()?.kv_handler(path, headers, self.access.rights()?)
     }
 
+    fn http_handler(&self) -> Option<HttpHandler> {
+        let shared = Arc::new((self.etcd.clone()?, self.clone()));
+        Some(HttpHandler::new(self.http_version, move |request| {
+            let shared = Arc::clone(&shared);
+            async move { pages::respond(&shared.1, &shared.0, request).await }
+        }))
+    }
+
     fn message_check(&self, path: &str) -> Option<MessageCheck> {
         self.access.message_check(path)
     }
 
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
         // Without a certificate, the rights never change.
-        self.remote.names.as_ref()?;
+        self.remote.certificate.as_ref()?;
         let Self { context, remote, access, .. } = self.clone();
         Some(Box::pin(async move { context.access_ends(&remote, &access).await }))
     }

@@ -8,7 +8,7 @@ use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
 use super::management::Management;
-use super::mismatch;
+use super::{lifecycle, mismatch};
 use crate::memory::available;
 use crate::process::clock::wall_ms;
 
@@ -94,6 +94,32 @@ impl ClusterRpc for Management {
         _request: Request<pb::BackupRequest>,
     ) -> Result<Response<BoxStream<pb::BackupResponse>>, Status> {
         Ok(Response::new(self.context.node.backups.send(self.context.clone())))
+    }
+
+    async fn found(
+        &self,
+        request: Request<pb::FoundRequest>,
+    ) -> Result<Response<pb::FoundResponse>, Status> {
+        let status = self.status_of_replica().await?;
+        lifecycle::found(&self.context.node, &status, request.get_ref())
+            .map_err(Status::failed_precondition)?;
+        Ok(Response::new(pb::FoundResponse {}))
+    }
+
+    async fn set_stop_notice(
+        &self,
+        request: Request<pb::SetStopNoticeRequest>,
+    ) -> Result<Response<pb::SetStopNoticeResponse>, Status> {
+        self.context.node.lifecycle.set_stop_notice(request.get_ref().is_announced);
+        Ok(Response::new(pb::SetStopNoticeResponse {}))
+    }
+
+    async fn get_stop_notice(
+        &self,
+        _request: Request<pb::GetStopNoticeRequest>,
+    ) -> Result<Response<pb::GetStopNoticeResponse>, Status> {
+        let is_announced = self.context.node.lifecycle.has_stop_notice();
+        Ok(Response::new(pb::GetStopNoticeResponse { is_announced }))
     }
 
     async fn upgrade(

@@ -5,21 +5,26 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_api::etcd::Member;
-use raft_api::{NodeAddresses, pb};
-use raft_core::{Membership, NodeId};
-use raft_etcd::{Backend, Freshness, Inspection, Node, NodeError, NodeStatus, Settings, View};
+use raft_api::pb;
+use raft_core::NodeId;
+use raft_etcd::{
+    Backend, ChangedMembers, Freshness, Inspection, MemberChange, MemberError, Node, NodeError,
+    NodeStatus, Settings, View,
+};
 use raft_replica::{Consistency, Refused, RequestKind};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::ServiceContext;
 use super::forwarding::{ForwardError, Forwarder};
 use super::owners::NODES;
+use super::{ServiceContext, members};
 use crate::handle::{OperationKind, Rejection, SharedInspection};
 
 /// The pause before a refused read is tried again. It ends early when the leader changes.
 const PAUSE: Duration = Duration::from_millis(10);
+
+/// How long a node waits for its own copy of a committed change of the members, before it answers.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// gRPC's clients accept no larger message.
 const RESPONSE_BYTES_MAX: u64 = i32::MAX as u64;
@@ -116,9 +121,22 @@ impl Node for EtcdNode {
 
     async fn status(&self) -> Result<NodeStatus, NodeError> {
         let status = self.context.handle.status().await.ok_or(NodeError::Stopped)?;
-        let members = status.membership.members().into_iter();
-        let members = members.map(|id| self.member(id, &status.membership)).collect();
+        let members = members::list(&self.context, &status.membership);
         Ok(NodeStatus { committed: status.commit.0, applied: status.applied.0, members })
+    }
+
+    async fn change_members(
+        &self,
+        change: MemberChange,
+        until: Instant,
+    ) -> Result<ChangedMembers, MemberError> {
+        let changed = members::change(&self.context, &change, until).await?;
+        // Clients expect the change in this node's next list, which needs no leader.
+        if changed.members.iter().any(|member| member.id == self.context.node.id.0) {
+            let until = until.min(Instant::now() + CATCH_UP_TIMEOUT);
+            _ = self.inspect(Freshness::Linearizable, until, Box::new(|_store| ())).await;
+        }
+        Ok(changed)
     }
 
     async fn transfer_leadership(&self, to: u64) -> Result<(), String> {
@@ -173,23 +191,6 @@ impl EtcdNode {
         let applied = *self.context.handle.signals().applied.borrow();
         applied < self.answered.load(Ordering::Relaxed)
             || !self.has_caught_up.load(Ordering::Relaxed)
-    }
-
-    /// As in etcd, a member whose address for clients is still unknown has no name.
-    fn member(&self, id: NodeId, membership: &Membership) -> Member {
-        let node = &self.context.node;
-        let scheme = if node.security.tls().is_some() { "https" } else { "http" };
-        let urls = |address: String| {
-            Vec::from_iter((!address.is_empty()).then(|| format!("{scheme}://{address}")))
-        };
-        let client_ur_ls = urls(node.address_book.client_address(id));
-        Member {
-            id: id.0,
-            name: if client_ur_ls.is_empty() { String::new() } else { node.config.node_name(id) },
-            peer_ur_ls: urls(NodeAddresses::decode(&membership.contact(id)).peer),
-            client_ur_ls,
-            is_learner: !membership.is_voter(id),
-        }
     }
 }
 

@@ -87,7 +87,8 @@ impl LeaderChannel {
         if let Some(open) = open.as_ref().filter(|open| open.leader == leader) {
             return Ok(Arc::clone(open));
         }
-        let (paths, addresses) = if context.node.identity.used().level < LEVEL_OF_PEER_PORT {
+        let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
+        let (paths, addresses) = if is_old && !context.node.security.separates_ports() {
             (&AT_CLIENT_PORT, vec![context.client_address(Some(leader))])
         } else {
             (&AT_PEER_PORT, context.node.address_book.peer_addresses(leader))
@@ -108,6 +109,13 @@ impl LeaderChannel {
     pub(super) async fn discard(&self, broken: &Arc<LeaderConnection>) {
         self.open.lock().await.take_if(|open| Arc::ptr_eq(open, broken));
     }
+}
+
+/// Opens a separate connection to the leader's port for peers.
+pub(super) async fn at_peer_port(context: &ServiceContext, leader: NodeId) -> Option<Channel> {
+    let addresses = context.node.address_book.peer_addresses(leader);
+    let connecting = Box::pin(reach(context, leader, &addresses, &AT_PEER_PORT));
+    timeout(CONNECT_TIMEOUT, connecting).await.ok()?.ok()
 }
 
 /// Connects to the leader at one of its addresses, even if DNS does not know its present IP address.
@@ -142,7 +150,8 @@ async fn connect(
     address: &str,
     paths: &ForwardPaths,
 ) -> Result<Channel, String> {
-    let connecting = context.node.security.connect(address, Some(leader));
+    let own = context.node.address_book.watch().borrow().certified_address(leader, address);
+    let connecting = context.node.security.connect(address, Some((leader, &own)));
     let socket = connecting.await.map_err(|error| error.to_string())?;
     let authority = Authority::try_from(address).map_err(|error| error.to_string())?;
     let options = client::Options {

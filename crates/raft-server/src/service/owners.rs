@@ -10,7 +10,7 @@ use raft_replica::Owner;
 
 use crate::security::access::Access;
 
-/// The owner of the sessions that nodes open for themselves. The name of a client contains no dot.
+/// The owner of the sessions that nodes open for themselves. No client's name begins with a dot.
 pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
 
 /// A `ProposeRequest`, or without data and session an `OpenSessionRequest`, with the client for which a
@@ -46,7 +46,12 @@ pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -
     }
     let mut clients = names.iter().filter_map(|name| client_and_cluster(name));
     let client = clients.find(|(name, its)| !name.is_empty() && its.eq_ignore_ascii_case(cluster));
-    client.map_or(UNKNOWN, |(name, _)| Owner::named(name.to_owned().into()))
+    of_client(client.map(|(name, _)| name))
+}
+
+/// The owner for a client whose certificate has this name, or none.
+pub(crate) fn of_client(name: Option<&str>) -> Owner {
+    name.map_or(UNKNOWN, |name| Owner::named(name.to_owned().into()))
 }
 
 /// The owner of a call that tonic serves.

@@ -1,6 +1,6 @@
-//! Serves the port for peers: their streams, and the writes that they forward to the leader.
+//! Serves the port for peers: their streams, and the requests that they forward to the leader.
 //!
-//! The calls of `raft.v1.Forward` have the messages of the calls with the same names on the port for
+//! The calls of `raft.v1.Forward` for writes have the messages of the calls with the same names on the port for
 //! clients. Their paths differ, so that a client at the wrong port still gets an explanation.
 
 use bytes::{Bytes, BytesMut};
@@ -15,7 +15,7 @@ use tonic::Status;
 
 use super::owners::{Forwarded, NODES};
 use super::proposals::Proposals;
-use super::{ServiceContext, command};
+use super::{ServiceContext, command, members};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::Remote;
@@ -25,6 +25,8 @@ pub(super) const PROPOSE: &str = "/raft.v1.Forward/Propose";
 pub(super) const PROPOSE_STREAM: &str = "/raft.v1.Forward/ProposeStream";
 pub(super) const OPEN_SESSION: &str = "/raft.v1.Forward/OpenSession";
 pub(super) const GET_IDENTITY: &str = "/raft.v1.Forward/GetIdentity";
+pub(super) const CHANGE_MEMBERS: &str = "/raft.v1.Forward/ChangeMembers";
+pub(super) const LIST_MEMBERS: &str = "/raft.v1.Forward/ListMembers";
 
 /// The services for one connection of a peer.
 #[derive(Clone, Debug)]
@@ -46,7 +48,7 @@ pub(crate) enum ForwardMethod {
 
 impl PeerService {
     fn sender(&self) -> Owner {
-        if self.remote.names.is_some() { NODES } else { Owner::ANONYMOUS }
+        if self.remote.certificate.is_some() { NODES } else { Owner::ANONYMOUS }
     }
 }
 
@@ -71,17 +73,25 @@ impl Handler for PeerService {
                 Proposals::new(context, sender, it, stop).serve()
             }));
         }
+        if path == CHANGE_MEMBERS {
+            let context = self.context.clone();
+            return Some(StreamHandler::new(|stream| members::serve_change(context, stream)));
+        }
+        if path == LIST_MEMBERS {
+            let context = self.context.clone();
+            return Some(StreamHandler::new(|stream| members::serve_list(context, stream)));
+        }
         (path == STREAM).then(|| {
             let Self { inbound, remote, stop, .. } = self.clone();
             StreamHandler::new(move |stream| inbound.receive(stream, remote, stop))
         })
     }
 
-    /// Any node of the cluster may open a stream, because it may have to learn that it was added or
-    /// removed. Only a member may write.
+    /// Any node of the cluster may open a stream and list the members, because it may have to learn
+    /// that it was added or removed. Only a member may write.
     fn permit(&self, path: &str) -> Result<(), Status> {
         self.inbound.permit(&self.remote)?;
-        if path == STREAM {
+        if path == STREAM || path == LIST_MEMBERS {
             Ok(())
         } else {
             self.context.access_of(&self.remote).check_method(path)

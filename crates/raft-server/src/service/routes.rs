@@ -24,11 +24,12 @@ use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
 use crate::service::management::Management;
+use crate::service::pages::PageQueries;
 use crate::service::peer::PeerService;
 use crate::service::{ServiceContext, Services, etcd};
 use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
-use crate::transport::security::Security;
+use crate::transport::security::{PortRole, Security};
 use crate::transport::socket::Socket;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
@@ -80,7 +81,7 @@ fn message_max(context: &ServiceContext) -> usize {
 
 /// Serves clients until the services stop, with a limited number of connections. Then it answers the
 /// open requests and returns.
-pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort) {
+pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, pages: PageQueries) {
     let mut tasks = JoinSet::new();
     let routes = client_routes(&services, &mut tasks);
     let ClientServices { forwarder, etcd, stop } = services;
@@ -101,7 +102,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort) {
             patience: CLIENT_KEEPALIVE_TIMEOUT,
         },
     };
-    let incoming = accepted(port, "clients", &context.node.security);
+    let incoming = accepted(port, PortRole::Clients, &context.node.security);
     let generation = Generation::new(stop.clone());
     let renewals = generation.renewals(&context.node.security);
     let calls = move |socket: &Socket| Calls {
@@ -112,6 +113,8 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort) {
         stop: generation.token(),
         forwarder: Arc::clone(&forwarder),
         etcd: etcd.clone(),
+        pages: pages.clone(),
+        http_version: socket.http_version(),
     };
     raft_rpc::server::serve_with_renewals(
         incoming,
@@ -197,7 +200,7 @@ pub(crate) async fn serve_peers(
         unfinished_bytes_max: UNFINISHED_BYTES_MAX.max(8 * frame_bytes_max),
         keepalive: KEEPALIVE,
     };
-    let incoming = accepted(port, "peers", inbound.security());
+    let incoming = accepted(port, PortRole::Peers, inbound.security());
     let generation = Generation::new(CancellationToken::new());
     let renewals = generation.renewals(inbound.security());
     let service = |socket: &Socket| PeerService {

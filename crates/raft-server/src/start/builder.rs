@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use raft_api::cluster::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
 use raft_core::NodeId;
+use raft_etcd::flags::Flags;
 use raft_replica::StateMachine;
 use tokio_util::sync::CancellationToken;
 
@@ -23,26 +25,16 @@ pub struct ServerBuilder {
     pub(crate) distrust: BTreeSet<NodeId>,
     pub(crate) dial: BTreeMap<NodeId, String>,
     pub(crate) debug_faults: Option<PathBuf>,
-    /// Whether the cluster file was written from etcd's flags.
-    pub(crate) has_etcd_flags: bool,
+    /// etcd's flags, if the cluster file was written from them.
+    pub(crate) etcd_flags: Option<Arc<Flags>>,
 }
 
 impl ServerBuilder {
     /// Begins with the node `id` of this cluster.
     pub fn new(config: ClusterSpec, id: NodeId) -> Self {
         let (join_address, record, distrust, dial, debug_faults) = Default::default();
-        let (joins, has_etcd_flags) = (false, false);
-        Self {
-            config,
-            id,
-            joins,
-            join_address,
-            record,
-            distrust,
-            dial,
-            debug_faults,
-            has_etcd_flags,
-        }
+        let (joins, etcd_flags) = (false, None);
+        Self { config, id, joins, join_address, record, distrust, dial, debug_faults, etcd_flags }
     }
 
     /// Uses TLS with these certificates. The running node notices when they are renewed.

@@ -1,6 +1,6 @@
 //! Detects at the start that the data directory is a copy.
 //!
-//! The file `ORIGIN` describes the file `IDENTITY` beside it, which no node ever replaces. A copy of
+//! The file `ORIGIN` describes the file `IDENTITY` beside it, which no member replaces. A copy of
 //! the directory contains the same description, but its `IDENTITY` is another file. A directory that
 //! was only moved within its file system keeps its files. A copy of a whole file system cannot be
 //! detected, and neither can a copy of a directory that only older programs have used.
@@ -49,6 +49,11 @@ pub(super) fn note(data_dir: &Path) -> io::Result<()> {
     let file =
         fs::File::options().write(true).create(true).truncate(true).mode(FILE_MODE).open(path);
     file?.write_all(now.as_bytes())
+}
+
+/// Removes the description, before a node replaces the `IDENTITY` of an unused directory.
+pub(super) fn forget(data_dir: &Path) -> io::Result<()> {
+    fs::remove_file(data_dir.join(FILE))
 }
 
 fn describe(data_dir: &Path) -> io::Result<Value> {

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use raft_api::NodeAddresses;
-use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig, TlsMode};
+use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig, PortTls, TlsMode};
 use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
 use raft_console::units::ByteSize;
 use raft_core::{Membership, NodeId};
@@ -103,12 +103,22 @@ pub(super) async fn warn_of_ports(
 ) {
     warn_if_unreachable(config, node, &bound[0]).await;
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
-    let Some(address) = bound.iter().flatten().find(|address| is_remote(address)) else { return };
-    let advice = match &config.tls {
-        TlsMode::Unset => USE_TLS,
-        TlsMode::On(files) if files.optional => REQUIRE_TLS,
+    let is_open = |port: &Option<PortTls>| {
+        let is_closed =
+            |it: &PortTls| it.ca.is_some() && it.plain.iter().all(|at| names_loopback(at));
+        !port.as_ref().is_some_and(is_closed)
+    };
+    let (open, advice) = match &config.tls {
+        TlsMode::Unset => ([true; 2], USE_TLS),
+        TlsMode::On(files) if files.optional => ([true; 2], REQUIRE_TLS),
+        TlsMode::Ports(ports) => (
+            [&ports.peers, &ports.clients].map(is_open),
+            "use TLS with a trusted authority at all addresses of both ports",
+        ),
         _ => return,
     };
+    let mut open = bound.iter().zip(open).filter(|(_, is_open)| *is_open).flat_map(|(all, _)| all);
+    let Some(address) = open.find(|address| is_remote(address)) else { return };
     identity.note_open();
     tracing::warn!(
         node = %node.id, %address,
@@ -148,7 +158,7 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
 
 /// Refuses settings that a program can make, although no cluster file can contain them.
 pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
-    let (reason, hint) = if config.access.is_some() && !matches!(config.tls, TlsMode::On(_)) {
+    let (reason, hint) = if config.access.is_some() && !config.tls.identifies_clients() {
         ("rights need TLS, which identifies the clients", "switch TLS on".to_owned())
     } else if config.memory_limits.memory.is_some_and(|bytes| bytes < MemoryLimits::MEMORY_MIN) {
         let min = ByteSize(MemoryLimits::MEMORY_MIN);
@@ -161,8 +171,18 @@ pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
 
 /// Reads the certificates of this node if the cluster uses TLS.
 pub(super) fn security(config: &ClusterSpec, id: NodeId) -> Result<Security, ServerError> {
-    Security::new(config, id)
-        .map_err(|error| ServerError::Tls { reason: error.to_string(), hint: error.hint(id) })
+    let security = Security::new(config, id).map_err(|error| ServerError::Tls {
+        reason: error.to_string(),
+        hint: error.hint(&config.tls, id),
+    })?;
+    // A single member works nevertheless.
+    if let Some(node) = config.node(id).filter(|node| !security.fits_address(&node.peer)) {
+        tracing::warn!(
+            node = %id, address = node.peer,
+            "peers will refuse this node: its certificate for peers lacks the host of its address"
+        );
+    }
+    Ok(security)
 }
 
 /// Returns the address with which this node must be added to a cluster.

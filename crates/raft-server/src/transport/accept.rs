@@ -20,8 +20,8 @@ use tokio::time::timeout;
 
 use super::connection_limit::{ConnectionLimit, ConnectionSlot};
 use super::ports::OpenPort;
-use super::security::{NodeTls, Remote, Security};
-use super::socket::{MovableStream, Socket};
+use super::security::{NodeTls, PortRole, Remote, Security};
+use super::socket::{MovableStream, Socket, enable_keepalive};
 use crate::logging::throttle::LogThrottle;
 use crate::process::fatal;
 
@@ -38,8 +38,8 @@ struct Listener {
     limit: Arc<ConnectionLimit>,
     throttle: LogThrottle<&'static str>,
     handshakes: Option<Handshakes>,
-    /// An accepted connection that has no slot yet.
-    waiting: Option<(TcpStream, SocketAddr)>,
+    /// An accepted connection that has no slot yet, and whether it is exempt from TLS.
+    waiting: Option<((TcpStream, SocketAddr), bool)>,
 }
 
 /// The channels to the thread for the handshakes. They have room for all slots of the port.
@@ -73,16 +73,17 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// Returns the connections that a port accepts from `whom`. A connection that gets no slot is
+/// Returns the connections that a port accepts. A connection that gets no slot is
 /// closed. After an error, the port logs it and continues after a pause. Most errors concern a single
 /// connection, and a lack of file descriptors is temporary.
 pub(crate) fn accepted(
     LimitedPort { port, limit }: LimitedPort,
-    whom: &'static str,
+    role: PortRole,
     security: &Security,
 ) -> impl Stream<Item = io::Result<Socket>> + use<> {
-    let start = |tls| Handshakes::start(Arc::clone(tls), whom, Arc::clone(&limit));
-    let handshakes = security.tls().map(start);
+    let start = |tls| Handshakes::start(Arc::clone(tls), role, Arc::clone(&limit));
+    let (whom, handshakes) =
+        (role.whom(), security.tls().filter(|tls| tls.protects(role)).map(start));
     let listener =
         Listener { port, whom, limit, throttle: LogThrottle::default(), handshakes, waiting: None };
     futures_util::stream::unfold(listener, |mut listener| async move {
@@ -99,7 +100,7 @@ impl Listener {
             let Self { port, limit, handshakes, waiting, .. } = self;
             let is_waiting = waiting.is_some();
             let received = tokio::select! {
-                accepted = port.accept(), if !is_waiting => accepted.map(|it| self.wait(it)).map(|()| None),
+                accepted = port.accept_marked(), if !is_waiting => accepted.map(|it| self.wait(it)).map(|()| None),
                 slot = limit.take(), if is_waiting => self.receive(slot),
                 admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(),
             };
@@ -117,7 +118,7 @@ impl Listener {
     }
 
     /// Lets a new connection wait for a slot.
-    fn wait(&mut self, connection: (TcpStream, SocketAddr)) {
+    fn wait(&mut self, connection: ((TcpStream, SocketAddr), bool)) {
         let (whom, max) = (self.whom, self.limit.max);
         if self.limit.open_count() == max && self.throttle.may("full") {
             tracing::warn!(
@@ -132,10 +133,11 @@ impl Listener {
     /// Gives the slot to the waiting connection. Returns it, or passes it to the thread for the
     /// handshakes.
     fn receive(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
-        let Some(((stream, address), slot)) = self.waiting.take().zip(slot) else {
+        let Some((((stream, address), is_plain), slot)) = self.waiting.take().zip(slot) else {
             return Ok(None);
         };
-        let Some(handshakes) = &self.handshakes else {
+        enable_keepalive(&stream)?;
+        let Some(handshakes) = self.handshakes.as_ref().filter(|_| !is_plain) else {
             let remote = Remote { address: Some(address), ..Remote::default() };
             return Ok(Some(Socket::new(stream)?.accepted(remote, slot)));
         };
@@ -174,16 +176,16 @@ impl Admitted {
 }
 
 impl Handshakes {
-    fn start(tls: Arc<NodeTls>, whom: &'static str, limit: Arc<ConnectionLimit>) -> Self {
+    fn start(tls: Arc<NodeTls>, role: PortRole, limit: Arc<ConnectionLimit>) -> Self {
         let length = limit.max.max(1);
         let ((begun, connections), (done_end, done)) = (channel(length), channel(length));
         let handshakes = Self { begun, done, tls: Arc::clone(&tls) };
-        let thread = thread::Builder::new().name(format!("tls {whom}"));
+        let thread = thread::Builder::new().name(format!("tls {}", role.whom()));
         let started = thread.spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             match runtime {
                 Ok(runtime) => {
-                    runtime.block_on(perform(connections, done_end, &tls, whom, &limit));
+                    runtime.block_on(perform(connections, done_end, &tls, role, &limit));
                 }
                 Err(error) => {
                     fatal::end(&error, format_args!("cannot start the TLS thread: {error}"))
@@ -202,7 +204,7 @@ async fn perform(
     mut connections: Receiver<PendingConnection>,
     done: Sender<Admitted>,
     tls: &Arc<NodeTls>,
-    whom: &'static str,
+    role: PortRole,
     limit: &Arc<ConnectionLimit>,
 ) {
     let throttle = Arc::new(LogThrottle::default());
@@ -218,7 +220,7 @@ async fn perform(
         tasks.spawn(async move {
             let (address, needed) = (connection.address, connection.slot.needed());
             let handshake = tokio::select! {
-                handshake = timeout(HANDSHAKE_MAX, admit(&tls, connection)) => handshake,
+                handshake = timeout(HANDSHAKE_MAX, admit(&tls, role, connection)) => handshake,
                 () = needed => return limit.note_silent(),
             };
             let why = match handshake {
@@ -231,13 +233,17 @@ async fn perform(
             };
             limit.note_untrusted();
             if throttle.may(address.ip()) {
-                tracing::warn!(whom, %address, why, "refused a connection");
+                tracing::warn!(whom = role.whom(), %address, why, "refused a connection");
             }
         });
     }
 }
 
-async fn admit(tls: &NodeTls, connection: PendingConnection) -> Result<Admitted, TlsError> {
+async fn admit(
+    tls: &NodeTls,
+    role: PortRole,
+    connection: PendingConnection,
+) -> Result<Admitted, TlsError> {
     let PendingConnection { stream, address, slot } = connection;
     let stream = TcpStream::from_std(stream)?;
     let (address, generation) = (Some(address), tls.generation());
@@ -245,7 +251,7 @@ async fn admit(tls: &NodeTls, connection: PendingConnection) -> Result<Admitted,
         let mut first = [0];
         stream.peek(&mut first).await?;
         if first != [TLS_HANDSHAKE] {
-            let remote = Remote { address, names: None, generation };
+            let remote = Remote { address, certificate: None, role, generation };
             return Ok(Admitted {
                 stream: stream.into_std()?,
                 tls: None,
@@ -255,10 +261,11 @@ async fn admit(tls: &NodeTls, connection: PendingConnection) -> Result<Admitted,
             });
         }
     }
-    let mut secured = tls.credentials().accept(Socket::prepared(stream)?).await?;
-    tls.note_expiry(&secured.remote_names(), secured.remote_expires_at());
-    let remote = Remote { address, names: Some(secured.remote_names().into()), generation };
-    slot.keep();
+    let (mut secured, certificate) = tls.accept(Socket::prepared(stream)?, role).await?;
+    if certificate.is_some() {
+        slot.keep();
+    }
+    let remote = Remote { address, certificate: certificate.map(Arc::new), role, generation };
     let stream = secured.get_mut().detach()?;
     Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, slot, generation })
 }

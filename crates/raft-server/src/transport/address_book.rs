@@ -160,6 +160,11 @@ impl SharedAddressBook {
         self.now.borrow().peer_addresses(id)
     }
 
+    /// Returns the addresses for peers that the log and the cluster file contain for a node.
+    pub(crate) fn named_addresses(&self, id: NodeId) -> Vec<String> {
+        self.now.borrow().named_addresses(id)
+    }
+
     /// Reads the cluster file again. If it now contains `address` for this node, uses that address
     /// and returns true.
     pub(crate) async fn follow(&self, id: NodeId, address: &str) -> bool {
@@ -249,22 +254,6 @@ impl AddressBook {
         self.members.contains(&id)
     }
 
-    /// Returns the members whose addresses for clients or health checks differ from those in the log,
-    /// with their present addresses. Only a process at a member's address for peers counts.
-    pub(crate) fn unpublished(&self, me: NodeId) -> Vec<(NodeId, NodeAddresses)> {
-        let changed = self.members.iter().filter_map(|&id| {
-            let Known { log, file, announced } = self.known.get(&id)?;
-            let now = if id == me { file } else { announced };
-            (now.peer == log.peer && now != log).then(|| (id, now.clone()))
-        });
-        changed.collect()
-    }
-
-    /// Whether the log contains the address for clients that the cluster file has for a node.
-    pub(crate) fn is_published(&self, id: NodeId) -> bool {
-        self.known.get(&id).is_some_and(|known| known.log.client == known.file.client)
-    }
-
     /// Returns the addresses at which to dial a peer, the most likely address first.
     pub(crate) fn peer_addresses(&self, id: NodeId) -> Vec<String> {
         if let Some(address) = self.dialed.get(&id) {
@@ -281,6 +270,22 @@ impl AddressBook {
             addresses.push(announced.peer.clone());
         }
         addresses
+    }
+
+    fn named_addresses(&self, id: NodeId) -> Vec<String> {
+        let named = self.known.get(&id).into_iter().flat_map(|it| [&it.log.peer, &it.file.peer]);
+        named.filter(|address| !address.is_empty()).cloned().collect()
+    }
+
+    /// Returns the address whose host the certificate of a peer must name, if this node reaches the peer
+    /// at `dialled`, which may be a detour or a proxy.
+    pub(crate) fn certified_address(&self, id: NodeId, dialled: &str) -> String {
+        let mut own = self.named_addresses(id);
+        if own.is_empty() {
+            own = self.peer_addresses(id);
+        }
+        let same = own.iter().find(|address| *address == dialled);
+        same.or(own.first()).map_or(dialled, String::as_str).to_owned()
     }
 
     /// Replaces the host name in one of a peer's addresses by the IP address from which the peer has

@@ -45,6 +45,15 @@ pub(super) async fn open(
     address: &str,
     message_bytes_max: usize,
 ) -> Result<BidiStream, Box<dyn Error + Send + Sync>> {
+    let channel = channel(socket, address).await?;
+    Ok(channel.open_stream(STREAM, message_bytes_max).await?)
+}
+
+/// Begins HTTP/2 on a connection to the node at `address`.
+pub(crate) async fn channel(
+    socket: Socket,
+    address: &str,
+) -> Result<Channel, Box<dyn Error + Send + Sync>> {
     let options = client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
@@ -52,8 +61,7 @@ pub(super) async fn open(
         keepalive: KEEPALIVE,
     };
     let authority = Authority::try_from(address)?;
-    let channel = Channel::open(socket, authority, options).await?;
-    Ok(channel.open_stream(STREAM, message_bytes_max).await?)
+    Ok(Channel::open(socket, authority, options).await?)
 }
 
 /// Finds out which process answers at `address`, without announcing this node. Returns `None` if no

@@ -21,7 +21,7 @@ use tonic::Status;
 use super::address_book::{SharedAddressBook, Sighting};
 use super::fence::{FencedStream, PeerFence};
 use super::greeting::{Answer, ask};
-use super::security::{Remote, Security};
+use super::security::{PeerProof, Remote, Security};
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
 use crate::identity::Supported;
@@ -91,7 +91,7 @@ impl Inbound {
 
     /// Refuses a process whose certificate does not belong to a node.
     pub(crate) fn permit(&self, remote: &Remote) -> Result<(), Status> {
-        self.me.security.check_node(remote.names.as_deref()).map_err(|why| {
+        self.me.security.check_node(remote).map_err(|why| {
             self.counters.refused.fetch_add(1, Ordering::Relaxed);
             if self.refusals.may((remote.ip(), None)) {
                 let (node, address) = (self.me.id, remote.ip().map(tracing::field::display));
@@ -176,7 +176,7 @@ impl Inbound {
         self.check(frame)?;
         let from = NodeId(frame.from);
         let Some(Caller { fenced, process }) = caller else {
-            self.me.security.check_peer(remote.names.as_deref(), from)?;
+            self.check_certificate(frame, &sender, remote).await?;
             self.me.check(self.me.id, from, &sender)?;
             self.me.check_machine(from, machine)?;
             let fenced = self.begin(frame, &sender).await?;
@@ -203,6 +203,28 @@ impl Inbound {
         }
         let address = self.address_book.peer_addresses(from).into_iter().next().unwrap_or_default();
         Err(in_use(from, address))
+    }
+
+    /// Checks that the certificate of a connection belongs to the sender of its first frame.
+    async fn check_certificate(
+        &self,
+        frame: &pb::PeerFrame,
+        process: &pb::PeerProcess,
+        remote: &Remote,
+    ) -> Result<(), String> {
+        let (security, speaker) = (&self.me.security, speaker(frame, process));
+        let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
+        let from = speaker.node;
+        if security.check_peer(remote, (from, announced), &self.address_book)?
+            == PeerProof::Complete
+        {
+            return Ok(());
+        }
+        let answer = Box::pin(ask(security, announced)).await;
+        if answer.is_some_and(|it| it.cluster == self.me.cluster && it.speaker == speaker) {
+            return Ok(());
+        }
+        Err(format!("{from} is unknown here, and does not answer at the address that it announces"))
     }
 
     /// Decides whether a new stream is accepted. Only one process can be a member, and its address

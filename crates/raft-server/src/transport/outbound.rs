@@ -333,7 +333,8 @@ impl Dialer {
             Some(refused) => Broken::Refused(refused.to_string()),
             None => Broken::Unreachable(innermost(error)),
         };
-        let socket = self.me.security.secure(stream, address, Some(self.peer)).await;
+        let own = self.address_book.borrow().certified_address(self.peer, address);
+        let socket = self.me.security.secure(stream, address, Some((self.peer, &own))).await;
         let opened = open(socket.map_err(|it| broken(&it))?, address, self.frame_bytes_max).await;
         let mut stream = opened.map_err(|it| broken(&*it))?;
         let why = match next_notice(&mut stream).await {

@@ -22,6 +22,8 @@ type Sockets = BTreeMap<SocketAddr, TcpSocket>;
 #[derive(Debug)]
 pub(crate) struct Port {
     sockets: Sockets,
+    /// The addresses that are exempt from TLS.
+    plain: BTreeSet<SocketAddr>,
     whom: &'static str,
     address: String,
 }
@@ -29,7 +31,8 @@ pub(crate) struct Port {
 /// A port that accepts connections at all addresses of its host name.
 #[derive(Debug)]
 pub(crate) struct OpenPort {
-    listeners: Vec<TcpListener>,
+    /// Each with whether it is exempt from TLS.
+    listeners: Vec<(TcpListener, bool)>,
     /// The listener that is polled first. It changes with every call, so that no busy listener
     /// delays the other listeners.
     next: AtomicUsize,
@@ -44,17 +47,28 @@ const PAUSE: Duration = Duration::from_millis(50);
 const BACKLOG: u32 = 8192;
 
 impl Port {
-    /// Binds a port of `node` at all these addresses.
+    /// Binds a port of `node` at all these addresses, and at the addresses `plain`, which are exempt
+    /// from TLS.
     pub(crate) async fn bind(
         whom: &'static str,
         addresses: &[String],
+        plain: &[String],
         node: NodeId,
     ) -> Result<Self, ServerError> {
-        let mut sockets = Sockets::new();
-        for address in addresses {
+        let (mut sockets, mut exempt) = (Sockets::new(), Sockets::new());
+        for address in addresses.iter().filter(|address| !plain.contains(address)) {
             sockets.extend(Self::bind_one(whom, address, node).await?);
         }
-        Ok(Self { sockets, whom, address: addresses.join(", ") })
+        for address in plain {
+            exempt.extend(Self::bind_one(whom, address, node).await?);
+        }
+        if let Some(both) = exempt.keys().find(|address| sockets.contains_key(address)) {
+            let error = io::Error::other("the address is listed with and without TLS");
+            return Err(ServerError::Listen { whom, address: both.to_string(), error });
+        }
+        let plain = exempt.keys().copied().collect();
+        sockets.extend(exempt);
+        Ok(Self { sockets, plain, whom, address: addresses.join(", ") })
     }
 
     /// Binds to one address, and waits for a while if it is in use.
@@ -91,8 +105,12 @@ impl Port {
 
     /// Starts to accept connections.
     pub(crate) fn listen(self) -> Result<OpenPort, ServerError> {
-        let Self { sockets, whom, address } = self;
-        OpenPort::open(sockets).map_err(|error| ServerError::Listen { whom, address, error })
+        let Self { sockets, plain, whom, address } = self;
+        OpenPort::open(sockets, &plain).map_err(|error| ServerError::Listen {
+            whom,
+            address,
+            error,
+        })
     }
 }
 
@@ -107,20 +125,29 @@ impl OpenPort {
                 _ => all.extend(sockets),
             }
         }
-        Self::open(all)
+        Self::open(all, &BTreeSet::new())
     }
 
-    fn open(sockets: Sockets) -> io::Result<Self> {
-        let listeners = sockets.into_values().map(|socket| socket.listen(BACKLOG));
+    fn open(sockets: Sockets, plain: &BTreeSet<SocketAddr>) -> io::Result<Self> {
+        let listeners = sockets
+            .into_iter()
+            .map(|(at, socket)| Ok((socket.listen(BACKLOG)?, plain.contains(&at))));
         Ok(Self { listeners: listeners.collect::<io::Result<_>>()?, next: AtomicUsize::new(0) })
     }
 
     /// Returns the next connection at any of the addresses.
     pub(crate) async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
+        self.accept_marked().await.map(|(connection, _)| connection)
+    }
+
+    /// Also returns whether the address at which the connection has arrived is exempt from TLS.
+    pub(crate) async fn accept_marked(&self) -> io::Result<((TcpStream, SocketAddr), bool)> {
         let first = self.next.fetch_add(1, Ordering::Relaxed) % self.listeners.len();
         let (before, after) = self.listeners.split_at(first);
         poll_fn(|context| {
-            let mut polled = after.iter().chain(before).map(|it| it.poll_accept(context));
+            let mut polled = after.iter().chain(before).map(|(listener, is_plain)| {
+                listener.poll_accept(context).map_ok(|it| (it, *is_plain))
+            });
             polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
         })
         .await
@@ -193,7 +220,7 @@ mod tests {
             let Bound { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {
                 panic!("nobody else has this port");
             };
-            let port = OpenPort::open(sockets).unwrap();
+            let port = OpenPort::open(sockets, &BTreeSet::new()).unwrap();
             for address in wanted {
                 let (dialled, accepted) = tokio::join!(TcpStream::connect(address), port.accept());
                 assert_eq!(dialled.unwrap().local_addr().unwrap(), accepted.unwrap().1);
@@ -210,7 +237,7 @@ mod tests {
         let bound = bind_all(addresses(port, &["127.0.0.1", not_ours])).unwrap();
         assert_eq!((bound.sockets.len(), bound.taken.is_none()), (1, true));
         assert!(bind_all(addresses(port, &[not_ours])).is_err());
-        let other = OpenPort::open(bound.sockets).unwrap();
+        let other = OpenPort::open(bound.sockets, &BTreeSet::new()).unwrap();
         let bound = bind_all(addresses(port, &["127.0.0.1", "127.0.0.2"])).unwrap();
         let taken = bound.taken.expect("another listener is there").0;
         assert_eq!((bound.sockets.len(), taken.to_string()), (1, format!("127.0.0.1:{port}")));

@@ -6,7 +6,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use hyper::Version;
 use raft_rpc::tls::TlsStream;
+use rustix::net::sockopt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Timeout, timeout};
@@ -22,7 +24,7 @@ use super::security::Remote;
 pub(crate) struct Socket {
     stream: Stream,
     remote: Remote,
-    /// Set until the other end has sent HTTP/2's connection preface.
+    /// Set until the other end has sent HTTP/2's connection preface, or as many bytes of HTTP/1.
     preface: Option<Preface>,
     /// Counts the connection towards the maximum number of connections.
     slot: Option<ConnectionSlot>,
@@ -47,6 +49,18 @@ const PREFACE: usize = 24;
 
 /// The time limit for the preface.
 const PREFACE_TIME_LIMIT: Duration = Duration::from_secs(10);
+
+/// TCP's probes of an idle connection: their interval, and how many may stay without an answer.
+const PROBE_INTERVAL: Duration = Duration::from_secs(30);
+const PROBES_MAX: u32 = 3;
+
+/// Lets TCP detect a client whose machine is gone, because HTTP/1 has no pings.
+pub(super) fn enable_keepalive(stream: &TcpStream) -> io::Result<()> {
+    sockopt::set_tcp_keepidle(stream, PROBE_INTERVAL)?;
+    sockopt::set_tcp_keepintvl(stream, PROBE_INTERVAL)?;
+    sockopt::set_tcp_keepcnt(stream, PROBES_MAX)?;
+    Ok(sockopt::set_socket_keepalive(stream, true)?)
+}
 
 impl Socket {
     /// Creates a socket without TLS.
@@ -81,6 +95,12 @@ impl Socket {
     /// The other end, if the connection was accepted and not dialled.
     pub(crate) fn remote(&self) -> &Remote {
         &self.remote
+    }
+
+    /// The version of HTTP, if the TLS handshake has chosen one.
+    pub(crate) fn http_version(&self) -> Option<Version> {
+        let Stream::Tls(stream) = &self.stream else { return None };
+        stream.alpn().map(|name| if name == b"h2" { Version::HTTP_2 } else { Version::HTTP_11 })
     }
 
     /// The address of the other end.

@@ -44,7 +44,12 @@ async fn a_node_is_ready_with_a_leader() {
     cluster.start(1);
     answers(&cluster, 1, "/readyz", 503, "the node knows no leader").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
+    let unhealthy = r#"{"health":"false","reason":"the node knows no leader"}"#;
+    answers(&cluster, 1, "/health?serializable=false", 503, unhealthy).await;
+    let healthy = r#"{"health":"true","reason":""}"#;
+    answers(&cluster, 1, "/health?exclude=NOSPACE&serializable=true", 200, healthy).await;
     cluster.start(2);
+    answers(&cluster, 1, "/health", 200, healthy).await;
     for id in [1, 2] {
         answers(&cluster, id, "/readyz", 200, "ok").await;
         answers(&cluster, id, "/livez?verbose", 200, "ok").await;
@@ -113,7 +118,7 @@ async fn other_requests_are_refused() {
         let (code, said) = get(&cluster, 1, path).unwrap();
         assert_eq!(
             (code, said.as_str()),
-            (404, "there are /livez, /readyz, /metrics and /status"),
+            (404, "there are /livez, /readyz, /health, /metrics and /status"),
             "{path}"
         );
     }

@@ -3,7 +3,11 @@
 mod comparison;
 mod etcdctl;
 mod flags;
+mod members;
+mod json;
 mod requests;
+mod snapshots;
+mod tls;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -18,7 +22,7 @@ fn raft_server() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_raft-server"))
 }
 
-/// Finds `etcd` or `etcdctl`. With `RAFT_ETCD_BIN`, the program must be in that directory. Otherwise the
+/// Finds one of etcd's programs. With `RAFT_ETCD_BIN`, the program must be in that directory. Otherwise the
 /// function searches `PATH`, and says on standard error if the test is skipped.
 fn installed(name: &str) -> Option<PathBuf> {
     if let Some(dir) = std::env::var_os("RAFT_ETCD_BIN").filter(|dir| !dir.is_empty()) {

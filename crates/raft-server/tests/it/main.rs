@@ -21,6 +21,8 @@ mod empty_nodes;
 #[cfg(test)]
 mod environment;
 #[cfg(test)]
+mod etcd_json;
+#[cfg(test)]
 mod etcd_kv;
 #[cfg(test)]
 mod etcd_watch;

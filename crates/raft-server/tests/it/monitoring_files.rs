@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::api_page::{has, root, run};
 use crate::scrape::{LabelSet, Scrape, parse_series};
-use crate::support::Cluster;
+use crate::support::{Cluster, until};
 
 fn promtool(arguments: &[&str]) -> Command {
     let mut command = Command::new("promtool");
@@ -100,6 +100,35 @@ fn every_alert_has_a_runbook() {
     assert_eq!(names.iter().map(String::as_str).collect::<BTreeSet<_>>(), sections);
     let links = names.iter().map(|name| format!("docs/monitoring.md#{}", name.to_lowercase()));
     assert_eq!(values("runbook:"), links.collect::<Vec<_>>());
+}
+
+/// Prometheus evaluates the condition of etcd's alert on the samples of a real node.
+#[tokio::test]
+async fn etcd_no_leader_fires_only_without_a_leader() {
+    if !has("promtool", &["--version"]) {
+        return;
+    }
+    let mut cluster = Cluster::new(3);
+    cluster.start(1);
+    let alone = Scrape::of(&cluster, 1).await.count("etcd_server_has_leader", &[]);
+    cluster.start(2);
+    let has_leader = async || Scrape::of(&cluster, 1).await.count("etcd_server_has_leader", &[]);
+    until("a leader", async || has_leader().await != alone).await;
+    let values = format!("{alone} {alone} {}", has_leader().await);
+
+    let dir = tempfile::tempdir().unwrap();
+    let condition = r#"etcd_server_has_leader{job=~".*etcd.*"} == 0"#;
+    let rule = json!({ "alert": "etcdNoLeader", "expr": condition, "for": "1m" });
+    let rules = json!({ "groups": [{ "name": "etcd", "rules": [rule] }] });
+    let at = |time, alerts| json!({ "eval_time": time, "alertname": "etcdNoLeader", "exp_alerts": alerts });
+    let test = json!({ "rule_files": ["rules.yaml"], "tests": [{
+        "interval": "1m",
+        "input_series": [{ "series": r#"etcd_server_has_leader{job="etcd"}"#, "values": values }],
+        "alert_rule_test": [at("1m", json!([{ "exp_labels": { "job": "etcd" } }])), at("2m", json!([]))],
+    }]});
+    write(dir.path().join("rules.yaml"), rules.to_string()).unwrap();
+    write(dir.path().join("test.yaml"), test.to_string()).unwrap();
+    run(promtool(&["test", "rules", "test.yaml"]).current_dir(dir.path()));
 }
 
 #[test]

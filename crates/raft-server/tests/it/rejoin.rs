@@ -1,6 +1,6 @@
 //! Members that lost their disk. The commands in their log make them members again.
 
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use raft_api::pb;
 use raft_api::pb::MemberRole::{self, Voter};
@@ -8,7 +8,7 @@ use raft_api::pb::MemberRole::{self, Voter};
 use crate::support::{Cluster, until};
 
 /// A node restarts with an empty data directory and does not know that it lost data. Its log then
-/// contains the commands that make it a member again: it is removed and added.
+/// contains the command that makes it a member again: it is removed and added.
 #[tokio::test]
 async fn lost_disk_rejoins_with_the_logged_commands() {
     let mut cluster = Cluster::new(3);
@@ -22,25 +22,12 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
     cluster.start(3);
     let marker = "add the node again as a new member: ";
     until("it to be told", async || cluster.log(3).contains(marker)).await;
-    cluster.kill(3);
-    let log = cluster.log(3);
-    let told = log.lines().find_map(|line| line.split(marker).nth(1)).unwrap();
-    let commands: Vec<&str> = told.split('`').skip(1).step_by(2).collect();
-    let [remove, aside, start, add] = commands.as_slice() else { panic!("{told}") };
-    let config = cluster.config().display().to_string();
-    let client = format!("raft-client set-config --config {config}");
-    assert_eq!(*remove, format!("{client} --remove 3"));
-    let peer = cluster.peer_address(3);
-    assert_eq!(*add, format!("{client} --add 3={peer} --wait"));
+    let command =
+        format!("`raft-client set-config --file {} --reconcile`", cluster.config().display());
+    assert!(cluster.log(3).contains(&command), "{}", cluster.log(3));
 
+    // The node keeps running, as under this command.
     cluster.set_members(&[(1, Voter), (2, Voter)]).await;
-    assert!(Command::new("sh").args(["-c", aside]).status().unwrap().success(), "{aside}");
-    assert!(!cluster.data_dir(3).exists() && cluster.data_dir(3).with_extension("lost").exists());
-    let mut words = start.split(' ');
-    assert_eq!(words.next(), Some("raft-server"));
-    let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-    command.args(words).stdin(Stdio::null()).stdout(Stdio::null());
-    cluster.run(3, command);
     cluster.set_members(&[(1, Voter), (2, Voter), (3, Voter)]).await;
 
     // The node takes part in decisions: without it there would be no majority.
@@ -87,10 +74,8 @@ async fn an_older_copy_of_a_disk_is_noticed() {
     until("it to say so", async || cluster.log(victim).contains(told)).await;
     until("more heartbeats", async || cluster.status(victim).await.messages_dropped > 10).await;
     assert_eq!(cluster.log(victim).matches(told).count(), 1, "{}", cluster.log(victim));
-    assert!(cluster.log(victim).contains(&format!(
-        "set-config --config {} --remove {victim}",
-        cluster.config().display()
-    )));
+    let command = format!("set-config --file {} --reconcile", cluster.config().display());
+    assert!(cluster.log(victim).contains(&command));
     let (led, here) = (cluster.status(leader).await, cluster.status(victim).await);
     let peer = led.peers.iter().find(|peer| peer.id == victim).unwrap();
     assert!(here.last_index < peer.match_index, "{here:?} {peer:?}");
@@ -106,8 +91,8 @@ async fn damaged_disk_gets_rejoin_commands() {
     let hint = cluster.hint_for_a_missing_log().await;
     let (dir, config) = (cluster.data_dir(1), cluster.config());
     for command in [
-        format!("`mv {0} {0}.lost`", dir.display()),
-        format!("`raft-server --id 1 --config {} --join`", config.display()),
+        format!("move {} away and start the node with --join", dir.display()),
+        format!("`raft-client set-config --file {} --reconcile`", config.display()),
     ] {
         assert!(hint.contains(&command), "{hint}");
     }

@@ -111,6 +111,32 @@ async fn a_handshake_that_outlasts_the_certificates_opens_no_connection() {
     dial(&cluster, &credentials).await.unwrap();
 }
 
+/// The node gets only the files of the last step, while node 2 still has those from before the first.
+#[tokio::test]
+async fn removed_authority_is_trusted_only_during_the_overlap() {
+    let try_overlap = async |overlap: &str, changes: usize| {
+        let mut cluster = Cluster::new(3);
+        certs(&cluster, &[]);
+        let file = std::fs::read_to_string(cluster.config()).unwrap();
+        let file = file.replace("{dir: certs}", &format!("{{dir: certs, overlap: {overlap}}}"));
+        std::fs::write(cluster.config(), file).unwrap();
+        cluster.start(1);
+        logged(&cluster, "ready").await;
+        let old = node_2_of(&cluster, &cluster);
+        cluster.signal(1, Signal::SIGSTOP);
+        for step in [&["--new-authority"][..], &[], &["--remove-old-authority"]] {
+            certs(&cluster, step);
+        }
+        cluster.signal(1, Signal::SIGCONT);
+        let changed = async || changes <= cluster.log(1).matches("uses new certificates").count();
+        until("new certificates", changed).await;
+        dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap();
+        dial(&cluster, &old).await.is_ok()
+    };
+    let accepted = tokio::join!(try_overlap("1h", 1), try_overlap("1s", 2), try_overlap("0s", 1));
+    assert_eq!(accepted, (true, false, false));
+}
+
 /// A copy of the files may be incomplete, or come from the wrong directory.
 #[tokio::test]
 async fn new_files_neither_open_the_node_nor_lock_everybody_out() {

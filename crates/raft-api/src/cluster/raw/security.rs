@@ -6,24 +6,71 @@ use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, Error, MapAccess, Unexpected, Visitor};
 
+use raft_console::units::HumanDuration;
+
 /// `off`, or the settings for TLS.
 #[derive(Debug)]
 pub(in crate::cluster) enum Tls {
     Off,
-    On(TlsSettings),
+    On(Box<TlsSettings>),
 }
 
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: dir, name, optional")]
+#[serde(deny_unknown_fields, expecting = "a mapping with `dir`, or with `clients` and `peers`")]
 pub(in crate::cluster) struct TlsSettings {
     /// The directory with the certificates. A relative path begins at the directory of this file.
-    pub(in crate::cluster) dir: String,
+    pub(in crate::cluster) dir: Option<String>,
     /// The name of the cluster in its certificates. By default, the cluster's name.
     pub(in crate::cluster) name: Option<String>,
     /// Whether nodes and clients also accept connections without TLS, while a running cluster changes to
     /// TLS.
     pub(in crate::cluster) optional: Option<bool>,
+    /// How long a running node still trusts an authority that has left `ca.crt`.
+    pub(in crate::cluster) overlap: Option<HumanDuration>,
+    /// Instead of `dir`: TLS at the port for clients, with certificates that name hosts.
+    pub(in crate::cluster) clients: Option<PortSettings>,
+    /// Instead of `dir`: TLS at the port for peers, with certificates that name hosts.
+    pub(in crate::cluster) peers: Option<PortSettings>,
+}
+
+#[derive(Debug, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping with `cert`, `key` and other settings")]
+pub(in crate::cluster) struct PortSettings {
+    /// The file with the node's certificate. A relative path begins at the directory of this file.
+    pub(in crate::cluster) cert: String,
+    /// The file with its private key.
+    pub(in crate::cluster) key: String,
+    /// The file with the authorities. With it, the other end needs a certificate. Peers require it.
+    pub(in crate::cluster) ca: Option<String>,
+    /// Only for peers: the certificate with which the node connects. By default, `cert`.
+    pub(in crate::cluster) client_cert: Option<String>,
+    /// The private key for `client_cert`.
+    pub(in crate::cluster) client_key: Option<String>,
+    /// The other end needs one of these common names.
+    pub(in crate::cluster) allowed_names: Option<Vec<String>>,
+    /// The other end needs a certificate for one of these hosts.
+    pub(in crate::cluster) allowed_hosts: Option<Vec<String>>,
+    /// Only for peers: whether a peer that connects needs a certificate for the host of its address.
+    pub(in crate::cluster) check_host: Option<bool>,
+    /// Only for clients: addresses at which the node listens without TLS, as `host:port`.
+    pub(in crate::cluster) plain: Option<Vec<String>>,
+    /// The oldest allowed version. By default, TLS1.2.
+    pub(in crate::cluster) min_version: Option<Version>,
+    /// The newest allowed version. By default, TLS1.3.
+    pub(in crate::cluster) max_version: Option<Version>,
+    /// The allowed cipher suites, by their names at IANA.
+    pub(in crate::cluster) cipher_suites: Option<Vec<String>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(in crate::cluster) enum Version {
+    #[serde(rename = "TLS1.2")]
+    Tls12,
+    #[serde(rename = "TLS1.3")]
+    Tls13,
 }
 
 /// `all`, or the keys that a client may read and write.
@@ -85,7 +132,8 @@ impl<'de, M: Deserialize<'de>, T> Visitor<'de> for WordOr<M, T> {
 
 impl<'de> Deserialize<'de> for Tls {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let value = |settings: Option<TlsSettings>| settings.map_or(Self::Off, Self::On);
+        let value =
+            |settings: Option<TlsSettings>| settings.map_or(Self::Off, |it| Self::On(it.into()));
         deserializer.deserialize_any(WordOr { word: "off", mapping: "{dir: certs}", value })
     }
 }

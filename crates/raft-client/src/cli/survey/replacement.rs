@@ -3,7 +3,6 @@
 use raft_api::pb::{MemberRole, StatusResponse};
 use raft_sdk::health::{Cause, Problem};
 
-use super::super::address::Newcomer;
 use super::Survey;
 
 /// The steps if the problem is that a member has another data directory than before. Only a cluster
@@ -26,27 +25,15 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
     Some(format!(
         ". Stop n{node}, and put its last data directory back. If that is lost, add n{node} again as a new \
          member: {}",
-        commands(report, survey)?
+        commands(report, &survey.target.file_name())
     ))
 }
 
-/// The same commands as in the log of the node.
-fn commands(report: &StatusResponse, survey: &Survey) -> Option<String> {
-    let (id, dir) = (report.node_id, &report.data_dir);
-    let target = &survey.target;
-    let (file, options) = (target.file_name(), target.as_options());
-    let member = survey.members.get(&id)?;
-    let (peer, client, http) = (&member.peer_addr, &member.client_addr, &member.http_addr);
-    let short = format!("{id}={peer}");
-    let derived = Newcomer::parse(&short).ok().and_then(|newcomer| newcomer.contact);
-    let is_usual = derived.is_some_and(|it| (&it.client, &it.http) == (client, http));
-    let newcomer = if is_usual { short } else { format!("{short}/{client}/{http}") };
-    let mut ids = target.nodes.iter().map(|(id, _)| *id);
-    // Without a file, the client assumes that the file of the node lists the node.
-    let is_listed = target.source.is_none() || ids.any(|listed| listed == Some(id));
-    let addr = if is_listed { String::new() } else { format!(" --addr {peer}") };
-    Some(format!(
-        "`raft-client set-config{options} --remove {id}`, `mv {dir} {dir}.lost`, `raft-server --id {id} --config \
-         {file} --join{addr}`, `raft-client set-config{options} --add {newcomer} --wait`"
-    ))
+/// The same advice as in the log of the node.
+fn commands(report: &StatusResponse, file: &str) -> String {
+    let reconcile = format!("`raft-client set-config --file {file} --reconcile`");
+    if report.last_index == 0 {
+        return format!("while it runs, run {reconcile}");
+    }
+    format!("move {} away, start the node with --join, and run {reconcile}", report.data_dir)
 }

@@ -8,6 +8,7 @@ use std::io::{self, IsTerminal as _, Read as _};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 
 use raft_replica::disk::{DirLock, DiskFile};
 use raft_replica::{Disk, LockError, ReadOnlyDisk};
@@ -21,18 +22,21 @@ pub(crate) struct BackupSource {
     path: PathBuf,
     /// The directory for the copy of a pipe's content.
     scratch: PathBuf,
+    /// The pipe, once it is open. Each reader gets it from its beginning.
+    pipe: OnceLock<Pipe>,
 }
 
 /// A pipe whose content is copied only as far as it is needed. So an endless input that is no
 /// backup does not fill the disk.
+#[derive(Clone, Debug)]
 struct Pipe {
-    input: File,
-    copy: File,
+    input: Arc<File>,
+    copy: Arc<File>,
 }
 
 impl BackupSource {
     pub(crate) fn new(path: &Path, scratch: &Path) -> Self {
-        Self { path: path.to_owned(), scratch: scratch.to_owned() }
+        Self { path: path.to_owned(), scratch: scratch.to_owned(), pipe: OnceLock::new() }
     }
 
     /// Whether the path leads to something that can be read only once.
@@ -61,6 +65,9 @@ impl Disk for BackupSource {
         if !Self::is_pipe(&self.path) {
             return ReadOnlyDisk.open(&self.path);
         }
+        if let Some(pipe) = self.pipe.get() {
+            return Ok(Box::new(pipe.clone()));
+        }
         let input = if self.path.as_os_str() == STANDARD_INPUT {
             io::stdin().as_fd().try_clone_to_owned()?.into()
         } else {
@@ -69,7 +76,8 @@ impl Disk for BackupSource {
         if input.is_terminal() {
             return Err(io::Error::other("it is a terminal"));
         }
-        Ok(Box::new(Pipe { input, copy: self.nameless_file()? }))
+        let pipe = Pipe { input: Arc::new(input), copy: Arc::new(self.nameless_file()?) };
+        Ok(Box::new(self.pipe.get_or_init(|| pipe).clone()))
     }
 
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
@@ -105,8 +113,8 @@ impl Pipe {
     /// Copies the input up to this offset, or up to its end. Returns the length of the copy.
     fn copy_up_to(&self, end: u64) -> io::Result<u64> {
         let copied = self.copy.metadata()?.len();
-        let mut missing = (&self.input).take(end.saturating_sub(copied));
-        Ok(copied + io::copy(&mut missing, &mut &self.copy)?)
+        let mut missing = (&*self.input).take(end.saturating_sub(copied));
+        Ok(copied + io::copy(&mut missing, &mut &*self.copy)?)
     }
 }
 

@@ -38,7 +38,7 @@ pub(super) fn create<T, E: From<RecoveryError>>(
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
     let above = dir.ancestors().find(|dir| dir.exists()).unwrap_or(dir);
-    let missing: Vec<_> = dir.ancestors().take_while(|dir| !dir.exists()).collect();
+    let missing = missing_dirs(dir);
     let done = create_in(dir, |unfinished| {
         // The owner comes first: after a failure, the next attempt finds `dir` and keeps its owner.
         let mut owner = metadata(dir)?;
@@ -53,12 +53,21 @@ pub(super) fn create<T, E: From<RecoveryError>>(
         Ok(done)
     });
     if done.is_err() {
-        // This removes only empty directories.
-        for dir in missing {
-            drop(fs::remove_dir(dir));
-        }
+        remove_empty(&missing);
     }
     done
+}
+
+/// This directory and those above it, as far as they do not exist.
+pub(crate) fn missing_dirs(dir: &Path) -> Vec<&Path> {
+    dir.ancestors().take_while(|dir| !dir.exists()).collect()
+}
+
+/// Removes those of the directories that are empty, in their order.
+pub(crate) fn remove_empty(dirs: &[&Path]) {
+    for dir in dirs {
+        drop(fs::remove_dir(dir));
+    }
 }
 
 fn create_in<T, E: From<RecoveryError>>(

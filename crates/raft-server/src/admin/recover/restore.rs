@@ -1,16 +1,29 @@
-//! Makes a new cluster from a backup.
+//! Makes a new cluster from a backup, or from a snapshot of etcd.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::NodeId;
+use raft_etcd::snapshot::{Importer, SnapshotError};
+use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{
     BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
-    StorageError, restore_backup,
+    StorageError, restore_backup, restore_store,
 };
 
+use super::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
 use super::{BackupSource, RecoveryError, new_cluster, place, wrong_nodes};
+use crate::memory::budget::MemoryBudget;
+
+/// The choices of the operator that concern etcd.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RestoreOptions {
+    pub(crate) skips_checksum: bool,
+    pub(crate) ignores_auth: bool,
+    /// Whether etcd's flags describe the new cluster.
+    pub(crate) has_etcd_flags: bool,
+}
 
 /// The result of a restoration.
 #[derive(Debug)]
@@ -19,9 +32,11 @@ pub(crate) struct Restored {
     pub(crate) state: ForcedNewCluster,
     /// The data directory of the new cluster's first node.
     pub(crate) data_dir: PathBuf,
+    /// The revision and the number of leases, if the file is a snapshot of etcd.
+    pub(crate) from_etcd: Option<(i64, usize)>,
 }
 
-/// An error that prevented the restoration. No node starts in the new data directory.
+/// An error that prevented the restoration.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreError {
     /// The cluster file or the new data directory does not fit.
@@ -30,24 +45,46 @@ pub(crate) enum RestoreError {
     /// The backup cannot be used, or the disk failed.
     #[error(transparent)]
     Backup(#[from] BackupError),
+    /// The snapshot of etcd with this name cannot be used.
+    #[error("{} {}", .0.display(), .1)]
+    Etcd(PathBuf, SnapshotError),
 }
 
 /// Makes a new cluster, which `config` describes and whose only member is node `id`, from a backup.
-/// `S` is the type of its state machine.
+/// `S` is the type of its state machine. A refused snapshot of etcd leaves nothing behind. After any other
+/// failure, a mark keeps the node from starting without data.
 pub(crate) fn restore<S: StateMachine>(
     backup: &Path,
-    id: NodeId,
-    config: &ClusterSpec,
+    (id, config): (NodeId, &ClusterSpec),
+    options: RestoreOptions,
 ) -> Result<Restored, RestoreError> {
+    let RestoreOptions { skips_checksum, ignores_auth, has_etcd_flags } = options;
     let member = only_member(config, id)?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
-        let source = BackupSource::new(backup, into);
-        let (from, new) = ((&source as &dyn Disk, source.name()), new_cluster(config, member));
-        Ok::<_, RestoreError>(restore_backup::<S>(from, (&disk, into), (id, new))?)
+        let (source, new) = (BackupSource::new(backup, into), new_cluster(config, member));
+        let Some(file) = open_etcd_snapshot::<S>(&source) else {
+            let from = (&source as &dyn Disk, source.name());
+            return Ok((restore_backup::<S>(from, (&disk, into), (id, new))?, None));
+        };
+        let budget = MemoryBudget::of(config, member);
+        let strict = importer(budget.quota.min(budget.bytes));
+        let read = read_etcd_snapshot(&Importer { skips_checksum, ignores_auth, ..strict }, &*file);
+        let store = read.map_err(|error| RestoreError::Etcd(source.name().into(), error))?.store;
+        let numbers = (store.revision(), store.lease_count());
+        let state = restore_store(store, (&disk, into), (id, new)).map_err(BackupError::from)?;
+        Ok::<_, RestoreError>((state, Some(numbers)))
     };
-    let state = place::create(&member.data_dir, None, fill)?;
-    Ok(Restored { state, data_dir: member.data_dir.clone() })
+    let mark = member.data_dir.join(UNFINISHED_RECOVERY);
+    let missing = place::missing_dirs(&mark);
+    let (state, from_etcd) = place::create(&member.data_dir, None, fill).inspect_err(|error| {
+        // A snapshot that has lost its beginning is not recognised.
+        let is_unknown = matches!(error, RestoreError::Backup(BackupError::NotABackup { .. }));
+        if matches!(error, RestoreError::Etcd(..)) || (has_etcd_flags && is_unknown) {
+            place::remove_empty(&missing);
+        }
+    })?;
+    Ok(Restored { state, data_dir: member.data_dir.clone(), from_etcd })
 }
 
 /// Returns the only node of the cluster file, which must be node `id`. Otherwise the restoration has
@@ -74,6 +111,7 @@ impl RestoreError {
                  Otherwise set storage.dir to a new directory"
             }
             Self::Place(error) => return error.hint(),
+            Self::Etcd(_, error) => error.hint()?,
             Self::Backup(error) => return hint_for(error).map(str::to_owned),
         };
         Some(hint.to_owned())

@@ -1,13 +1,14 @@
 //! The text format of Prometheus.
 
 use std::fmt::{Display, Write as _};
+use std::time::Duration;
 
 /// A page of metrics. The samples of a metric follow its name, its type and its meaning.
 #[derive(Debug, Default)]
 pub(super) struct MetricsText(pub(super) String);
 
 /// The label of a sample, or several labels.
-#[derive(Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Labels(String);
 
 impl Labels {
@@ -18,7 +19,8 @@ impl Labels {
     }
 
     pub(super) fn and(self, name: &str, value: impl Display) -> Self {
-        Self(format!("{},{}", self.0, Self::new(name, value).0))
+        let comma = if self.0.is_empty() { "" } else { "," };
+        Self(format!("{}{comma}{}", self.0, Self::new(name, value).0))
     }
 }
 
@@ -68,8 +70,33 @@ impl MetricsText {
         samples: impl IntoIterator<Item = (Labels, V)>,
     ) {
         for (Labels(labels), value) in samples {
-            self.line(format_args!("{name}{{{labels}}} {value}"));
+            let labels = if labels.is_empty() { labels } else { format!("{{{labels}}}") };
+            self.line(format_args!("{name}{labels} {value}"));
         }
+    }
+
+    /// Adds the samples of a histogram to the metric that was begun last. Each of `buckets` has its upper limit,
+    /// and does not contain the smaller buckets. The last limit is [`Duration::MAX`].
+    pub(super) fn histogram(
+        &mut self,
+        name: &str,
+        labels: &Labels,
+        buckets: impl IntoIterator<Item = (Duration, u64)>,
+        sum: Duration,
+    ) {
+        let mut count = 0;
+        let buckets = buckets.into_iter().map(|(limit, more)| {
+            count += more;
+            let limit = if limit == Duration::MAX {
+                "+Inf".to_owned()
+            } else {
+                limit.as_secs_f64().to_string()
+            };
+            (labels.clone().and("le", limit), count)
+        });
+        self.samples(&format!("{name}_bucket"), buckets);
+        self.samples(&format!("{name}_sum"), [(labels.clone(), sum.as_secs_f64())]);
+        self.samples(&format!("{name}_count"), [(labels.clone(), count)]);
     }
 
     fn line(&mut self, line: impl Display) {

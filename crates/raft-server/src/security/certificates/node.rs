@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use raft_api::certificate_names::{of_any_node, of_node};
+use raft_api::cluster::TlsMode;
 use raft_core::NodeId;
 use raft_rpc::tls::{Credentials, CredentialsError, few_days_until, lacks_name};
 use time::OffsetDateTime;
@@ -13,7 +14,7 @@ use super::CA;
 use super::stored::StoredCertificate;
 
 /// The files of a node: its certificate, its key and the authorities.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NodeFiles {
     pub(super) paths: [PathBuf; 3],
     pub(super) contents: [Vec<u8>; 3],
@@ -47,11 +48,13 @@ pub(crate) enum CertificatesError {
     Invalid { path: PathBuf, error: CredentialsError },
     #[error("{}: peers or clients would refuse this certificate: {why}", path.display())]
     Untrusted { path: PathBuf, why: String },
+    #[error("{0}")]
+    Protocols(String),
 }
 
 impl CertificatesError {
     /// What the operator of this node can do about the error.
-    pub(crate) fn hint(&self, id: NodeId) -> String {
+    pub(crate) fn hint(&self, mode: &TlsMode, id: NodeId) -> String {
         match self {
             Self::Unreadable { path, error } if error.kind() == io::ErrorKind::PermissionDenied => {
                 format!(
@@ -59,6 +62,9 @@ impl CertificatesError {
                      `chown USER {}`",
                     path.display()
                 )
+            }
+            _ if matches!(mode, TlsMode::Ports(_)) => {
+                "see \"Certificates that name hosts\" in docs/security.md".to_owned()
             }
             _ => format!(
                 "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here. \
@@ -75,12 +81,19 @@ impl NodeFiles {
         let (own, shared) = (dir.join(format!("{id}.crt")), dir.join("tls.crt"));
         let chain = if !own.exists() && shared.exists() { shared } else { own };
         let (key, roots) = (chain.with_extension("key"), dir.join(CA));
-        let content = |path: &PathBuf| {
-            fs::read(path)
-                .map_err(|error| CertificatesError::Unreadable { path: path.clone(), error })
-        };
-        let contents = [content(&chain)?, content(&key)?, content(&roots)?];
+        let contents = [Self::content(&chain)?, Self::content(&key)?, Self::content(&roots)?];
         Ok(Self { paths: [chain, key, roots], contents })
+    }
+
+    pub(super) fn content(path: &Path) -> Result<Vec<u8>, CertificatesError> {
+        fs::read(path)
+            .map_err(|error| CertificatesError::Unreadable { path: path.to_owned(), error })
+    }
+
+    /// These files, with another content of the file with the authorities.
+    pub(crate) fn with_authorities(mut self, content: Vec<u8>) -> Self {
+        self.contents[2] = content;
+        self
     }
 
     /// The content of the file with the authorities.
@@ -96,32 +109,46 @@ impl NodeFiles {
         id: NodeId,
     ) -> Result<NodeCertificates, CertificatesError> {
         let [chain, key, roots] = &self.contents;
-        let [chain_path, key_path, roots_path] = &self.paths;
-        let invalid = |error| {
-            let path = match error {
-                CredentialsError::Authorities(_) => roots_path,
-                CredentialsError::Key(_) | CredentialsError::Mismatch => key_path,
-                _ => chain_path,
-            };
-            CertificatesError::Invalid { path: path.clone(), error }
-        };
-        let refused = |why| CertificatesError::Untrusted { path: chain_path.clone(), why };
-        let credentials = Credentials::from_pem(chain, key, roots).map_err(invalid)?;
+        let credentials = Credentials::from_pem(chain, key, roots);
+        let credentials = credentials.map_err(|error| self.invalid(error))?;
         // Peers compare the names exactly, so a wildcard is not enough.
         let (own_name, names) = (of_node(cluster, id.0), credentials.names());
         for name in [&own_name, &of_any_node(cluster)] {
             if !names.contains(name) {
-                return Err(refused(lacks_name(names, name)));
+                return Err(self.refused(lacks_name(names, name)));
             }
         }
-        credentials.try_handshake(&own_name).map_err(refused)?;
-        let chain = StoredCertificate::all(chain).map_err(refused)?;
+        credentials.try_handshake(&own_name).map_err(|why| self.refused(why))?;
+        self.with_expiry(credentials)
+    }
+
+    pub(super) fn invalid(&self, error: CredentialsError) -> CertificatesError {
+        let [chain, key, roots] = &self.paths;
+        let path = match error {
+            CredentialsError::Authorities(_) => roots,
+            CredentialsError::Key(_) | CredentialsError::Mismatch => key,
+            _ => chain,
+        };
+        CertificatesError::Invalid { path: path.clone(), error }
+    }
+
+    pub(super) fn refused(&self, why: String) -> CertificatesError {
+        CertificatesError::Untrusted { path: self.paths[0].clone(), why }
+    }
+
+    /// Finds the times at which the certificates in these credentials expire.
+    pub(super) fn with_expiry(
+        self,
+        credentials: Credentials,
+    ) -> Result<NodeCertificates, CertificatesError> {
+        let ([chain, _, roots], [chain_path, _, roots_path]) = (&self.contents, &self.paths);
+        let chain = StoredCertificate::all(chain).map_err(|why| self.refused(why))?;
         let roots = StoredCertificate::all(roots);
-        let roots = roots.map_err(|why| invalid(CredentialsError::Authorities(why)))?;
+        let roots = roots.map_err(|why| self.invalid(CredentialsError::Authorities(why)))?;
         let (own, between) = chain.split_first().expect("credentials have a certificate");
         // The TLS library of the nodes does not check this, but those of other gRPC clients do.
         if !own.may_sign {
-            return Err(refused("its keyUsage lacks digitalSignature".to_owned()));
+            return Err(self.refused("its keyUsage lacks digitalSignature".to_owned()));
         }
         let path = own.path_to(&roots, between);
         let expiry = |at: Option<OffsetDateTime>, path: &Path| Expiry {

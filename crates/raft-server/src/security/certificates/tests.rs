@@ -100,6 +100,25 @@ async fn an_authority_is_replaced_in_three_steps() {
     assert!(!trust(&client(other.path(), "admin"), &before.1).await, "another authority");
 }
 
+/// A machine may skip steps. The first files accept the last certificates, but not the other way round.
+#[tokio::test]
+async fn old_authority_vouches_for_new_certificates_and_gains_nothing() {
+    let dir = tempfile::tempdir().unwrap();
+    let (wanted, read) = (wanted(dir.path()), |name| fs::read(dir.path().join(name)).unwrap());
+    issue(&wanted, Change::Renew).unwrap();
+    let (old_roots, old) = (read(CA), (client(dir.path(), "admin"), node(dir.path(), 1)));
+    for change in [Change::AddAuthority, Change::Renew] {
+        issue(&wanted, change).unwrap();
+        assert!(trust(&old.0, &node(dir.path(), 1)).await, "{change:?}");
+        assert!(trust(&client(dir.path(), "admin"), &old.1).await, "{change:?}");
+    }
+    issue(&wanted, Change::RemoveOldAuthorities).unwrap();
+    assert!(!trust(&old.0, &node(dir.path(), 1)).await);
+    assert!(!trust(&client(dir.path(), "admin"), &old.1).await);
+    let with_overlap = Credentials::from_pem(&read("n1.crt"), &read("n1.key"), &old_roots).unwrap();
+    assert!(trust(&old.0, &with_overlap).await);
+}
+
 #[test]
 fn mistakes_replace_no_certificate() {
     let dir = tempfile::tempdir().unwrap();

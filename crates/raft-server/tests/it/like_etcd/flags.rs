@@ -94,10 +94,10 @@ async fn second_start_leaves_the_cluster_file_of_the_running_member() {
 }
 
 #[test]
-fn flag_for_tls_stops_the_start() {
+fn flag_for_tls_without_https_stops_the_start() {
     let cluster = Cluster::new(1);
     let output = member(raft_server(), &cluster, 1).arg("--client-cert-auth").output().unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
-    assert!(error.starts_with("error: --client-cert-auth is not supported\nhint: "), "{error}");
+    assert!(error.starts_with("error: --client-cert-auth would protect nothing"), "{error}");
     assert_eq!((output.status.code(), cluster.data_dir(1).exists()), (Some(2), false));
 }

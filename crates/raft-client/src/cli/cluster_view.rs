@@ -1,0 +1,233 @@
+//! The state of a cluster at one moment, for commands that decide by it and then look again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use raft_api::pb::{DiskSpace, Role, StatusResponse};
+use raft_sdk::{Client, Configuration, Fault, Member, MemberRole, NodeIdentity};
+use tokio::time::Instant;
+
+use super::format::Format;
+use super::say;
+
+/// The time limit for finding the leader in one look.
+pub(super) const LOOK_MAX: Duration = Duration::from_secs(2);
+
+/// A follower that the leader has not heard for longer is not healthy.
+const HEARD_MAX: Duration = Duration::from_secs(1);
+
+/// A reason to wait is printed when it has lasted for this time.
+const NOTE_AFTER: Duration = Duration::from_secs(1);
+
+/// What a node says about itself.
+#[derive(Clone, Debug, Default)]
+pub(super) struct NodeAnswer {
+    pub(super) status: StatusResponse,
+    pub(super) identity: NodeIdentity,
+}
+
+/// The members, and the answer of their leader.
+#[derive(Debug)]
+pub(super) struct LeaderView {
+    pub(super) configuration: Configuration,
+    pub(super) answer: NodeAnswer,
+}
+
+/// The answers of the nodes.
+#[derive(Debug, Default)]
+pub(super) struct ClusterView {
+    /// By client address. They are more recent than the answer of the leader.
+    pub(super) nodes: BTreeMap<String, Result<NodeAnswer, Fault>>,
+    pub(super) leader: Option<LeaderView>,
+}
+
+impl NodeAnswer {
+    pub(super) async fn of(client: &Client, addr: &str) -> Result<Self, Fault> {
+        let identity = client.identity(addr).await?;
+        Ok(Self { identity, status: client.status(addr).await.status? })
+    }
+
+    pub(super) fn has_data(&self) -> bool {
+        self.status.last_index > 0
+    }
+}
+
+impl LeaderView {
+    async fn of(client: &Client) -> Option<Self> {
+        let configuration = client.configuration().await.ok()?;
+        let addr = &configuration.member(configuration.leader)?.client;
+        let answer = NodeAnswer::of(client, addr).await.ok()?;
+        let status = &answer.status;
+        let leads = status.role() == Role::Leader && status.term == configuration.term;
+        (leads && status.commit_index > 0).then_some(Self { configuration, answer })
+    }
+
+    pub(super) fn voters(&self) -> Vec<&Member> {
+        self.configuration.members.iter().filter(|it| it.role == MemberRole::Voter).collect()
+    }
+
+    /// The time since the leader has heard from this member.
+    pub(super) fn silence(&self, id: u64) -> Duration {
+        let peer = self.answer.status.peers.iter().find(|peer| peer.id == id);
+        Duration::from_millis(peer.map_or(0, |peer| peer.heard_ms))
+    }
+
+    /// Whether the node receives the log from this leader, or is the leader.
+    pub(super) fn is_followed_by(&self, node: &NodeAnswer) -> bool {
+        let (own, status) = (&self.answer.status, &node.status);
+        node.has_data()
+            && (status.leader_id, status.term) == (own.node_id, own.term)
+            && self.silence(status.node_id) <= HEARD_MAX
+    }
+}
+
+impl ClusterView {
+    /// Asks the endpoints of the client, and the members that they know.
+    pub(super) async fn take(client: &Client) -> Self {
+        let mut view = Self::default();
+        view.ask(client, client.options().endpoints.iter().cloned().collect()).await;
+        let known = view.answers().flat_map(|node| node.identity.members.values());
+        let further = known.filter(|addr| !view.nodes.contains_key(*addr)).cloned().collect();
+        view.ask(client, further).await;
+        if view.has_followers() {
+            view.leader = LeaderView::of(client).await;
+        }
+        if let Some(leader) = &view.leader {
+            let members = leader.configuration.members.iter().map(|member| &member.client);
+            let addrs = view.nodes.keys().chain(members);
+            let again = addrs.filter(|addr| view.nodes.get(*addr).is_none_or(Result::is_ok));
+            let again = again.cloned().collect();
+            view.ask(client, again).await;
+        }
+        view
+    }
+
+    async fn ask(&mut self, client: &Client, addrs: BTreeSet<String>) {
+        let addrs = addrs.into_iter().filter(|addr| !addr.is_empty());
+        let answers = addrs.map(async |addr| {
+            let answer = NodeAnswer::of(client, &addr).await;
+            (addr, answer)
+        });
+        self.nodes.extend(join_all(answers).await);
+    }
+
+    pub(super) fn answers(&self) -> impl Iterator<Item = &NodeAnswer> {
+        self.nodes.values().flatten()
+    }
+
+    /// Whether some node knows a leader.
+    pub(super) fn has_followers(&self) -> bool {
+        self.answers().any(|node| node.status.leader_id != 0 && !node.status.removed)
+    }
+
+    /// The answer of this node, or the reason why there is none.
+    pub(super) fn answer_of(&self, node: &Member) -> Result<&NodeAnswer, String> {
+        let (id, addr) = (node.id, &node.client);
+        match self.nodes.get(addr) {
+            Some(Ok(answer)) if answer.status.node_id == id => Ok(answer),
+            Some(Ok(answer)) => {
+                Err(format!("n{} answers at {addr}, not n{id}", answer.status.node_id))
+            }
+            Some(Err(fault)) => Err(format!("n{id} does not answer at {addr} ({fault})")),
+            None => Err(format!("the client address of n{id} is unknown")),
+        }
+    }
+
+    /// Whether the member follows the leader, has all committed entries on its disk, and can store more.
+    pub(super) fn is_healthy(&self, member: &Member) -> bool {
+        let (Some(leader), Ok(node)) = (&self.leader, self.answer_of(member)) else { return false };
+        leader.is_followed_by(node)
+            && leader.answer.status.commit_index <= node.status.durable_index
+            && node.status.disk_space() != DiskSpace::Out
+    }
+}
+
+/// Tells the user why a command waits, once for each reason that lasts.
+#[derive(Debug, Default)]
+pub(super) struct WaitNotes {
+    /// The current reason, and since when it holds.
+    current: Option<(String, Instant)>,
+    printed: String,
+}
+
+impl WaitNotes {
+    /// Returns for how long the reason has been the same.
+    pub(super) fn note(&mut self, format: Format, reason: &str) -> Duration {
+        self.current.take_if(|(current, _)| current != reason);
+        let (_, since) = self.current.get_or_insert_with(|| (reason.to_owned(), Instant::now()));
+        let lasts = since.elapsed();
+        if NOTE_AFTER <= lasts && self.printed != reason {
+            say(format, "note", &format!("waiting: {reason}"));
+            reason.clone_into(&mut self.printed);
+        }
+        lasts
+    }
+}
+
+/// For example `n1, n2`.
+pub(super) fn node_names(ids: impl IntoIterator<Item = u64>) -> String {
+    ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
+}
+
+/// Views for the tests of the commands.
+#[cfg(test)]
+pub(super) mod samples {
+    use raft_api::pb::PeerStatus;
+    use raft_sdk::FaultKind;
+
+    use super::*;
+
+    pub(crate) fn voter(id: u64) -> Member {
+        let [peer, client, http] = [0, 1, 2].map(|port| format!("n{id}:{port}"));
+        Member { id, role: MemberRole::Voter, peer, client, http }
+    }
+
+    /// A cluster whose leader is n1. Each letter describes a node, beginning with n1: a `H`ealthy voter, a
+    /// voter that is `B`ehind, `D`own, `E`mpty, or of a `F`oreign cluster, or a `L`earner. Nodes with small
+    /// letters are no members: `e`mpty, `d`own, `r`emoved, or `f`oreign.
+    pub(crate) fn view(nodes: &str) -> ClusterView {
+        let mut view = ClusterView::default();
+        let (mut members, mut peers) = (Vec::new(), Vec::new());
+        for (id, letter) in (1..).zip(nodes.chars()) {
+            let mut node = NodeAnswer::default();
+            node.status.node_id = id;
+            let follows = "HBL".contains(letter);
+            if !"Ee".contains(letter) {
+                let index = if letter == 'B' { 5 } else { 9 };
+                let status = &mut node.status;
+                (status.last_index, status.durable_index, status.commit_index) =
+                    (index, index, index);
+                (status.term, status.leader_id) = (2, follows.into());
+                node.identity.cluster_id = if "Ff".contains(letter) { 8 } else { 7 };
+            }
+            if letter.is_uppercase() {
+                let role = if letter == 'L' { MemberRole::Learner } else { MemberRole::Voter };
+                members.push(Member { role, ..voter(id) });
+                let heard_ms = if follows { 0 } else { 60_000 };
+                peers.push(PeerStatus { id, heard_ms, ..PeerStatus::default() });
+            }
+            let refused = Fault::new(FaultKind::ConnectRefused, "");
+            let answer = if "Dd".contains(letter) { Err(refused) } else { Ok(node) };
+            view.nodes.insert(voter(id).client, answer);
+        }
+        for node in view.nodes.values_mut().flatten().filter(|node| node.has_data()) {
+            node.identity.members = members.iter().map(|it| (it.id, it.client.clone())).collect();
+        }
+        if nodes.starts_with('H') {
+            let mut answer = view.answer_of(&voter(1)).unwrap().clone();
+            answer.status.peers = peers;
+            let configuration = Configuration {
+                cluster: String::new(),
+                members,
+                is_joint: false,
+                leader: 1,
+                term: 2,
+            };
+            view.leader = Some(LeaderView { configuration, answer });
+        } else {
+            view.nodes.values_mut().flatten().for_each(|node| node.status.leader_id = 0);
+        }
+        view
+    }
+}

@@ -1,0 +1,210 @@
+//! The option `health --can-stop`, which waits until the cluster can spare a node.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use raft_api::ClusterSpec;
+use raft_console::exit::Verdict;
+use raft_sdk::{Client, Fault, FaultKind, Member};
+use serde_json::json;
+use tokio::time::{sleep, timeout};
+
+use super::super::cluster_view::{ClusterView, LOOK_MAX, WaitNotes, node_names};
+use super::super::format::{Format, line};
+use super::super::{Context, Done, Failure, say};
+
+/// Default of `--timeout`.
+const TIMEOUT: Duration = Duration::from_mins(1);
+
+/// An election, or a short failure of the network, is over after this time.
+const TRANSIENT_MAX: Duration = Duration::from_secs(5);
+
+/// The range of the pause between two looks. It is random, so that two commands do not keep
+/// noticing each other.
+const PAUSE_MS: std::ops::Range<u64> = 100..400;
+
+/// Whether a node can stop, with the reason.
+#[derive(Debug, PartialEq, Eq)]
+enum StopAdvice {
+    /// Waiting would not help the cluster.
+    Now(String),
+    /// The other voters are a healthy majority.
+    Spared,
+    /// Like `Now`, if the reason lasts.
+    IfLasting(String),
+    Wait(String),
+}
+
+pub(super) async fn run(context: &Context, id: u64) -> Result<Done, Failure> {
+    let mut obstacle = "the nodes did not answer in time".to_owned();
+    let waiting = Box::pin(wait(context, id, &mut obstacle));
+    let Ok(reason) = timeout(context.timeout.unwrap_or(TIMEOUT), waiting).await else {
+        let message = format!("the cluster cannot spare n{id}: {obstacle}");
+        return Err(Failure::new(
+            Verdict::TimedOut,
+            message,
+            Some("`raft-client status` shows the nodes"),
+        ));
+    };
+    Ok(Done::with(match context.format {
+        Format::Json => line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason })),
+        Format::Text | Format::Table | Format::Raw => {
+            format!("n{id} can stop: {reason}\n").into_bytes()
+        }
+    }))
+}
+
+/// Returns the reason why the node can stop. Until then, `obstacle` has the reason why it cannot.
+async fn wait(context: &Context, id: u64, obstacle: &mut String) -> String {
+    let mut notes = WaitNotes::default();
+    let target = &context.target;
+    let mut listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
+    loop {
+        // A new client has forgotten the former addresses of host names.
+        let client = target.client(LOOK_MAX);
+        let view = ClusterView::take(&client).await;
+        let advice = match advice(&view, id, listed, &BTreeSet::new()) {
+            StopAdvice::Spared => confirm(context, &client, &view, id).await,
+            advice => advice,
+        };
+        match advice {
+            StopAdvice::Now(reason) => return reason,
+            StopAdvice::Spared => return "the other voters are a healthy majority".to_owned(),
+            StopAdvice::IfLasting(reason) => {
+                if TRANSIENT_MAX <= notes.note(context.format, &reason) {
+                    return reason;
+                }
+                *obstacle = reason;
+            }
+            StopAdvice::Wait(reason) => {
+                notes.note(context.format, &reason);
+                *obstacle = reason;
+            }
+        }
+        sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
+        let file = target.source.as_ref().filter(|file| file.is_file());
+        if let Some(Ok(spec)) = file.map(|file| ClusterSpec::load(file)) {
+            listed = spec.nodes.len();
+        }
+    }
+}
+
+/// Announces the stop, and then looks for the announcements of other voters. Of two commands that do
+/// this at the same time, at least one sees the other.
+async fn confirm(context: &Context, client: &Client, view: &ClusterView, id: u64) -> StopAdvice {
+    let voters = view.leader.iter().flat_map(|leader| leader.voters());
+    let (own, others): (Vec<&Member>, Vec<&Member>) =
+        voters.filter(|voter| view.is_healthy(voter) || voter.id == id).partition(|it| it.id == id);
+    let own = own.first().filter(|own| view.answer_of(own).is_ok());
+    if let Some(own) = own {
+        match client.set_stop_notice(&own.client, true).await {
+            Ok(()) => (),
+            Err(fault) if is_unsupported(&fault) => {
+                let warning =
+                    format!("warning: other commands cannot see that n{id} will stop: {fault}");
+                say(context.format, "warning", &warning);
+            }
+            Err(fault) => return StopAdvice::Wait(format!("n{id} does not answer ({fault})")),
+        }
+    }
+    let notices = join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
+    let stops =
+        |notice: Result<bool, Fault>| notice.unwrap_or_else(|fault| !is_unsupported(&fault));
+    let stopping =
+        others.iter().zip(notices).filter_map(|(it, notice)| stops(notice).then_some(it.id));
+    let advice = advice(view, id, 0, &stopping.collect());
+    if let Some(own) = own.filter(|_| advice != StopAdvice::Spared) {
+        // If this fails, the node forgets the notice later.
+        drop(client.set_stop_notice(&own.client, false).await);
+    }
+    advice
+}
+
+/// Whether the node runs an older program, or the client lacks the right.
+fn is_unsupported(fault: &Fault) -> bool {
+    matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService)
+}
+
+/// `listed` is the number of nodes in the cluster file, and `stopping` has the other voters that are about
+/// to stop.
+fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) -> StopAdvice {
+    let is_alone = view.answers().all(|node| node.status.node_id == id);
+    let refusal = view.nodes.iter().find_map(|(addr, answer)| {
+        let fault = answer.as_ref().err().filter(|fault| is_unsupported(fault))?;
+        Some(StopAdvice::Wait(format!("{addr} does not serve this client ({fault})")))
+    });
+    // The host names of the other nodes end first when a whole installation is deleted.
+    let alone = is_alone.then(|| StopAdvice::IfLasting("no other node answers".to_owned()));
+    let Some(leader) = &view.leader else {
+        if view.has_followers() {
+            let unreached = StopAdvice::Wait("the leader does not answer".to_owned());
+            return refusal.or(alone).unwrap_or(unreached);
+        }
+        return refusal
+            .unwrap_or(StopAdvice::IfLasting("the cluster has no leader anyway".to_owned()));
+    };
+    let voters = leader.voters();
+    if leader.configuration.is_joint {
+        return StopAdvice::Wait("a change of the members is in progress".to_owned());
+    }
+    if voters.iter().all(|voter| voter.id != id) {
+        return StopAdvice::Now("it is no voter".to_owned());
+    }
+    let others = voters.iter().filter(|voter| voter.id != id);
+    let missing = others.filter(|it| !view.is_healthy(it) || stopping.contains(&it.id));
+    let missing: Vec<u64> = missing.map(|voter| voter.id).collect();
+    if 2 * (missing.len() + 1) < voters.len() {
+        return StopAdvice::Spared;
+    }
+    if listed.max(leader.configuration.members.len()) <= 2 {
+        return StopAdvice::Now("a cluster of one or two nodes can never spare one".to_owned());
+    }
+    refusal.or(alone).unwrap_or_else(|| {
+        StopAdvice::Wait(if missing.is_empty() {
+            "the cluster has fewer than three voters so far".to_owned()
+        } else {
+            format!("these voters are down, behind or about to stop: {}", node_names(missing))
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::super::cluster_view::samples::view;
+    use super::*;
+
+    #[test]
+    fn node_can_stop_unless_waiting_would_keep_a_majority() {
+        for (nodes, id, listed, stopping, expected) in [
+            ("HHH", 1, 3, None, "Spared"),
+            ("HHD", 3, 3, None, "Spared"),
+            ("HHHHD", 2, 5, None, "Spared"),
+            ("HHD", 2, 3, None, "Wait"),
+            ("HHB", 2, 3, None, "Wait"),
+            ("HHE", 1, 3, None, "Wait"),
+            ("HHH", 1, 3, Some(3), "Wait"),
+            ("HHHHD", 2, 5, Some(3), "Wait"),
+            ("HHHD", 2, 4, None, "Wait"),
+            ("HHL", 2, 0, None, "Wait"),
+            ("HHe", 2, 3, None, "Wait"),
+            ("HHDL", 4, 4, None, "Now"),
+            ("Hrr", 2, 3, None, "Now"),
+            ("H", 1, 1, None, "Now"),
+            ("HH", 2, 2, None, "Now"),
+            ("DDH", 3, 3, None, "IfLasting"),
+            ("HDD", 1, 3, None, "IfLasting"),
+            ("ddd", 1, 3, None, "IfLasting"),
+        ] {
+            let found = advice(&view(nodes), id, listed, &stopping.into_iter().collect());
+            assert!(format!("{found:?}").starts_with(expected), "{nodes}, n{id}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn refused_certificate_is_no_lost_majority() {
+        let mut view = view("ddd");
+        view.nodes.values_mut().for_each(|it| *it = Err(Fault::new(FaultKind::Rejected, "")));
+        assert!(matches!(advice(&view, 1, 3, &BTreeSet::new()), StopAdvice::Wait(_)));
+    }
+}

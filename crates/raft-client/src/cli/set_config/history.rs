@@ -1,0 +1,113 @@
+//! Keeps `set-config --watch` from undoing the changes of other clients. They may have a newer file.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raft_sdk::Member;
+use tokio::time::Instant;
+
+use super::super::cluster_view::ClusterView;
+
+/// What the command has seen of the members so far.
+#[derive(Debug, Default)]
+pub(super) struct MemberHistory {
+    /// When each node was last seen as a member.
+    member_at: BTreeMap<u64, Instant>,
+    /// The members and the listed nodes at the last look.
+    known: Option<BTreeSet<u64>>,
+    /// The members that joined while the file did not list them.
+    added_by_others: BTreeSet<u64>,
+    /// The members that the file did not list at the last look.
+    unlisted: BTreeSet<u64>,
+}
+
+impl MemberHistory {
+    /// The goal for the listed nodes, without the parts that would undo a change. The members keep their
+    /// addresses.
+    pub(super) fn goal(
+        &mut self,
+        view: &ClusterView,
+        listed: &[Member],
+        now: Instant,
+    ) -> Vec<Member> {
+        let Some(leader) = &view.leader else { return listed.to_vec() };
+        let members = &leader.configuration;
+        let ids = |nodes: &[Member]| nodes.iter().map(|node| node.id).collect::<BTreeSet<_>>();
+        let unlisted = &ids(&members.members) - &ids(listed);
+        if let Some(known) = self.known.replace(&ids(&members.members) | &ids(listed)) {
+            self.added_by_others.extend(&unlisted - &known);
+        }
+        self.added_by_others.retain(|id| unlisted.contains(id));
+        // A file that is being written may lack nodes, so a removal needs two looks.
+        let removable = &std::mem::replace(&mut self.unlisted, unlisted) - &self.added_by_others;
+        self.member_at.extend(members.members.iter().map(|member| (member.id, now)));
+        let mut goal = Vec::new();
+        for node in listed {
+            match members.member(node.id) {
+                Some(member) => goal.push(Member { role: node.role, ..member.clone() }),
+                None if self.was_removed(view, node, now) => (),
+                None => goal.push(node.clone()),
+            }
+        }
+        let stays = |id: u64| self.unlisted.contains(&id) && !removable.contains(&id);
+        goal.extend(members.members.iter().filter(|member| stays(member.id)).cloned());
+        goal
+    }
+
+    /// Whether this process was a member. A node that started after its removal shall join again.
+    fn was_removed(&self, view: &ClusterView, node: &Member, now: Instant) -> bool {
+        let (Some(&at), Ok(answer)) = (self.member_at.get(&node.id), view.answer_of(node)) else {
+            return false;
+        };
+        answer.has_data() && (now - at).as_millis() <= answer.status.uptime_ms.into()
+    }
+
+    /// Notes that this command removes these members itself.
+    pub(super) fn forget(&mut self, ids: &[u64]) {
+        self.member_at.retain(|id, _| !ids.contains(id));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::super::super::cluster_view::samples::{view, voter};
+    use super::*;
+
+    /// The last goal after these looks, a minute apart. Each has the nodes, and how many of them the file
+    /// lists. All processes have this age.
+    fn goal_after(looks: &[(&str, u64)], uptime_ms: u64) -> Vec<u64> {
+        let (mut history, mut now, mut goal) =
+            (MemberHistory::default(), Instant::now(), Vec::new());
+        for &(nodes, count) in looks {
+            let mut view = view(nodes);
+            view.nodes.values_mut().flatten().for_each(|node| node.status.uptime_ms = uptime_ms);
+            now += Duration::from_mins(1);
+            goal = history.goal(&view, &(1..=count).map(voter).collect::<Vec<_>>(), now);
+        }
+        goal.iter().map(|node| node.id).collect()
+    }
+
+    #[test]
+    fn stale_file_undoes_no_change() {
+        let goal = |looks| goal_after(looks, u64::MAX);
+        assert_eq!(goal(&[("HHH", 3), ("Hrr", 3), ("Hrr", 3)]), [1]);
+        assert_eq!(goal(&[("H", 1), ("HLH", 1), ("HHH", 1), ("HHH", 1)]), [1, 2, 3]);
+    }
+
+    #[test]
+    fn empty_restarted_and_unseen_nodes_are_added() {
+        assert_eq!(goal_after(&[("HHH", 3), ("Her", 3)], u64::MAX), [1, 2]);
+        assert_eq!(goal_after(&[("HHH", 3), ("Hrr", 3)], 1000), [1, 2, 3]);
+        assert_eq!(goal_after(&[("Hrr", 3)], u64::MAX), [1, 2, 3]);
+    }
+
+    #[test]
+    fn unlisted_member_is_removed_at_the_second_look() {
+        let goal = |looks| goal_after(looks, u64::MAX);
+        assert_eq!(goal(&[("HHH", 3), ("HHH", 1)]), [1, 2, 3]);
+        assert_eq!(goal(&[("HHH", 3), ("HHH", 1), ("HHH", 1)]), [1]);
+        assert_eq!(goal(&[("HHH", 1), ("HHH", 1)]), [1]);
+        assert_eq!(goal(&[("H", 1), ("HH", 1), ("HH", 2), ("HH", 1), ("HH", 1)]), [1]);
+    }
+}

@@ -1,0 +1,258 @@
+//! Chooses the next step that brings the members closer to a goal. Each step depends only on the present
+//! state of the cluster, so any client can continue the work of another.
+
+use std::time::Duration;
+
+use raft_sdk::health::SILENCE_MAX;
+use raft_sdk::{Member, MemberRole};
+
+use super::super::cluster_view::{ClusterView, LeaderView, NodeAnswer, node_names};
+
+/// A new learner is empty too, and the leader may need this time to connect to it.
+const LEARNER_SILENCE_MAX: Duration = Duration::from_secs(10);
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum NextStep {
+    /// The members are those of the goal.
+    Done,
+    /// No step is safe now, for this reason.
+    Wait(String),
+    /// Remove members that have lost their data directories. Later steps add them again.
+    RemoveEmpty(Vec<u64>),
+    AddLearners(Vec<u64>),
+    /// Give these members the addresses of the goal.
+    Move(Vec<u64>),
+    Promote(Vec<u64>),
+    Remove(Vec<u64>),
+}
+
+impl NextStep {
+    /// The members after this step.
+    pub(super) fn applied_to(&self, members: &[Member], goal: &[Member]) -> Vec<Member> {
+        let mut members = members.to_vec();
+        match self {
+            Self::Done | Self::Wait(_) => (),
+            Self::RemoveEmpty(ids) | Self::Remove(ids) => {
+                members.retain(|it| !ids.contains(&it.id));
+            }
+            Self::AddLearners(ids) | Self::Move(ids) | Self::Promote(ids) => {
+                for node in goal.iter().filter(|node| ids.contains(&node.id)) {
+                    let before = members.iter().find(|it| it.id == node.id);
+                    let role = match self {
+                        Self::Promote(_) => MemberRole::Voter,
+                        _ => before.map_or(MemberRole::Learner, |it| it.role),
+                    };
+                    members.retain(|it| it.id != node.id);
+                    members.push(Member { role, ..node.clone() });
+                }
+            }
+        }
+        members
+    }
+
+    /// Describes the step after it was made.
+    pub(super) fn text(&self) -> String {
+        let names = |ids: &[u64]| node_names(ids.iter().copied());
+        match self {
+            Self::Done | Self::Wait(_) => String::new(),
+            Self::RemoveEmpty(ids) => {
+                format!("removed {}, to replace a lost data directory", names(ids))
+            }
+            Self::AddLearners(ids) => format!("added {} without a vote", names(ids)),
+            Self::Move(ids) => format!("changed the addresses of {}", names(ids)),
+            Self::Promote(ids) => format!("gave {} a vote", names(ids)),
+            Self::Remove(ids) => format!("removed {}", names(ids)),
+        }
+    }
+}
+
+/// Whether the node waits to join a cluster, and has never heard of one.
+pub(super) fn is_unused(node: &NodeAnswer) -> bool {
+    !node.has_data() && node.status.term == 0 && node.identity.members.is_empty()
+}
+
+pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
+    let Some(leader) = &view.leader else { return NextStep::Wait(why_no_leader(view, goal)) };
+    let members = &leader.configuration;
+    if members.is_joint {
+        return NextStep::Wait("a change of the members is in progress".to_owned());
+    }
+    let those = |test: &dyn Fn(&Member, Option<&Member>, &NodeAnswer) -> bool| {
+        let passes = |node: &&Member| {
+            view.answer_of(node).is_ok_and(|answer| test(node, members.member(node.id), answer))
+        };
+        Some(goal.iter().filter(passes).map(|node| node.id).collect::<Vec<_>>())
+            .filter(|ids| !ids.is_empty())
+    };
+    if let Some(ids) = those(&|_, _, answer| is_foreign(answer, leader)) {
+        return NextStep::Wait(format!(
+            "the data of {} belongs to another cluster than the leader's, and may be the only copy",
+            node_names(ids)
+        ));
+    }
+    if let Some(ids) =
+        those(&|_, member, answer| member.is_some_and(|it| is_lost(it, answer, leader)))
+    {
+        return obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
+    }
+    if let Some(ids) = those(&|node, member, answer| {
+        answer.has_data() && member.is_some_and(|it| has_moved(it, node))
+    }) {
+        // One at a time, because a wrong address cuts the member off.
+        return obstacle_to_removal(view, leader, &ids[..1])
+            .filter(|_| leader.voters().len() > 2)
+            .unwrap_or_else(|| NextStep::Move(ids[..1].to_vec()));
+    }
+    if let Some(ids) = those(&|_, member, _| member.is_none()) {
+        return NextStep::AddLearners(ids);
+    }
+    let lacks_role =
+        |node: &Member, member: Option<&Member>| member.is_none_or(|it| it.role != node.role);
+    if let Some(ids) = those(&|node, member, answer| {
+        node.role == MemberRole::Voter && lacks_role(node, member) && leader.is_followed_by(answer)
+    }) {
+        return NextStep::Promote(ids);
+    }
+    // The other members stay until all nodes of the goal have taken their place.
+    for node in goal {
+        let member = members.member(node.id);
+        let is_open = lacks_role(node, member) || member.is_some_and(|it| has_moved(it, node));
+        match view.answer_of(node) {
+            Err(why) if is_open => return NextStep::Wait(why),
+            Ok(answer) if is_open || !answer.has_data() => {
+                return NextStep::Wait(format!("n{} has not received the data yet", node.id));
+            }
+            Ok(_) | Err(_) => (),
+        }
+    }
+    let ids = members.members.iter().map(|member| member.id);
+    let ids: Vec<u64> = ids.filter(|id| goal.iter().all(|node| node.id != *id)).collect();
+    if ids.is_empty() {
+        return NextStep::Done;
+    }
+    obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::Remove(ids))
+}
+
+fn has_moved(member: &Member, node: &Member) -> bool {
+    member
+        .addresses()
+        .into_iter()
+        .zip(node.addresses())
+        .any(|(old, new)| old != new && !new.is_empty())
+}
+
+/// Whether the node has the data of another cluster. If a majority has lost its data and founded a new
+/// cluster, this is the only copy of the old data.
+fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
+    let (held, led) = (&node.identity, &leader.answer.identity);
+    let is_other = if held.cluster_id != 0 && led.cluster_id != 0 {
+        held.cluster_id != led.cluster_id
+    } else {
+        let is_shared =
+            |(id, addr): (&u64, &String)| *id != held.node && led.members.get(id) == Some(addr);
+        held.node != led.node && !held.members.is_empty() && !held.members.iter().any(is_shared)
+    };
+    held.cluster != led.cluster || node.has_data() && is_other
+}
+
+/// Whether the member runs with an empty data directory that the leader does not accept. A member that
+/// receives its first snapshot is empty too, but the leader hears it.
+fn is_lost(member: &Member, node: &NodeAnswer, leader: &LeaderView) -> bool {
+    let limit = if member.role == MemberRole::Voter { SILENCE_MAX } else { LEARNER_SILENCE_MAX };
+    !node.has_data() && limit < leader.silence(member.id)
+}
+
+/// A change needs a healthy majority of the old voters and of the new voters. Without them it would
+/// begin, and then stop the cluster.
+fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> Option<NextStep> {
+    let old = leader.voters();
+    let new: Vec<&Member> = old.iter().copied().filter(|it| !ids.contains(&it.id)).collect();
+    [old, new].into_iter().find_map(|voters| {
+        let unhealthy = voters.iter().filter(|it| !view.is_healthy(it));
+        let unhealthy: Vec<u64> = unhealthy.map(|it| it.id).collect();
+        (voters.len() <= 2 * unhealthy.len()).then(|| {
+            NextStep::Wait(format!(
+                "the change of {} needs a healthy majority, but these voters are down or behind: {}",
+                node_names(ids.iter().copied()),
+                node_names(unhealthy)
+            ))
+        })
+    })
+}
+
+fn why_no_leader(view: &ClusterView, goal: &[Member]) -> String {
+    let answers: Vec<_> = goal.iter().map(|node| view.answer_of(node)).collect();
+    if answers.iter().all(|answer| answer.as_ref().is_ok_and(|node| is_unused(node))) {
+        return "all nodes are empty, so there is no cluster. Restore a backup, or found an empty \
+                cluster with --found"
+            .to_owned();
+    }
+    let reason = |answer: Result<&NodeAnswer, String>| match answer {
+        Ok(node) => (!node.has_data()).then(|| format!("n{} is empty", node.status.node_id)),
+        Err(why) => Some(why),
+    };
+    let reasons: Vec<String> = answers.into_iter().filter_map(reason).collect();
+    if reasons.is_empty() {
+        return "the client finds no leader: `raft-client status` has the reason".to_owned();
+    }
+    format!("the client finds no leader: {}", reasons.join("; "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::super::cluster_view::samples::{view, voter};
+    use super::*;
+
+    /// The step for these nodes, if the goal has the first `count` of them.
+    fn step(nodes: &str, count: u64) -> NextStep {
+        next_step(&view(nodes), &(1..=count).map(voter).collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn steps_replace_then_add_then_promote_then_remove() {
+        assert_eq!(step("HEHeLH", 5), NextStep::RemoveEmpty(vec![2]));
+        assert_eq!(step("HeHrLH", 5), NextStep::AddLearners(vec![2, 4]));
+        assert_eq!(step("HLHdH", 4), NextStep::Promote(vec![2]));
+        assert_eq!(step("HHHDD", 3), NextStep::Remove(vec![4, 5]));
+        assert_eq!(step("HHH", 1), NextStep::Remove(vec![2, 3]));
+        assert_eq!(step("HHD", 3), NextStep::Done, "a node that is down may have its data");
+    }
+
+    #[test]
+    fn unsafe_steps_wait() {
+        for (nodes, count, reason) in [
+            ("HEB", 3, "needs a healthy majority"),
+            ("HDDHH", 3, "needs a healthy majority"),
+            ("HBH", 2, "needs a healthy majority"),
+            ("HdH", 2, "n2 does not answer"),
+            ("HHHEF", 5, "the data of n5 belongs to another cluster"),
+            ("HHHf", 4, "the data of n4 belongs to another cluster"),
+            ("EEH", 3, "no leader: n1 is empty; n2 is empty"),
+            ("eee", 3, "all nodes are empty"),
+        ] {
+            let found = step(nodes, count);
+            assert!(
+                matches!(&found, NextStep::Wait(why) if why.contains(reason)),
+                "{nodes}: {found:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn empty_member_that_the_leader_hears_is_not_replaced() {
+        let mut view = view("HEH");
+        view.leader.as_mut().unwrap().answer.status.peers[1].heard_ms = 50;
+        let waits = NextStep::Wait("n2 has not received the data yet".to_owned());
+        assert_eq!(next_step(&view, &[1, 2, 3].map(voter)), waits);
+    }
+
+    #[test]
+    fn members_move_one_at_a_time_and_keep_their_role() {
+        let (view, mut goal) = (view("HHH"), [1, 2, 3].map(voter));
+        (goal[1].peer, goal[2].peer) = ("a:1".to_owned(), "b:1".to_owned());
+        let step = next_step(&view, &goal);
+        assert_eq!(step, NextStep::Move(vec![2]));
+        let members = step.applied_to(&[1, 2, 3].map(voter), &goal);
+        assert_eq!(members, [voter(1), voter(3), goal[1].clone()]);
+    }
+}

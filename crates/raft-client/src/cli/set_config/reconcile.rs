@@ -1,0 +1,329 @@
+//! The options of `set-config` that repeat steps until the members are the nodes of a cluster file.
+
+use std::path::Path;
+use std::time::Duration;
+
+use raft_api::ClusterSpec;
+use raft_api::pb::FoundRequest;
+use raft_console::exit::Verdict;
+use raft_sdk::{ChangeError, Client, FaultKind, Member, MembershipChange};
+use serde_json::json;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::super::cluster_view::{ClusterView, LOOK_MAX, NodeAnswer, WaitNotes, node_names};
+use super::super::format::{Format, line};
+use super::super::{Context, Done, Failure, say};
+use super::failed::plan_failure;
+use super::history::MemberHistory;
+use super::next_step::{NextStep, is_unused, next_step};
+use super::{TIMEOUT, last_copy, member_json, voters_of};
+
+/// The pause between two looks at the cluster, and the pause of `--watch` if it has changed nothing.
+const PAUSE: Duration = Duration::from_millis(50);
+const WATCH_PAUSE: Duration = Duration::from_secs(1);
+
+/// The time limit of one step. The next look continues it.
+const STEP_MAX: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Default, clap::Args)]
+#[group(multiple = false, requires = "file", conflicts_with_all = ["dry_run", "force", "add", "remove", "promote", "demote"])]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
+pub(crate) struct ReconcileOptions {
+    /// With --file: also wait for new nodes, and replace members that have lost their data.
+    ///
+    /// The command finds the cluster through this file. It can be interrupted and repeated at any time.
+    #[arg(long)]
+    reconcile: bool,
+
+    /// Like --reconcile, but first found a cluster if all nodes of the file answer and are empty.
+    #[arg(long, hide_short_help = true)]
+    found: bool,
+
+    /// Like --reconcile, but only while a member is missing from the file.
+    #[arg(long, hide_short_help = true)]
+    shrink: bool,
+
+    /// Like --reconcile, but keep running and follow the file.
+    ///
+    /// The command changes no address, and undoes no addition or removal that it sees another client make.
+    #[arg(long, conflicts_with = "wait", hide_short_help = true)]
+    watch: bool,
+}
+
+impl ReconcileOptions {
+    pub(super) fn is_chosen(&self) -> bool {
+        self.reconcile || self.found || self.shrink || self.watch
+    }
+}
+
+/// The result of one look at the cluster.
+enum Progress {
+    Finished(Box<ClusterView>),
+    Changed,
+    Waiting(String),
+}
+
+/// A running command.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
+pub(super) struct Reconciler<'a> {
+    context: &'a Context,
+    options: &'a ReconcileOptions,
+    file: &'a Path,
+    spec: ClusterSpec,
+    /// Whether the command ends only when all members are healthy.
+    waits: bool,
+    /// Cleared at the first sign of a cluster, so that a later loss of all data founds no empty cluster.
+    may_found: bool,
+    was_refused: bool,
+    has_changed: bool,
+    history: MemberHistory,
+    /// Why the command waited last.
+    reason: String,
+    notes: WaitNotes,
+}
+
+impl<'a> Reconciler<'a> {
+    pub(super) fn new(
+        context: &'a Context,
+        options: &'a ReconcileOptions,
+        file: &'a Path,
+        waits: bool,
+    ) -> Result<Self, Failure> {
+        let loaded =
+            context.target.spec.clone().filter(|_| context.target.file.as_deref() == Some(file));
+        let spec = checked(loaded.map_or_else(|| ClusterSpec::load(file), Ok)?)?;
+        Ok(Self {
+            context,
+            options,
+            file,
+            spec,
+            waits,
+            may_found: options.found,
+            was_refused: false,
+            has_changed: false,
+            history: MemberHistory::default(),
+            reason: "the nodes did not answer in time".to_owned(),
+            notes: WaitNotes::default(),
+        })
+    }
+
+    pub(super) async fn run(mut self) -> Result<Done, Failure> {
+        if self.options.watch {
+            // The first process of a container ignores signals for which it has no handler.
+            let mut terminate = signal(SignalKind::terminate())
+                .map_err(|error| Failure::internal(format!("could not handle signals: {error}")))?;
+            tokio::select! {
+                () = self.watch() => (),
+                _ = terminate.recv() => (),
+            }
+            return Ok(Done::default());
+        }
+        let limit = self.context.timeout.unwrap_or(TIMEOUT);
+        let Ok(finished) = timeout(limit, self.until_finished()).await else {
+            let message =
+                format!("the members are not those of {}: {}", self.file.display(), self.reason);
+            let hint = "repeat the command to continue. `raft-client status` shows the nodes";
+            return Err(Failure::new(Verdict::TimedOut, message, Some(hint)).of_unknown_outcome());
+        };
+        Ok(self.report(&*finished?))
+    }
+
+    async fn until_finished(&mut self) -> Result<Box<ClusterView>, Failure> {
+        loop {
+            match Box::pin(self.look()).await? {
+                Progress::Finished(view) => return Ok(view),
+                Progress::Changed => (),
+                Progress::Waiting(reason) => {
+                    self.notes.note(self.context.format, &reason);
+                    self.reason = reason;
+                }
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn watch(&mut self) {
+        loop {
+            let progress = match self.reload() {
+                Ok(()) => Box::pin(self.look()).await,
+                Err(failure) => Err(failure),
+            };
+            let pause = if matches!(progress, Ok(Progress::Changed)) { PAUSE } else { WATCH_PAUSE };
+            match progress.unwrap_or_else(|failure| Progress::Waiting(failure.base.error)) {
+                Progress::Finished(_) => self.notes = WaitNotes::default(),
+                Progress::Changed => (),
+                Progress::Waiting(reason) => drop(self.notes.note(self.context.format, &reason)),
+            }
+            sleep(pause).await;
+        }
+    }
+
+    fn reload(&mut self) -> Result<(), Failure> {
+        self.spec = checked(ClusterSpec::load(self.file)?)?;
+        Ok(())
+    }
+
+    /// A new client, which has forgotten the former cluster and the former addresses of host names.
+    fn client(&self) -> Client {
+        let mut target = self.context.target.clone();
+        if target.source.is_some() && target.file.as_deref() == Some(self.file) {
+            target.nodes.clear();
+        }
+        let listed = self.spec.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
+        target.nodes.retain(|(_, addr)| self.spec.nodes.iter().all(|node| node.client != *addr));
+        target.nodes.extend(listed);
+        target.cluster = Some(self.spec.name.clone());
+        target.client(LOOK_MAX)
+    }
+
+    /// Looks at the cluster, and makes at most one step.
+    async fn look(&mut self) -> Result<Progress, Failure> {
+        let (client, listed) = (self.client(), voters_of(&self.spec));
+        let view = ClusterView::take(&client).await;
+        self.may_found &= view.answers().all(is_unused);
+        if self.may_found {
+            return self.found(&client, &listed).await;
+        }
+        if self.options.shrink && has_nothing_to_remove(&view, &listed) {
+            return Ok(Progress::Finished(view.into()));
+        }
+        let goal = if self.options.watch {
+            self.history.goal(&view, &listed, Instant::now())
+        } else {
+            listed.clone()
+        };
+        let ids = |nodes: &[Member]| nodes.iter().map(|node| node.id).collect::<Vec<_>>();
+        match (next_step(&view, &goal), &view.leader) {
+            (NextStep::Wait(reason), _) => Ok(Progress::Waiting(reason)),
+            (NextStep::Done, _) if ids(&goal) != ids(&listed) => Ok(Progress::Waiting(format!(
+                "another client has changed the members to {}. Change the file too, or undo this with \
+                 --reconcile",
+                node_names(ids(&goal))
+            ))),
+            (NextStep::Done, _) | (_, None) => {
+                Ok(match goal.iter().find(|node| self.waits && !view.is_healthy(node)) {
+                    Some(node) => Progress::Waiting(format!("n{} is down or behind", node.id)),
+                    None => Progress::Finished(view.into()),
+                })
+            }
+            (step, Some(leader)) => {
+                let base = leader.configuration.clone();
+                let target = step.applied_to(&base.members, &goal);
+                let change =
+                    MembershipChange::new(base, target).map_err(|error| plan_failure(&error))?;
+                self.make(&client, &step, &change).await
+            }
+        }
+    }
+
+    async fn make(
+        &mut self,
+        client: &Client,
+        step: &NextStep,
+        change: &MembershipChange,
+    ) -> Result<Progress, Failure> {
+        last_copy::check(client, &change.differences(), self.context.format).await?;
+        if let NextStep::Remove(ids) | NextStep::RemoveEmpty(ids) = step {
+            self.history.forget(ids);
+        }
+        match client.change_membership(change, STEP_MAX).await {
+            Ok(_) => Ok(self.changed(&step.text())),
+            Err(ChangeError::Client(error)) => match Failure::from(error) {
+                failure if failure.base.code == Verdict::Refused => Err(failure),
+                failure => Ok(Progress::Waiting(failure.base.error)),
+            },
+            Err(error) => Ok(Progress::Waiting(error.to_string())),
+        }
+    }
+
+    /// Founds the cluster on the node with the lowest id, if all nodes are unused.
+    ///
+    /// That node is asked first, and refuses if it has another data directory or a cluster by now. So a
+    /// cluster could only stem from an earlier directory, and the other nodes would show it.
+    async fn found(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
+        let mut nodes: Vec<&Member> = listed.iter().collect();
+        nodes.sort_by_key(|node| node.id);
+        let mut view = ClusterView::default();
+        let mut incarnation = None;
+        for node in &nodes {
+            view.nodes.insert(node.client.clone(), NodeAnswer::of(client, &node.client).await);
+            let answer = match view.answer_of(node) {
+                Ok(answer) => answer,
+                Err(why) => {
+                    return Ok(Progress::Waiting(format!("founding needs all nodes, but {why}")));
+                }
+            };
+            if !is_unused(answer) {
+                return Ok(Progress::Waiting(format!("n{} belongs to a cluster", node.id)));
+            }
+            if answer.status.cluster != self.spec.name {
+                let message = format!(
+                    "n{} serves the cluster `{}`, not `{}`",
+                    node.id, answer.status.cluster, self.spec.name
+                );
+                return Err(Failure::usage(message, Some("use the cluster file of the nodes")));
+            }
+            incarnation.get_or_insert(answer.status.incarnation);
+        }
+        let (Some(first), Some(incarnation)) = (nodes.first(), incarnation) else {
+            return Err(Failure::usage("the file lists no node".to_owned(), None));
+        };
+        let request =
+            FoundRequest { incarnation, empty_nodes: nodes.iter().map(|it| it.id).collect() };
+        let Err(fault) = client.found(&first.client, request).await else {
+            self.may_found = false;
+            return Ok(self.changed(&format!("founded the cluster on n{}", first.id)));
+        };
+        let message = format!("n{} did not found the cluster: {fault}", first.id);
+        // Another founder may have caused the first refusal. Then the next look finds its cluster.
+        let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
+        if std::mem::replace(&mut self.was_refused, is_refusal) && is_refusal {
+            let hint = "use the cluster file and the version of the nodes, and a certificate with all rights";
+            return Err(Failure::new(Verdict::Refused, message, Some(hint)));
+        }
+        Ok(Progress::Waiting(message))
+    }
+
+    fn changed(&mut self, text: &str) -> Progress {
+        say(self.context.format, "note", text);
+        (self.has_changed, self.notes) = (true, WaitNotes::default());
+        Progress::Changed
+    }
+
+    fn report(&self, view: &ClusterView) -> Done {
+        let members = view.leader.as_ref().map(|leader| &leader.configuration.members);
+        if self.context.format == Format::Json {
+            let members =
+                members.map(|members| members.iter().map(member_json).collect::<Vec<_>>());
+            let report = json!({ "schema": "raft-reconcile/1", "changed": self.has_changed, "members": members });
+            return Done::with(line(&report));
+        }
+        Done::with(match members.filter(|_| self.has_changed) {
+            Some(members) => {
+                format!("the members are {}\n", node_names(members.iter().map(|it| it.id)))
+            }
+            None => "nothing to do\n".to_owned(),
+        })
+    }
+}
+
+/// Refuses a file whose nodes the command cannot ask.
+fn checked(spec: ClusterSpec) -> Result<ClusterSpec, Failure> {
+    let Some(node) = spec.nodes.iter().find(|node| node.client.is_empty()) else { return Ok(spec) };
+    let message =
+        format!("{} does not contain the client address of {}", spec.path.display(), node.id);
+    Err(Failure::usage(message, Some("replace `client: announced` by the address")))
+}
+
+/// Whether the file lists all members. Without a leader, the nodes with data must agree on this, so that
+/// the command does not block the repair of a cluster.
+fn has_nothing_to_remove(view: &ClusterView, listed: &[Member]) -> bool {
+    let is_listed = |id: u64| listed.iter().any(|node| node.id == id);
+    if let Some(leader) = &view.leader {
+        return leader.configuration.members.iter().all(|member| is_listed(member.id));
+    }
+    let is_new = listed.iter().all(|node| view.answer_of(node).is_ok_and(is_unused));
+    let mut known = view.answers().flat_map(|node| node.identity.members.keys());
+    (is_new || view.answers().any(NodeAnswer::has_data)) && known.all(|id| is_listed(*id))
+}

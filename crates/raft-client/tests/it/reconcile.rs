@@ -1,0 +1,303 @@
+//! `set-config --reconcile` with its variants, and `health --can-stop`, against real servers that all run
+//! with `--join`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::net::TcpListener;
+use std::process::{Command, Output, Stdio};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use raft_api::pb::FoundRequest;
+use raft_client::{Client, MemberRole, Options};
+use tempfile::TempDir;
+use tokio::time::{sleep, timeout};
+
+use crate::real::{Node, cluster_yaml, free_ports, server};
+
+/// The exit code of a command that has waited in vain.
+const TIMED_OUT: i32 = 124;
+
+/// Up to five nodes. The file `N.yaml` lists the first N of them.
+struct Joiners {
+    nodes: BTreeMap<u64, Node>,
+    ports: Vec<u16>,
+    dir: TempDir,
+    _reservations: Vec<TcpListener>,
+}
+
+impl Joiners {
+    fn start(ids: &[u64]) -> Self {
+        let (dir, (ports, reservations)) = (tempfile::tempdir().unwrap(), free_ports(15));
+        for count in [1, 3, 5] {
+            let yaml = cluster_yaml("joiners", &ports[..3 * count]);
+            let yaml = yaml + "storage: {dir: 'n{id}', segment: 1MiB}\n";
+            fs::write(dir.path().join(format!("{count}.yaml")), yaml).unwrap();
+        }
+        let mut joiners = Self { nodes: BTreeMap::new(), ports, dir, _reservations: reservations };
+        for &id in ids {
+            joiners.start_node(id);
+        }
+        joiners
+    }
+
+    /// A cluster of three nodes that have a key.
+    fn founded() -> Self {
+        let joiners = Self::start(&[1, 2, 3]);
+        joiners.succeeds("set-config --file 3.yaml --found");
+        joiners.succeeds("-f 3.yaml put key value");
+        joiners.succeeds("set-config --file 3.yaml --reconcile --wait");
+        joiners
+    }
+
+    fn start_node(&mut self, id: u64) {
+        self.start_with(id, if id <= 3 { "3.yaml" } else { "5.yaml" }, &["--join"]);
+    }
+
+    fn start_with(&mut self, id: u64, file: &str, options: &[&str]) {
+        let log = File::create(self.dir.path().join(format!("n{id}.log"))).unwrap();
+        let mut server = server(&self.dir.path().join(file), id);
+        self.nodes.insert(id, Node(server.args(options).stderr(log).spawn().unwrap()));
+    }
+
+    /// Kills the node, and deletes its data directory.
+    fn wipe(&mut self, id: u64) {
+        self.nodes.remove(&id);
+        fs::remove_dir_all(self.dir.path().join(format!("n{id}"))).unwrap();
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
+        client
+            .current_dir(self.dir.path())
+            .args(line.split(' '))
+            .env_clear()
+            .env("RAFT_TIMEOUT", "60s");
+        client.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        client
+    }
+
+    fn succeeds(&self, line: &str) -> String {
+        let output = self.command(line).output().unwrap();
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Runs the commands at the same time.
+    fn at_once<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
+        let children = lines.map(|line| self.command(line).spawn().unwrap());
+        children.map(|child| child.wait_with_output().unwrap())
+    }
+
+    /// Starts a command. Its messages go to `messages`.
+    fn spawn(&self, line: &str) -> Node {
+        let log = File::create(self.dir.path().join("messages")).unwrap();
+        Node(self.command(line).stderr(log).spawn().unwrap())
+    }
+
+    fn messages(&self) -> String {
+        fs::read_to_string(self.dir.path().join("messages")).unwrap()
+    }
+
+    /// Starts a command, and returns when it says that it waits for this reason.
+    async fn waiting(&self, line: &str, reason: &str) -> Node {
+        let mut command = self.spawn(line);
+        until(reason, async || {
+            assert_eq!(command.0.try_wait().unwrap(), None, "{}", self.messages());
+            self.messages().contains(reason)
+        })
+        .await;
+        command
+    }
+
+    fn addr(&self, id: u64) -> String {
+        format!("127.0.0.1:{}", self.ports[3 * usize::try_from(id).unwrap() - 2])
+    }
+
+    fn client(&self) -> Client {
+        Client::new(Options::new(self.nodes.keys().map(|&id| self.addr(id))))
+    }
+
+    async fn voters(&self) -> Vec<u64> {
+        let members = self.client().configuration().await.into_iter().flat_map(|it| it.members);
+        members.filter(|it| it.role == MemberRole::Voter).map(|it| it.id).collect()
+    }
+
+    async fn identity(&self, id: u64) -> raft_client::NodeIdentity {
+        let mut found = None;
+        until("an answer", async || {
+            found = self.client().identity(&self.addr(id)).await.ok();
+            found.is_some()
+        })
+        .await;
+        found.unwrap()
+    }
+}
+
+async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    let waiting = async {
+        while !holds().await {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(Duration::from_mins(1), waiting).await.expect(what);
+}
+
+#[tokio::test]
+async fn founding_needs_all_nodes_and_happens_once() {
+    const FOUND: &str = "set-config --file 3.yaml --found --wait";
+    let mut joiners = Joiners::start(&[1, 2]);
+    drop(joiners.waiting(FOUND, "founding needs all nodes, but n3 does not answer").await);
+    assert!(joiners.identity(1).await.members.is_empty());
+    joiners.start_node(3);
+    for output in joiners.at_once([FOUND; 3]) {
+        assert!(output.status.success(), "{output:?}");
+    }
+    let mut clusters = BTreeSet::new();
+    for id in 1..=3 {
+        let identity = joiners.identity(id).await;
+        assert_eq!((identity.level, identity.rules), (identity.level_max, identity.rules_max));
+        clusters.insert(identity.cluster_id);
+    }
+    assert!(clusters.len() == 1 && !clusters.contains(&0), "{clusters:?}");
+    assert_eq!(joiners.voters().await, [1, 2, 3]);
+    assert_eq!(joiners.succeeds(FOUND), "nothing to do\n");
+    let log = fs::read_to_string(joiners.dir.path().join("n1.log")).unwrap();
+    assert!(!log.contains("is a copy"), "{log}");
+}
+
+/// These are the requests of a founder that was paused, or has another file.
+#[tokio::test]
+async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
+    let joiners = Joiners::start(&[1, 2]);
+    let (first, second) =
+        (joiners.identity(1).await.incarnation, joiners.identity(2).await.incarnation);
+    let found = async |id, incarnation, nodes: &[u64]| {
+        let request = FoundRequest { incarnation, empty_nodes: nodes.to_vec() };
+        let client = Client::new(Options {
+            attempt_timeout: Duration::from_mins(1),
+            ..Options::new([joiners.addr(id)])
+        });
+        client.found(&joiners.addr(id), request).await.map_err(|fault| fault.detail)
+    };
+    for (id, incarnation, nodes, reason) in [
+        (1, first ^ 1, &[1, 2, 3][..], "n1 has another data directory by now"),
+        (1, first, &[1], "the cluster file of n1 lists other nodes"),
+        (2, second, &[1, 2, 3], "n2 does not have the lowest id of its cluster file"),
+    ] {
+        assert_eq!(found(id, incarnation, nodes).await, Err(reason.to_owned()));
+    }
+    found(1, first, &[1, 2, 3]).await.unwrap();
+    joiners.succeeds("-f 1.yaml put key value");
+    assert_eq!(
+        found(1, first, &[1, 2, 3]).await,
+        Err("n1 belongs to a cluster already".to_owned())
+    );
+    assert_eq!(joiners.succeeds("-f 1.yaml get key -o raw").trim(), "value");
+}
+
+#[tokio::test]
+async fn lost_majority_is_neither_replaced_nor_founded_again() {
+    let mut joiners = Joiners::founded();
+    for id in [1, 2] {
+        joiners.wipe(id);
+        joiners.start_node(id);
+    }
+    drop(joiners.waiting("set-config --file 3.yaml --found", "n1 is empty; n2 is empty").await);
+    assert!(joiners.identity(1).await.members.is_empty());
+    assert_eq!(joiners.identity(3).await.members.len(), 3);
+    assert_eq!(joiners.succeeds("set-config --file 3.yaml --shrink"), "nothing to do\n");
+
+    joiners.nodes.clear();
+    for id in 1..=3 {
+        joiners.wipe(id);
+        joiners.start_node(id);
+    }
+    drop(joiners.waiting("set-config --file 3.yaml --watch", "all nodes are empty").await);
+    assert!(joiners.identity(1).await.members.is_empty());
+}
+
+#[tokio::test]
+async fn members_grow_and_shrink_with_old_data_directories() {
+    let mut joiners = Joiners::founded();
+    assert_eq!(joiners.succeeds("set-config --file 5.yaml --shrink"), "nothing to do\n");
+    joiners.start_node(4);
+    joiners.start_node(5);
+    let grow = "set-config --file 5.yaml --reconcile --wait";
+    assert_eq!(joiners.succeeds(grow), "the members are n1, n2, n3, n4, n5\n");
+    joiners.nodes.retain(|id, _| *id <= 3);
+    assert_eq!(
+        joiners.succeeds("set-config --file 3.yaml --shrink"),
+        "the members are n1, n2, n3\n"
+    );
+    joiners.succeeds("-f 3.yaml transfer-leader 3");
+    assert_eq!(joiners.succeeds("set-config --file 1.yaml --shrink"), "the members are n1\n");
+    joiners.start_node(4);
+    joiners.start_node(5);
+    for output in joiners.at_once([grow; 2]) {
+        assert!(output.status.success(), "{output:?}");
+    }
+    assert_eq!(joiners.voters().await, [1, 2, 3, 4, 5]);
+    joiners.nodes.retain(|id, _| *id >= 3);
+    assert_eq!(joiners.succeeds("-f 5.yaml get key -o raw").trim(), "value");
+}
+
+#[tokio::test]
+async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
+    let mut joiners = Joiners::founded();
+    joiners.wipe(2);
+    joiners.start_node(2);
+    assert!(joiners.succeeds("-f 3.yaml set-config --file 3.yaml").ends_with("nothing to do\n"));
+    fs::copy(joiners.dir.path().join("3.yaml"), joiners.dir.path().join("watched.yaml")).unwrap();
+    let mut watch = joiners.spawn("set-config --file watched.yaml --watch");
+    until("the replacement", async || joiners.messages().contains("gave n2 a vote")).await;
+    joiners.succeeds("set-config --file 1.yaml --shrink");
+    until("a note", async || joiners.messages().contains("another client has changed")).await;
+    assert_eq!(joiners.voters().await, [1]);
+    kill(Pid::from_raw(watch.0.id().try_into().unwrap()), Signal::SIGTERM).unwrap();
+    assert!(watch.0.wait().unwrap().success());
+}
+
+/// n3 has founded a cluster of its own, whose data an addition would overwrite.
+#[tokio::test]
+async fn node_of_another_cluster_is_not_added() {
+    let mut joiners = Joiners::start(&[]);
+    let three = fs::read_to_string(joiners.dir.path().join("3.yaml")).unwrap();
+    let without = |ids: &[u64]| {
+        let is_kept = |line: &&str| !ids.iter().any(|id| line.contains(&format!("{{id: {id},")));
+        three.lines().filter(is_kept).collect::<Vec<_>>().join("\n")
+    };
+    for (file, others, ids) in [("two.yaml", &[3][..], &[1, 2][..]), ("own.yaml", &[1, 2], &[3])] {
+        fs::write(joiners.dir.path().join(file), without(others)).unwrap();
+        for &id in ids {
+            joiners.start_with(id, file, &[]);
+        }
+        joiners.succeeds(&format!("-f {file} put key {file}"));
+    }
+    drop(
+        joiners.waiting("set-config --file 3.yaml --found", "n3 belongs to another cluster").await,
+    );
+    assert_eq!(joiners.identity(1).await.members.len(), 2);
+    assert_eq!(joiners.succeeds("-f own.yaml get key -o raw").trim(), "own.yaml");
+}
+
+#[tokio::test]
+async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
+    let mut joiners = Joiners::founded();
+    joiners.nodes.remove(&3);
+    assert!(joiners.succeeds("-f 3.yaml health --can-stop 3").starts_with("n3 can stop"));
+    let reason = "down, behind or about to stop: n3";
+    let mut commands = [
+        Node(joiners.command("-f 3.yaml health --can-stop").env("RAFT_ID", "1").spawn().unwrap()),
+        joiners.waiting("-f 3.yaml health --can-stop 2", reason).await,
+    ];
+    assert_eq!(commands[0].0.try_wait().unwrap(), None);
+    joiners.start_node(3);
+    let mut ended =
+        || commands.each_mut().map(|it| it.0.try_wait().unwrap().map(|it| it.success()));
+    until("one to end", async || ended() != [None, None]).await;
+    let [third] = joiners.at_once(["-f 3.yaml health --can-stop 3 --timeout 700ms"]);
+    assert_eq!(third.status.code(), Some(TIMED_OUT), "{third:?}");
+    assert!([[Some(true), None], [None, Some(true)]].contains(&ended()), "{:?}", ended());
+}

@@ -1,0 +1,114 @@
+//! Decides who a process with an empty directory is, and what a member says about itself.
+
+use raft_api::contact::MemberRecord;
+use raft_api::{ClusterSpec, NodeId};
+use raft_console::exit::Failure;
+
+use super::cluster_file::items;
+use super::{Flags, StoredMember};
+use crate::{ClusterMember, ClusterMembers, split_url};
+
+const ADD: &str = "run `etcdctl member add NAME --peer-urls URL`, and start the member with the \
+    variables that this command prints";
+
+/// How a process with an empty directory becomes a member.
+#[derive(Debug, PartialEq, Eq)]
+pub enum FirstStart {
+    /// The process is an initial member.
+    Found,
+    /// The process waits for the log of a leader.
+    Join(StoredMember),
+}
+
+impl Flags {
+    /// Whether the flags say that the cluster exists.
+    pub fn expects_cluster(&self) -> Result<bool, Failure> {
+        Ok(self.choice("initial-cluster-state", &["new", "existing"])? == "existing")
+    }
+
+    /// The settings with which the process asks the other nodes before its first start, and its place
+    /// among them. The cluster may know them under other ids.
+    pub fn draft(&self) -> Result<(ClusterSpec, NodeId), Failure> {
+        let (member, names) = self.new_member()?;
+        if self.expects_cluster()? && member.peers.len() == 1 {
+            let error =
+                "--initial-cluster-state is existing, but --initial-cluster has no other member";
+            return Err(Failure::usage(error).hint(ADD));
+        }
+        Ok((self.load_without_file(&member, &names)?, member.id))
+    }
+
+    /// Decides by the answer of another node, or by the reason why no node has answered.
+    pub fn first_start(
+        &self,
+        answer: Result<ClusterMembers, String>,
+    ) -> Result<FirstStart, Failure> {
+        let (initial, _names) = self.new_member()?;
+        let cluster = match answer {
+            Ok(cluster) => cluster,
+            Err(why) if self.expects_cluster()? => {
+                let error = format!("no other member of --initial-cluster answers: {why}");
+                return Err(Failure::usage(error).hint(
+                    "start the other members first. A new cluster needs --initial-cluster-state new",
+                ));
+            }
+            Err(_) => return Ok(FirstStart::Found),
+        };
+        let address = &initial.peers[&initial.id];
+        let is_initial_cluster = cluster.cluster == initial.cluster;
+        let own = cluster.members.iter().find(|member| member.record.peer == *address);
+        match own {
+            Some(ClusterMember { id, is_initial: false, record }) if record.name.is_empty() => {
+                Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
+            }
+            _ if !is_initial_cluster && !self.expects_cluster()? => Ok(FirstStart::Found),
+            Some(ClusterMember { id, record, .. }) if !record.name.is_empty() => {
+                let (name, dir) = (record.name.escape_debug(), self.data_dir());
+                let dir = dir.display();
+                let error = format!("member {id:x} ({name}) has run before, but {dir} has no data");
+                Err(Failure::usage(error).hint(format!(
+                    "check --data-dir. If the data is lost, run `etcdctl member remove {id:x}`. Then {ADD}"
+                )))
+            }
+            Some(_) if is_initial_cluster => Ok(FirstStart::Found),
+            Some(_) => {
+                let error = format!("{address} is an initial member that has never started");
+                Err(Failure::usage(error).hint(
+                    "start it with the --initial-cluster and the --initial-cluster-token of the \
+                     first start of the cluster",
+                ))
+            }
+            None => {
+                let error = format!("the cluster exists, and has no member at {address}");
+                Err(Failure::usage(error).hint(ADD))
+            }
+        }
+    }
+
+    /// The URLs of this member for peers and for clients, as the flags give them.
+    pub fn own_urls(&self) -> MemberRecord {
+        let all = |flag| items(self.value(flag).unwrap_or_default()).map(str::to_owned);
+        let prefix = format!("{}=", self.name());
+        let listed = all("initial-cluster").filter_map(|it| Some(it.strip_prefix(&prefix)?.into()));
+        let mut peer_urls: Vec<String> = listed.collect();
+        if peer_urls.is_empty() {
+            peer_urls.extend(all("initial-advertise-peer-urls"));
+        }
+        // A restart does not check the flags of the first start.
+        peer_urls.retain(|url| split_url(url).is_some());
+        let mut client_urls: Vec<String> = all("advertise-client-urls").collect();
+        if client_urls.is_empty() {
+            client_urls.extend(all("listen-client-urls").next());
+        }
+        MemberRecord { peer_urls, client_urls, ..MemberRecord::default() }
+    }
+}
+
+impl StoredMember {
+    /// The member `id` of this cluster.
+    pub(super) fn of(cluster: &ClusterMembers, id: NodeId) -> Self {
+        let known = cluster.members.iter().filter(|member| !member.record.peer.is_empty());
+        let peers = known.map(|member| (NodeId(member.id), member.record.peer.clone())).collect();
+        Self { cluster: cluster.cluster.clone(), id, peers }
+    }
+}

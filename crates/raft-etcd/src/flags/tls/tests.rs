@@ -1,0 +1,116 @@
+//! No flag for TLS is ignored.
+
+use std::fs;
+
+use raft_api::cluster::{TlsMode, TlsPorts};
+
+use crate::flags::tests::{flags, start, start_in};
+
+const CLIENTS: &str = "--listen-client-urls https://h:1 --cert-file /c --key-file /k";
+const PEERS: &str = "--listen-peer-urls https://h:2 --peer-cert-file /pc --peer-key-file /pk \
+                     --peer-trusted-ca-file /pa";
+
+fn expanded(line: &str) -> String {
+    line.replace("CLIENTS", CLIENTS).replace("PEERS", PEERS)
+}
+
+fn ports(line: &str) -> TlsPorts {
+    let TlsMode::Ports(ports) = start(&expanded(line)).unwrap().0.tls else { panic!("{line}") };
+    *ports
+}
+
+#[test]
+fn flag_that_cannot_take_effect_stops_the_start() {
+    for (line, error) in [
+        ("--cert-file /c --key-file /k", "--cert-file would protect nothing"),
+        ("--client-cert-auth", "--client-cert-auth would protect nothing"),
+        ("--tls-min-version TLS1.3", "--tls-min-version would protect nothing"),
+        ("--cipher-suites TLS_AES_128_GCM_SHA256", "--cipher-suites would protect nothing"),
+        ("CLIENTS --peer-cert-allowed-cn a", "--peer-cert-allowed-cn would protect nothing"),
+        ("PEERS --trusted-ca-file /a", "--trusted-ca-file would protect nothing"),
+        ("--listen-client-urls https://h:1", "needs --cert-file"),
+        ("--listen-client-urls https://h:1 --cert-file /c", "needs --key-file"),
+        ("--advertise-client-urls https://h:1", "--listen-client-urls has none"),
+        ("--initial-cluster default=https://h:2", "--listen-peer-urls has none"),
+        ("CLIENTS --client-cert-auth", "--client-cert-auth needs --trusted-ca-file"),
+        ("CLIENTS --client-cert-auth=yes", "is not true or false"),
+        ("CLIENTS --client-cert-allowed-hostname a", "needs --trusted-ca-file"),
+        ("CLIENTS --listen-client-urls https://h:1,http://h:1", "with http and with https"),
+        ("CLIENTS --listen-metrics-urls https://h:3", "https is not supported"),
+        ("CLIENTS --tls-min-version TLS1.1", "is not one of"),
+        ("CLIENTS --tls-min-version TLS1.3 --tls-max-version TLS1.2", "is above"),
+        ("CLIENTS --cipher-suites TLS_RSA_WITH_AES_128_GCM_SHA256", "has no suite"),
+        ("CLIENTS --client-crl-file /r", "is not supported"),
+        ("CLIENTS --auto-tls", "is not supported"),
+        ("PEERS --peer-trusted-ca-file=", "needs --peer-trusted-ca-file"),
+        ("PEERS --peer-client-key-file /k", "needs --peer-client-cert-file"),
+        ("PEERS --peer-cert-allowed-cn ,", "is not a list"),
+        ("PEERS --listen-peer-urls https://h:2,http://h:3", "the peers use TLS"),
+        ("PEERS --initial-cluster default=https://h:2,b=http://b:2", "the peers use TLS"),
+        ("--config-file /f --client-cert-auth", "no effect beside --config-file"),
+        ("--config-file /f --listen-peer-urls https://h:2", "no effect beside --config-file"),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let found = start_in(dir.path(), &expanded(line), None).unwrap_err().error;
+        assert!(found.contains(error), "{line}: {found}");
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0, "{line}");
+    }
+}
+
+#[test]
+fn each_flag_reaches_the_settings_of_its_port() {
+    let off = "--client-cert-auth=false --tls-min-version TLS1.2 --peer-auto-tls=false";
+    assert_eq!(start(off).unwrap().0.tls, TlsMode::Unset);
+    assert_eq!((ports("CLIENTS").peers, ports("PEERS").clients), (None, None));
+    let TlsPorts { clients: Some(clients), peers: Some(peers) } = ports(
+        "CLIENTS PEERS --listen-client-urls https://h:1,http://[::1]:1 --trusted-ca-file it's.crt \
+         --client-cert-allowed-hostname a,b --peer-cert-allowed-cn 007 --peer-client-cert-file /x \
+         --peer-client-key-file /y --experimental-peer-skip-client-san-verification \
+         --tls-max-version TLS1.2 --cipher-suites TLS_RSA_WITH_RC4_128_SHA,TLS_OTHER",
+    ) else {
+        panic!("both ports use TLS");
+    };
+    assert_eq!(clients.ca, Some(std::env::current_dir().unwrap().join("it's.crt")));
+    assert_eq!([clients.plain, clients.allowed_hosts].concat(), ["[::1]:1", "a", "b"]);
+    assert_eq!([peers.allowed_names, peers.cipher_suites].concat(), ["007", "TLS_OTHER"]);
+    let paths = [clients.server, peers.server, peers.client].concat();
+    assert_eq!(paths, ["/c", "/k", "/pc", "/pk", "/x", "/y"].map(std::path::PathBuf::from));
+    assert_eq!([peers.checks_host, peers.has_tls_1_3, clients.has_tls_1_3], [false; 3]);
+}
+
+#[test]
+fn sections_of_the_config_file_equal_the_flags() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("etcd.yml");
+    let text = "listen-client-urls: https://h:1\nlisten-peer-urls: https://h:2\n\
+                client-transport-security:\n  {cert-file: /c, key-file: /k, trusted-ca-file: /a, \
+                client-cert-auth: true, auto-tls: false, allowed-hostname: [a, b]}\n\
+                peer-transport-security:\n  {cert-file: /pc, key-file: /pk, trusted-ca-file: /pa, \
+                client-cert-auth: true, allowed-cn: [n], client-cert-file: }\n";
+    let section = |text: &str| {
+        fs::write(&file, text).unwrap();
+        flags(&format!("--config-file {}", file.display()), "")?.tls_section()
+    };
+    let line = "CLIENTS PEERS --trusted-ca-file /a --client-cert-allowed-hostname a,b \
+                --peer-cert-allowed-cn n";
+    let expected = flags(&expanded(line), "").unwrap().tls_section().unwrap();
+    assert_eq!(section(text).unwrap(), expected);
+    for (old, new, error) in [
+        ("auto-tls: false", "auto-tls: true", "is not supported"),
+        ("allowed-cn", "alowed-cn", "is not a flag"),
+        ("trusted-ca-file: /a, ", "", "needs --trusted-ca-file"),
+    ] {
+        assert!(section(&text.replace(old, new)).unwrap_err().error.contains(error), "{new}");
+    }
+}
+
+#[test]
+fn restart_does_not_drop_the_rights_of_clients() {
+    let (dir, line) =
+        (tempfile::tempdir().unwrap(), expanded("CLIENTS PEERS --trusted-ca-file /a"));
+    let (config, _) = start_in(dir.path(), &line, None).unwrap();
+    let with_rights = fs::read_to_string(&config.path).unwrap() + "access: {admin: all}\n";
+    fs::write(&config.path, &with_rights).unwrap();
+    assert!(start_in(dir.path(), &line, None).unwrap_err().error.contains("`access`"));
+    assert_eq!(fs::read_to_string(&config.path).unwrap(), with_rights);
+}

@@ -1,0 +1,304 @@
+//! etcd's JSON gateway. It converts a request to a gRPC call, which passes the same checks and the same services
+//! as a call from the network.
+
+mod messages;
+mod paths;
+mod request;
+mod response;
+#[cfg(test)]
+mod tests;
+
+use std::future::ready;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
+use http_body::Frame;
+use http_body_util::{Full, StreamBody};
+use raft_rpc::server::{Handler, HttpRequest};
+use raft_rpc::{Received, ResponseBudget, timeout_of};
+use serde_json::json;
+use tokio::sync::Semaphore;
+use tokio::time::timeout_at;
+use tonic::body::Body;
+use tonic::codegen::Service as _;
+use tonic::codegen::http::header::{CONTENT_TYPE, HeaderValue, ORIGIN};
+use tonic::codegen::http::request::Parts;
+use tonic::codegen::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
+use tonic::metadata::GRPC_CONTENT_TYPE;
+use tonic::service::Routes;
+use tonic::{Code, Status};
+
+use self::messages::{Messages, PREFIX_BYTES};
+use self::response::JsonWriter;
+use crate::admin::VERSION;
+use crate::caller::TIME_LIMIT;
+use crate::kv::KvMethod;
+use crate::schema::{MessageType, MethodType, SCHEMA};
+use crate::services::MESSAGE_SLACK;
+use crate::{Backend, Client, NodeError};
+
+/// A conversion of more bytes runs on another thread, because it would delay heartbeats.
+const SHORT_BYTES: usize = 4 << 10;
+
+/// The size of the parts of a large response.
+const PART_BYTES: usize = 128 << 10;
+
+/// The maximum size of the body that contains all requests of a stream.
+const STREAM_BODY_MAX: usize = 256 << 10;
+
+/// The time for the body of a request with a longer timeout.
+const BODY_TIME_MAX: Duration = Duration::from_mins(1);
+
+/// Lets one long conversion run at a time.
+static CONVERTING: Semaphore = Semaphore::const_new(1);
+
+/// The node's check whether the client may call a gRPC method, and its description of the call.
+type Admission = Result<(&'static MethodType, Request<()>), Status>;
+
+impl Backend {
+    /// Whether [`Backend::serve_json`] answers this request. It refuses all requests of web pages, which could
+    /// otherwise write to the store through the browser of a person who can reach the port.
+    pub fn serves_json(head: &Parts) -> bool {
+        head.headers.contains_key(ORIGIN)
+            || head.uri.path() == "/version"
+            || gateway_path(head).is_some()
+    }
+
+    /// Answers a request of the client whose gRPC calls `handler` serves.
+    pub async fn serve_json(
+        &self,
+        handler: &(impl Handler + Sync),
+        request: HttpRequest,
+    ) -> Response<Body> {
+        let HttpRequest { head, body, routes, budget } = request;
+        if head.uri.path() == "/version" && !head.headers.contains_key(ORIGIN) {
+            let (minor, _patch) = VERSION.rsplit_once('.').expect("a version has three parts");
+            let text = json!({ "etcdserver": VERSION, "etcdcluster": format!("{minor}.0") });
+            return respond(StatusCode::OK, whole(text.to_string()));
+        }
+        let (received, timeout) = (Instant::now(), timeout_of(&head.headers));
+        let body_until = received + timeout.unwrap_or(TIME_LIMIT).min(BODY_TIME_MAX);
+        let (method, mut call) = match admit(handler, &head) {
+            Ok(admitted) => admitted,
+            Err(status) => {
+                drop(body.read(0, body_until).await);
+                return json_error(&status);
+            }
+        };
+        call.extensions_mut().insert(Received(received));
+        call.extensions_mut().insert(budget.clone());
+        let until = timeout.and_then(|timeout| received.checked_add(timeout));
+        let serving = async {
+            let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
+            // Base64 takes a third more, and the names of the fields take the rest.
+            let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
+            let json = body.read(body_max, body_until).await?;
+            let body = convert(json.len(), move || request::to_grpc(method, &json)).await?;
+            if body.len() > PREFIX_BYTES + message_max {
+                let why = format!("the request has more than {message_max} bytes");
+                return Err(Status::resource_exhausted(why));
+            }
+            self.call(method, call.map(|()| body), routes, budget, until).await
+        };
+        match before(until, Box::pin(serving)).await {
+            Ok(body) => respond(StatusCode::OK, body),
+            Err(status) if method.streams_responses => {
+                respond(http_status(status.code()), whole(error_line(&status)))
+            }
+            Err(status) => json_error(&status),
+        }
+    }
+
+    /// Makes the gRPC call, and returns the body of the answer as soon as there is a first message.
+    async fn call(
+        &self,
+        method: &'static MethodType,
+        call: Request<Bytes>,
+        mut routes: Routes,
+        budget: ResponseBudget,
+        until: Option<Instant>,
+    ) -> Result<Body, Status> {
+        if let Some(kv) = KvMethod::of(&method.path) {
+            let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
+            let answer = self.kv_call(kv, call.headers(), &client.rights);
+            let answer = answer.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
+            return object(method.response, answer.slice(PREFIX_BYTES..));
+        }
+        let Ok(response) = routes.call(call.map(Full::new)).await;
+        let mut messages = Messages::of(response, budget)?;
+        if !method.streams_responses {
+            return object(method.response, messages.only().await?);
+        }
+        let first = next_line(method.response, &mut messages).await?;
+        let is_open = first.is_some();
+        let rest = stream::unfold(is_open.then_some(messages), move |messages| async move {
+            let mut messages = messages?;
+            match before(until, next_line(method.response, &mut messages)).await {
+                Ok(line) => Some((line?, Some(messages))),
+                Err(status) => Some((error_line(&status).into(), None)),
+            }
+        });
+        Ok(in_parts(stream::iter(first).chain(rest).map(Ok)))
+    }
+}
+
+fn gateway_path(head: &Parts) -> Option<&str> {
+    ["/v3/", "/v3beta/"].iter().find_map(|prefix| head.uri.path().strip_prefix(prefix))
+}
+
+fn admit(handler: &impl Handler, head: &Parts) -> Admission {
+    if head.headers.contains_key(ORIGIN) {
+        return Err(Status::permission_denied("the node refuses requests with the header Origin"));
+    }
+    let unknown = || Status::not_found("Not Found");
+    let path = gateway_path(head).and_then(paths::grpc_path).ok_or_else(unknown)?;
+    if head.method != Method::POST {
+        return Err(Status::unimplemented("Method Not Allowed"));
+    }
+    handler.permit(path)?;
+    // The services check the keys of their calls. A further check must not be skipped by accident.
+    if handler.message_check(path).is_some() {
+        return Err(Status::permission_denied("the client may call this method only with gRPC"));
+    }
+    let method = &SCHEMA.methods[SCHEMA.position(path).ok_or_else(unknown)?];
+    let mut call = Request::new(());
+    (*call.method_mut(), *call.uri_mut()) = (Method::POST, Uri::from_static(path));
+    *call.headers_mut() = metadata(&head.headers);
+    handler.describe(call.extensions_mut());
+    Ok((method, call))
+}
+
+/// The headers of the gRPC call.
+fn metadata(headers: &HeaderMap) -> HeaderMap {
+    let mut metadata = HeaderMap::new();
+    metadata.insert(CONTENT_TYPE, GRPC_CONTENT_TYPE);
+    for (from, to) in [("grpc-timeout", "grpc-timeout"), ("grpc-metadata-hasleader", "hasleader")] {
+        if let Some(value) = headers.get(from) {
+            metadata.insert(to, value.clone());
+        }
+    }
+    metadata
+}
+
+/// Fails at the caller's deadline.
+async fn before<T>(
+    until: Option<Instant>,
+    work: impl Future<Output = Result<T, Status>>,
+) -> Result<T, Status> {
+    let Some(until) = until else { return work.await };
+    let late = || Status::deadline_exceeded("context deadline exceeded");
+    if until <= Instant::now() {
+        return Err(late());
+    }
+    timeout_at(until.into(), work).await.unwrap_or_else(|_elapsed| Err(late()))
+}
+
+/// Runs a conversion of this number of bytes.
+async fn convert<R: Send + 'static>(
+    bytes: usize,
+    work: impl FnOnce() -> Result<R, Status> + Send + 'static,
+) -> Result<R, Status> {
+    if bytes <= SHORT_BYTES {
+        return work();
+    }
+    let permit = CONVERTING.acquire().await.expect("the semaphore is never closed");
+    let converting = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        work()
+    });
+    converting.await.or(Err(NodeError::Stopped))?
+}
+
+/// The body for a single message. A large message is converted only as fast as the client reads.
+fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
+    let mut writer = JsonWriter::new("", kind, message.clone());
+    if message.len() <= SHORT_BYTES {
+        return Ok(whole(keeping(writer.next_part(usize::MAX)?, message)));
+    }
+    let parts = stream::try_unfold(writer, async |mut writer| {
+        if writer.is_done() {
+            return Ok(None);
+        }
+        convert(PART_BYTES, move || Ok(Some((writer.next_part(PART_BYTES)?, writer)))).await
+    });
+    Ok(in_parts(parts.and_then(move |part| ready(Ok(keeping(part, message.clone()))))))
+}
+
+/// Converts the next message of a stream. A line is a single chunk of HTTP, because some clients parse each chunk.
+async fn next_line(kind: MessageType, messages: &mut Messages) -> Result<Option<Bytes>, Status> {
+    let Some(message) = messages.next().await? else { return Ok(None) };
+    convert(message.len(), move || {
+        let line = JsonWriter::new("{\"result\":", kind, message.clone()).next_part(usize::MAX)?;
+        Ok(Some(keeping(line + "}\n", message)))
+    })
+    .await
+}
+
+/// Returns a text that keeps its message, and so the reservation of the message, until the text is sent.
+fn keeping(text: String, message: Bytes) -> Bytes {
+    struct Converted {
+        text: String,
+        _message: Bytes,
+    }
+    impl AsRef<[u8]> for Converted {
+        fn as_ref(&self) -> &[u8] {
+            self.text.as_bytes()
+        }
+    }
+    Bytes::from_owner(Converted { text, _message: message })
+}
+
+fn whole(text: impl Into<Bytes>) -> Body {
+    Body::new(Full::new(text.into()))
+}
+
+fn in_parts(parts: impl Stream<Item = Result<Bytes, Status>> + Send + 'static) -> Body {
+    Body::new(StreamBody::new(parts.map_ok(Frame::data)))
+}
+
+fn respond(status: StatusCode, body: Body) -> Response<Body> {
+    let mut response = Response::new(body);
+    *response.status_mut() = status;
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    response
+}
+
+/// The response for a failed call. Depending on its version, etcd has the text in `error` or only in `message`.
+pub fn json_error(status: &Status) -> Response<Body> {
+    let (code, text) = (status.code(), status.message());
+    let error = json!({ "error": text, "code": i32::from(code), "message": text });
+    respond(http_status(code), whole(error.to_string()))
+}
+
+/// The last line of a failed stream.
+fn error_line(status: &Status) -> String {
+    let (code, http) = (i32::from(status.code()), http_status(status.code()));
+    let error = json!({ "error": {
+        "code": code,
+        "grpc_code": code,
+        "http_code": http.as_u16(),
+        "message": status.message(),
+        "http_status": http.canonical_reason(),
+    }});
+    format!("{error}\n")
+}
+
+fn http_status(code: Code) -> StatusCode {
+    match code {
+        Code::Ok => StatusCode::OK,
+        Code::InvalidArgument | Code::FailedPrecondition | Code::OutOfRange => {
+            StatusCode::BAD_REQUEST
+        }
+        Code::Unauthenticated => StatusCode::UNAUTHORIZED,
+        Code::PermissionDenied => StatusCode::FORBIDDEN,
+        Code::NotFound => StatusCode::NOT_FOUND,
+        Code::Cancelled => StatusCode::REQUEST_TIMEOUT,
+        Code::AlreadyExists | Code::Aborted => StatusCode::CONFLICT,
+        Code::ResourceExhausted => StatusCode::TOO_MANY_REQUESTS,
+        Code::Unknown | Code::Internal | Code::DataLoss => StatusCode::INTERNAL_SERVER_ERROR,
+        Code::Unimplemented => StatusCode::NOT_IMPLEMENTED,
+        Code::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+        Code::DeadlineExceeded => StatusCode::GATEWAY_TIMEOUT,
+    }
+}

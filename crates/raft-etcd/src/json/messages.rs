@@ -1,0 +1,103 @@
+//! Reads the messages in the response of a gRPC service.
+
+use std::future::poll_fn;
+use std::pin::Pin;
+
+use bytes::{Buf as _, Bytes, BytesMut};
+use http_body::Body as _;
+use raft_rpc::{Reservation, ResponseBudget};
+use tonic::body::Body;
+use tonic::codegen::http::{HeaderMap, Response};
+use tonic::{Code, Status};
+
+/// The size of gRPC's flag and length before a message.
+pub(super) const PREFIX_BYTES: usize = 5;
+
+/// The memory for a message of a stream and its line of JSON, as a multiple of the message.
+const LINE_FACTOR: usize = 4;
+
+/// The unread part of a response. Each message keeps its memory reserved until it is dropped.
+#[derive(Debug)]
+pub(super) struct Messages {
+    body: Body,
+    chunk: Bytes,
+    budget: ResponseBudget,
+    /// The memory that the service has reserved itself.
+    reservation: Option<Reservation>,
+}
+
+impl Messages {
+    pub(super) fn of(response: Response<Body>, budget: ResponseBudget) -> Result<Self, Status> {
+        let (mut head, body) = response.into_parts();
+        check_status(&head.headers)?;
+        Ok(Self { body, chunk: Bytes::new(), budget, reservation: head.extensions.remove() })
+    }
+
+    /// Returns the message of a unary call.
+    pub(super) async fn only(mut self) -> Result<Bytes, Status> {
+        let length = self.length().await?.ok_or_else(cut_short)?;
+        let reservation = self.reservation.take().or_else(|| self.budget.try_take(length));
+        let full = || Status::resource_exhausted("the client has not read its earlier responses");
+        let message = reservation.ok_or_else(full)?.hold(self.read(length).await?);
+        self.fill().await?;
+        Ok(message)
+    }
+
+    /// Returns the next message of a stream, as soon as there is memory for it.
+    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, Status> {
+        let Some(length) = self.length().await? else { return Ok(None) };
+        let reservation = self.budget.take(length.saturating_mul(LINE_FACTOR)).await;
+        // A part of a chunk would count against the limits of the service for as long as the line is unsent.
+        Ok(Some(reservation.hold(self.copy(length).await?)))
+    }
+
+    async fn length(&mut self) -> Result<Option<usize>, Status> {
+        if !self.fill().await? {
+            return Ok(None);
+        }
+        Ok(Some(self.read(PREFIX_BYTES).await?.slice(1..).get_u32() as usize))
+    }
+
+    async fn read(&mut self, length: usize) -> Result<Bytes, Status> {
+        if length <= self.chunk.len() {
+            return Ok(self.chunk.split_to(length));
+        }
+        self.copy(length).await
+    }
+
+    async fn copy(&mut self, length: usize) -> Result<Bytes, Status> {
+        let mut whole = BytesMut::with_capacity(length);
+        while whole.len() < length {
+            if !self.fill().await? {
+                return Err(cut_short());
+            }
+            let count = self.chunk.len().min(length - whole.len());
+            whole.extend_from_slice(&self.chunk.split_to(count));
+            tokio::task::coop::consume_budget().await;
+        }
+        Ok(whole.freeze())
+    }
+
+    /// Waits for data. Returns `false` at the end of a successful response.
+    async fn fill(&mut self) -> Result<bool, Status> {
+        while self.chunk.is_empty() {
+            // The service may wait until its last chunk is dropped.
+            self.chunk = Bytes::new();
+            let frame = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context)).await;
+            let Some(frame) = frame.transpose()? else { return Ok(false) };
+            if let Some(trailers) = frame.trailers_ref() {
+                return check_status(trailers).map(|()| false);
+            }
+            self.chunk = frame.into_data().unwrap_or_default();
+        }
+        Ok(true)
+    }
+}
+
+fn check_status(headers: &HeaderMap) -> Result<(), Status> {
+    Status::from_header_map(headers).filter(|status| status.code() != Code::Ok).map_or(Ok(()), Err)
+}
+
+fn cut_short() -> Status {
+    Status::internal("the response ends within a message")
+}

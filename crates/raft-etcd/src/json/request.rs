@@ -1,0 +1,255 @@
+//! Converts a request from JSON to Protobuf. The conversion builds no tree, because a short text could make a
+//! very large one.
+
+use std::fmt;
+
+use base64::Engine as _;
+use base64::alphabet::{STANDARD, URL_SAFE};
+use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use bytes::{Bytes, BytesMut};
+use prost::encoding::{WireType, encode_key, encode_varint};
+use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use tonic::Status;
+
+use crate::schema::{Field, FieldKind, MessageType, MethodType};
+
+/// Protobuf's JSON has base64 in both alphabets, with or without padding.
+const LENIENT: GeneralPurposeConfig = GeneralPurposeConfig::new()
+    .with_decode_padding_mode(DecodePaddingMode::Indifferent)
+    .with_decode_allow_trailing_bits(true);
+static BASE64: [GeneralPurpose; 2] =
+    [GeneralPurpose::new(&STANDARD, LENIENT), GeneralPurpose::new(&URL_SAFE, LENIENT)];
+
+/// Above this value, a number with a fraction or an exponent may have been rounded.
+const EXACT_MAX: f64 = 9e15;
+
+/// Returns the body of the gRPC call. A stream of requests is a series of objects, and a missing single request
+/// has only defaults.
+pub(super) fn to_grpc(method: &MethodType, json: &[u8]) -> Result<Bytes, Status> {
+    let invalid = |error| Status::invalid_argument(format!("the request is not valid: {error}"));
+    let mut body = BytesMut::new();
+    let mut add = |json| {
+        let (mut parser, mut message) = (serde_json::Deserializer::from_slice(json), Vec::new());
+        parser.deserialize_any(ObjectSeed { message: method.request, out: &mut message })?;
+        parser.end()?;
+        raft_rpc::put_with(message.len(), &mut body, |out| out.extend_from_slice(&message));
+        Ok::<_, serde_json::Error>(())
+    };
+    if method.streams_requests {
+        let mut values = serde_json::Deserializer::from_slice(json).into_iter::<IgnoredAny>();
+        let mut start = 0;
+        while values.next().transpose().map_err(invalid)?.is_some() {
+            add(&json[start..values.byte_offset()]).map_err(invalid)?;
+            start = values.byte_offset();
+        }
+    } else {
+        add(if json.trim_ascii().is_empty() { b"{}" } else { json }).map_err(invalid)?;
+    }
+    Ok(body.freeze())
+}
+
+/// Some encoders of clients insert line breaks, which etcd's releases ignore.
+fn decode_base64(text: &str) -> Option<Vec<u8>> {
+    let decode = |text: &str| BASE64.iter().find_map(|engine| engine.decode(text).ok());
+    decode(text).or_else(|| decode(&text.replace(['\r', '\n'], "")))
+}
+
+/// Appends the fields of an object.
+struct ObjectSeed<'a> {
+    message: MessageType,
+    out: &'a mut Vec<u8>,
+}
+
+/// Finds the field with a name.
+struct NameSeed(&'static [Field]);
+
+/// Appends a field. Its result says whether the field has a value.
+struct ValueSeed<'a> {
+    field: &'static Field,
+    place: Place,
+    out: &'a mut Vec<u8>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Place {
+    Single,
+    List,
+    /// An element of a list.
+    Element,
+}
+
+impl<'de> Visitor<'de> for ObjectSeed<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    /// The usual error would repeat the whole string.
+    fn visit_str<E: Error>(self, _text: &str) -> Result<(), E> {
+        Err(E::custom("invalid type: string, expected an object"))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
+        let mut given: Vec<&Field> = Vec::new();
+        while let Some(field) = map.next_key_seed(NameSeed(self.message.fields()))? {
+            let Some(field) = field else {
+                map.next_value::<IgnoredAny>()?;
+                continue;
+            };
+            let place = if field.is_repeated { Place::List } else { Place::Single };
+            if !map.next_value_seed(ValueSeed { field, place, out: self.out })? {
+                continue;
+            }
+            let is_rival = |other: &&&Field| {
+                other.tag == field.tag || (field.oneof.is_some() && other.oneof == field.oneof)
+            };
+            if let Some(other) = given.iter().find(is_rival) {
+                let (name, other) = (&field.name, &other.name);
+                return Err(Error::custom(format_args!("`{name}` cannot follow `{other}`")));
+            }
+            given.push(field);
+        }
+        Ok(())
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for NameSeed {
+    type Value = Option<&'static Field>;
+
+    fn deserialize<D: Deserializer<'de>>(self, parser: D) -> Result<Self::Value, D::Error> {
+        parser.deserialize_str(self)
+    }
+}
+
+impl Visitor<'_> for NameSeed {
+    type Value = Option<&'static Field>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the name of a field")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Self::Value, E> {
+        Ok(self.0.iter().find(|field| field.name == name || field.json_name == name))
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for ValueSeed<'_> {
+    type Value = bool;
+
+    fn deserialize<D: Deserializer<'de>>(self, parser: D) -> Result<bool, D::Error> {
+        parser.deserialize_any(self)
+    }
+}
+
+impl ValueSeed<'_> {
+    /// The type of the value, unless it must be a list.
+    fn kind(&self) -> Option<&'static FieldKind> {
+        (self.place != Place::List).then_some(&self.field.kind)
+    }
+
+    fn refuse<E: Error>(&self) -> E {
+        let expected: &dyn serde::de::Expected = self;
+        E::custom(format_args!("`{}` must be {expected}", self.field.name))
+    }
+
+    fn put_number<E: Error>(self, number: Option<u64>) -> Result<bool, E> {
+        let number = number.ok_or_else(|| self.refuse::<E>())?;
+        encode_key(self.field.tag, WireType::Varint, self.out);
+        encode_varint(number, self.out);
+        Ok(true)
+    }
+
+    fn put_integer<E: Error>(self, integer: Option<i128>) -> Result<bool, E> {
+        let number = integer.and_then(|integer| match self.kind()? {
+            FieldKind::Int64 => i64::try_from(integer).ok().map(i64::cast_unsigned),
+            FieldKind::Uint64 => u64::try_from(integer).ok(),
+            FieldKind::Uint32 => u32::try_from(integer).ok().map(u64::from),
+            FieldKind::Enum(_) => {
+                i32::try_from(integer).ok().map(|it| i64::from(it).cast_unsigned())
+            }
+            _ => None,
+        });
+        self.put_number(number)
+    }
+
+    fn put_bytes<E: Error>(self, bytes: Option<&[u8]>) -> Result<bool, E> {
+        let bytes = bytes.ok_or_else(|| self.refuse::<E>())?;
+        encode_key(self.field.tag, WireType::LengthDelimited, self.out);
+        encode_varint(bytes.len() as u64, self.out);
+        self.out.extend_from_slice(bytes);
+        Ok(true)
+    }
+}
+
+impl<'de> Visitor<'de> for ValueSeed<'_> {
+    type Value = bool;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.kind() {
+            None => "a list",
+            Some(FieldKind::Bool) => "true or false",
+            Some(FieldKind::Int64) => "an integer of 64 bits",
+            Some(FieldKind::Uint64) => "an unsigned integer of 64 bits",
+            Some(FieldKind::Uint32) => "an unsigned integer of 32 bits",
+            Some(FieldKind::String) => "a string",
+            Some(FieldKind::Bytes) => "a string in base64",
+            Some(FieldKind::Message(_)) => "an object",
+            Some(FieldKind::Enum(values)) => {
+                let names: Vec<&str> = values.iter().map(|(name, _)| name.as_str()).collect();
+                return write!(f, "one of {}", names.join(", "));
+            }
+        })
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<bool, E> {
+        if self.place == Place::Element { Err(self.refuse()) } else { Ok(false) }
+    }
+
+    fn visit_bool<E: Error>(self, value: bool) -> Result<bool, E> {
+        let number = matches!(self.kind(), Some(FieldKind::Bool)).then_some(value.into());
+        self.put_number(number)
+    }
+
+    fn visit_i64<E: Error>(self, value: i64) -> Result<bool, E> {
+        self.put_integer(Some(value.into()))
+    }
+
+    fn visit_u64<E: Error>(self, value: u64) -> Result<bool, E> {
+        self.put_integer(Some(value.into()))
+    }
+
+    #[expect(clippy::cast_possible_truncation, reason = "the value is a small integer")]
+    fn visit_f64<E: Error>(self, value: f64) -> Result<bool, E> {
+        let is_integer = value.fract() == 0.0 && value.abs() < EXACT_MAX;
+        self.put_integer(is_integer.then_some(value as i128))
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<bool, E> {
+        match self.kind() {
+            Some(FieldKind::String) => self.put_bytes(Some(text.as_bytes())),
+            Some(FieldKind::Bytes) => self.put_bytes(decode_base64(text).as_deref()),
+            Some(FieldKind::Enum(values)) => {
+                let value = values.iter().find(|(name, _)| name == text);
+                self.put_integer(value.map(|(_, number)| (*number).into()))
+            }
+            _ => self.put_integer(text.parse().ok()),
+        }
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<bool, A::Error> {
+        if self.place != Place::List {
+            return Err(self.refuse());
+        }
+        let (field, place) = (self.field, Place::Element);
+        while list.next_element_seed(ValueSeed { field, place, out: self.out })?.is_some() {}
+        Ok(true)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<bool, A::Error> {
+        let Some(&FieldKind::Message(message)) = self.kind() else { return Err(self.refuse()) };
+        let mut nested = Vec::new();
+        ObjectSeed { message, out: &mut nested }.visit_map(map)?;
+        self.put_bytes(Some(&nested))
+    }
+}

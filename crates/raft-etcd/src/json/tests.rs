@@ -1,0 +1,98 @@
+//! The conversions between JSON and Protobuf.
+
+use prost::Message as _;
+use raft_api::etcd::compare::TargetUnion;
+use raft_api::etcd::{Compare, KeyValue, PutRequest, RangeResponse, ResponseHeader, TxnRequest};
+use serde_json::Value;
+
+use super::*;
+
+fn method(path: &str) -> &'static MethodType {
+    &SCHEMA.methods[SCHEMA.position(paths::grpc_path(path).unwrap()).unwrap()]
+}
+
+fn converted(path: &str, json: &str) -> Result<Bytes, String> {
+    let body = request::to_grpc(method(path), json.as_bytes());
+    body.map(|body| body.slice(PREFIX_BYTES..)).map_err(|status| status.message().to_owned())
+}
+
+#[test]
+fn every_method_has_a_path() {
+    let table = include_str!("paths.rs");
+    for MethodType { path, .. } in &SCHEMA.methods {
+        assert!(table.contains(&format!("=> \"{path}\"")), "{path}");
+    }
+}
+
+#[test]
+fn request_may_write_values_in_all_forms() {
+    let json =
+        r#"{"key":"-_8","value":"+/8=\n","lease":"-7","prevKv":true,"ignore_lease":null,"x":[{}]}"#;
+    let bytes = Bytes::from_static(&[0xfb, 0xff]);
+    let put = PutRequest { key: bytes.clone(), value: bytes, lease: -7, ..PutRequest::default() };
+    let decoded = PutRequest::decode(converted("kv/put", json).unwrap());
+    assert_eq!(decoded, Ok(PutRequest { prev_kv: true, ..put }));
+
+    // A default in a `oneof` differs from a missing value.
+    let json = r#"{"compare":[{"target":"MOD","result":1,"mod_revision":0},{"lease":1e3}]}"#;
+    let first = Compare { target: 2, result: 1, ..Compare::default() };
+    let compare = vec![
+        Compare { target_union: Some(TargetUnion::ModRevision(0)), ..first },
+        Compare { target_union: Some(TargetUnion::Lease(1000)), ..Compare::default() },
+    ];
+    assert_eq!(TxnRequest::decode(converted("kv/txn", json).unwrap()).unwrap().compare, compare);
+}
+
+#[test]
+fn invalid_request_names_its_field() {
+    let deep = r#"{"success":[{"request_txn":"#.repeat(100_000);
+    let long = format!("\"{}\"", "x".repeat(100_000));
+    for (path, json, expected) in [
+        ("kv/put", r#"{"key":"Yg=x"}"#, "`key` must be a string in base64"),
+        ("kv/put", r#"{"lease":9223372036854775808}"#, "`lease` must be an integer"),
+        ("kv/put", r#"{"lease":9007199254740993.0}"#, "`lease` must be an integer"),
+        ("kv/put", r#"{"lease":1.5}"#, "`lease` must be an integer"),
+        ("kv/put", r#"{"prev_kv":1}"#, "`prev_kv` must be true or false"),
+        ("kv/put", r#"{"key":"","key":""}"#, "`key` cannot follow `key`"),
+        ("kv/put", "{}{}", "trailing characters"),
+        ("kv/put", &long, "expected an object"),
+        ("kv/txn", r#"{"compare":[{"target":"mod"}]}"#, "`target` must be one of VERSION, CREATE"),
+        ("kv/txn", r#"{"compare":[{"lease":1,"version":1}]}"#, "`version` cannot follow `lease`"),
+        ("kv/txn", r#"{"success":{}}"#, "`success` must be a list"),
+        ("kv/txn", r#"{"success":[null]}"#, "`success` must be an object"),
+        ("kv/txn", &deep, "recursion limit"),
+        ("watch", "{} x", "expected value"),
+    ] {
+        let error = converted(path, json).unwrap_err();
+        assert!(error.contains(expected) && error.len() < 200, "{error}");
+    }
+}
+
+#[test]
+fn response_is_the_same_in_parts_of_any_size() {
+    let kv = KeyValue { key: "a".into(), lease: -1, ..KeyValue::default() };
+    let header = ResponseHeader { cluster_id: u64::MAX, ..ResponseHeader::default() };
+    let kvs = vec![kv, KeyValue::default()];
+    let range = RangeResponse { header: Some(header), kvs, more: true, count: 0 };
+    let expected = json!({
+        "header": { "cluster_id": "18446744073709551615" },
+        "kvs": [{ "key": "YQ==", "lease": "-1" }, {}],
+        "more": true,
+    });
+    for bytes in [1, 20, usize::MAX] {
+        let mut writer =
+            JsonWriter::new("", method("kv/range").response, range.encode_to_vec().into());
+        let mut text = String::new();
+        while !writer.is_done() {
+            text += &writer.next_part(bytes).unwrap();
+        }
+        assert_eq!(serde_json::from_str::<Value>(&text).unwrap(), expected);
+    }
+}
+
+#[tokio::test]
+async fn long_conversion_leaves_the_thread_of_the_node() {
+    let thread = || Ok(std::thread::current().id());
+    assert_eq!(convert(SHORT_BYTES, thread).await.unwrap(), thread().unwrap());
+    assert_ne!(convert(SHORT_BYTES + 1, thread).await.unwrap(), thread().unwrap());
+}

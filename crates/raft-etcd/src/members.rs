@@ -1,0 +1,256 @@
+//! The service `Cluster`, and the messages with which nodes list and change the members.
+
+#[cfg(test)]
+mod tests;
+
+use raft_api::address;
+use raft_api::contact::MemberRecord;
+use raft_api::etcd::cluster_server::Cluster;
+use raft_api::etcd::{
+    Member, MemberAddRequest, MemberAddResponse, MemberListRequest, MemberListResponse,
+    MemberPromoteRequest, MemberPromoteResponse, MemberRemoveRequest, MemberRemoveResponse,
+    MemberUpdateRequest, MemberUpdateResponse, ResponseHeader,
+};
+use tonic::{Code, Request, Response, Status};
+
+use crate::errors::{known, status_of};
+use crate::{Backend, Freshness, NodeError};
+
+/// A change of the members, as a node passes it to the leader.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct MemberChange {
+    /// What changes.
+    #[prost(enumeration = "ChangeKind", tag = "1")]
+    pub kind: i32,
+    /// The member, unless it is new.
+    #[prost(uint64, tag = "2")]
+    pub id: u64,
+    /// The new data of the member.
+    #[prost(message, required, tag = "3")]
+    pub record: MemberRecord,
+}
+
+/// The kinds of changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
+#[repr(i32)]
+pub enum ChangeKind {
+    /// A change of a later version.
+    Unknown = 0,
+    /// Adds a learner with these URLs for peers.
+    Add = 1,
+    /// Makes a learner a voter.
+    Promote = 2,
+    /// Removes a member.
+    Remove = 3,
+    /// Replaces the URLs for peers.
+    Update = 4,
+    /// Stores what a running member says about itself.
+    Publish = 5,
+}
+
+/// The result of a change.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct ChangedMembers {
+    /// The member that has changed.
+    #[prost(uint64, tag = "1")]
+    pub id: u64,
+    /// All members after the change.
+    #[prost(message, repeated, tag = "2")]
+    pub members: Vec<Member>,
+}
+
+/// Why the members did not change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
+#[repr(i32)]
+pub enum MemberError {
+    /// The change may still take effect.
+    TimedOut = 0,
+    /// No leader has accepted the change, so the node may repeat it.
+    NoLeader = 1,
+    /// The node stops, or is no longer a member.
+    Stopped = 2,
+    /// A URL is invalid, or the URLs are too long.
+    InvalidUrls = 3,
+    /// A URL has another scheme than the peers use.
+    WrongScheme = 4,
+    /// Another member has one of the URLs.
+    UrlExists = 5,
+    /// No member has this id.
+    NotFound = 6,
+    /// The member is a voter, or was added as one.
+    NotLearner = 7,
+    /// The learner does not answer, or lacks committed entries.
+    NotInSync = 8,
+    /// The cluster has the maximum number of members.
+    TooMany = 9,
+    /// No voter would remain.
+    LastVoter = 10,
+    /// No majority of the new voters answers.
+    Unhealthy = 11,
+}
+
+/// What a node tells a process that is about to start, or that may have been removed.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct ClusterMembers {
+    /// The name of the cluster.
+    #[prost(string, tag = "1")]
+    pub cluster: String,
+    /// The random id of the cluster, or 0.
+    #[prost(uint64, tag = "2")]
+    pub cluster_id: u64,
+    /// Whether the list is committed, and contains all changes that ended before the request.
+    #[prost(bool, tag = "3")]
+    pub is_current: bool,
+    /// The members.
+    #[prost(message, repeated, tag = "4")]
+    pub members: Vec<ClusterMember>,
+}
+
+/// A member, as the log describes it.
+#[derive(Clone, PartialEq, Eq, prost::Message)]
+pub struct ClusterMember {
+    /// The id of the member.
+    #[prost(uint64, tag = "1")]
+    pub id: u64,
+    /// Whether the cluster began with this member.
+    #[prost(bool, tag = "2")]
+    pub is_initial: bool,
+    /// The name and the addresses.
+    #[prost(message, required, tag = "3")]
+    pub record: MemberRecord,
+}
+
+/// Splits a valid URL into `http` or `https`, and `host:port`.
+pub fn split_url(url: &str) -> Option<(&str, &str)> {
+    url.split_once("://").filter(|(scheme, address)| {
+        ["http", "https"].contains(scheme) && address::check(address).is_ok()
+    })
+}
+
+impl MemberChange {
+    /// Creates a change.
+    pub fn new(kind: ChangeKind, id: u64, record: MemberRecord) -> Self {
+        Self { kind: kind.into(), id, record }
+    }
+}
+
+impl From<MemberError> for Status {
+    fn from(error: MemberError) -> Self {
+        let unmet = |text| known(Code::FailedPrecondition, text);
+        match error {
+            MemberError::TimedOut => NodeError::TimedOut.into(),
+            MemberError::NoLeader => NodeError::NoLeader.into(),
+            MemberError::Stopped => NodeError::Stopped.into(),
+            MemberError::InvalidUrls => {
+                known(Code::InvalidArgument, "given member URLs are invalid")
+            }
+            MemberError::WrongScheme => known(
+                Code::InvalidArgument,
+                "given member URLs are invalid: peer URLs need https if the members use TLS, and \
+                 http if they do not",
+            ),
+            MemberError::UrlExists => unmet("Peer URLs already exists"),
+            MemberError::NotFound => known(Code::NotFound, "member not found"),
+            MemberError::NotLearner => unmet("can only promote a learner member"),
+            MemberError::NotInSync => {
+                unmet("can only promote a learner member which is in sync with leader")
+            }
+            MemberError::TooMany => unmet("too many learner members in cluster"),
+            MemberError::LastVoter => {
+                unmet("re-configuration failed due to not enough started members")
+            }
+            MemberError::Unhealthy => known(Code::Unavailable, "unhealthy cluster"),
+        }
+    }
+}
+
+/// Serves the calls about the members.
+#[derive(Clone, Debug)]
+pub(crate) struct MemberService(pub(crate) Backend);
+
+impl MemberService {
+    async fn change<T: Sync>(
+        &self,
+        request: &Request<T>,
+        kind: ChangeKind,
+        id: u64,
+        record: MemberRecord,
+    ) -> Result<ChangedMembers, Status> {
+        let caller = self.0.admit(request).await?;
+        // The leader knows only the node that passes the change to it.
+        caller.rights.check_all().map_err(status_of)?;
+        // An older program could become the leader, and would drop the names of the members.
+        self.0.upgraded(caller.until).await?;
+        let change = MemberChange::new(kind, id, record);
+        Ok(self.0.node().change_members(change, caller.until).await?)
+    }
+
+    /// etcd has no revision in the responses of this service.
+    fn header(&self) -> ResponseHeader {
+        self.0.header(0)
+    }
+}
+
+fn with_peer_urls(urls: &[String]) -> MemberRecord {
+    MemberRecord { peer_urls: urls.to_vec(), ..MemberRecord::default() }
+}
+
+#[tonic::async_trait]
+impl Cluster for MemberService {
+    async fn member_add(
+        &self,
+        request: Request<MemberAddRequest>,
+    ) -> Result<Response<MemberAddResponse>, Status> {
+        let MemberAddRequest { peer_ur_ls, is_learner } = request.get_ref();
+        let record = MemberRecord { wants_vote: !is_learner, ..with_peer_urls(peer_ur_ls) };
+        let ChangedMembers { id, members } =
+            self.change(&request, ChangeKind::Add, 0, record).await?;
+        let member = members.iter().find(|member| member.id == id).cloned();
+        Ok(Response::new(MemberAddResponse { header: Some(self.header()), member, members }))
+    }
+
+    async fn member_remove(
+        &self,
+        request: Request<MemberRemoveRequest>,
+    ) -> Result<Response<MemberRemoveResponse>, Status> {
+        let (id, record) = (request.get_ref().id, MemberRecord::default());
+        let members = self.change(&request, ChangeKind::Remove, id, record).await?.members;
+        Ok(Response::new(MemberRemoveResponse { header: Some(self.header()), members }))
+    }
+
+    async fn member_update(
+        &self,
+        request: Request<MemberUpdateRequest>,
+    ) -> Result<Response<MemberUpdateResponse>, Status> {
+        let (id, record) = (request.get_ref().id, with_peer_urls(&request.get_ref().peer_ur_ls));
+        let members = self.change(&request, ChangeKind::Update, id, record).await?.members;
+        Ok(Response::new(MemberUpdateResponse { header: Some(self.header()), members }))
+    }
+
+    /// This call describes a node in trouble, too, so it needs neither a leader nor version 2 of the
+    /// rules.
+    async fn member_list(
+        &self,
+        request: Request<MemberListRequest>,
+    ) -> Result<Response<MemberListResponse>, Status> {
+        let until = self.0.admit(&request).await?.until;
+        // A new cluster gets its id together with its rules.
+        if self.0.node().cluster_id() == 0 {
+            self.0.upgraded(until).await?;
+        }
+        if request.get_ref().linearizable {
+            self.0.run(Freshness::Linearizable, until, |_| ()).await?;
+        }
+        let members = self.0.node().status().await?.members;
+        Ok(Response::new(MemberListResponse { header: Some(self.header()), members }))
+    }
+
+    async fn member_promote(
+        &self,
+        request: Request<MemberPromoteRequest>,
+    ) -> Result<Response<MemberPromoteResponse>, Status> {
+        let (id, record) = (request.get_ref().id, MemberRecord::default());
+        let members = self.change(&request, ChangeKind::Promote, id, record).await?.members;
+        Ok(Response::new(MemberPromoteResponse { header: Some(self.header()), members }))
+    }
+}

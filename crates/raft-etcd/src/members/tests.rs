@@ -1,0 +1,27 @@
+//! The rights for changes of the members.
+
+use raft_api::etcd::cluster_client::ClusterClient;
+
+use super::*;
+use crate::Rights;
+use crate::testing::Fixture;
+
+#[tokio::test]
+async fn change_of_members_needs_all_rights() {
+    let fixture = Fixture::start();
+    let mut client = ClusterClient::new(fixture.routes.clone());
+    let all_keys = Rights::limited(&[""], &[""]);
+    // The node in memory refuses every change that reaches it.
+    for (rights, code) in [(all_keys, Code::PermissionDenied), (Rights::All, Code::NotFound)] {
+        let add = fixture.request_as(rights.clone(), MemberAddRequest::default());
+        assert_eq!(client.member_add(add).await.unwrap_err().code(), code);
+        let remove = fixture.request_as(rights.clone(), MemberRemoveRequest::default());
+        assert_eq!(client.member_remove(remove).await.unwrap_err().code(), code);
+        let update = fixture.request_as(rights.clone(), MemberUpdateRequest::default());
+        assert_eq!(client.member_update(update).await.unwrap_err().code(), code);
+        let promote = fixture.request_as(rights.clone(), MemberPromoteRequest::default());
+        assert_eq!(client.member_promote(promote).await.unwrap_err().code(), code);
+        let list = fixture.request_as(rights, MemberListRequest::default());
+        assert_eq!(client.member_list(list).await.unwrap().into_inner().members.len(), 1);
+    }
+}

@@ -1,0 +1,213 @@
+//! Counts the calls of etcd's API, for the metrics that etcd's alerts use. A call costs a few atomic additions.
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use http_body::Frame;
+use tonic::body::Body;
+use tonic::codegen::Service;
+use tonic::codegen::http::{HeaderMap, Request, Response};
+use tonic::server::NamedService;
+use tonic::{Code, Status};
+
+use crate::Backend;
+use crate::kv::KvMethod;
+use crate::schema::SCHEMA;
+
+/// The names of gRPC's codes in etcd's metrics, by their numbers.
+const CODES: [&str; 17] = [
+    "OK",
+    "Canceled",
+    "Unknown",
+    "InvalidArgument",
+    "DeadlineExceeded",
+    "NotFound",
+    "AlreadyExists",
+    "PermissionDenied",
+    "ResourceExhausted",
+    "FailedPrecondition",
+    "Aborted",
+    "OutOfRange",
+    "Unimplemented",
+    "Internal",
+    "Unavailable",
+    "DataLoss",
+    "Unauthenticated",
+];
+
+/// The upper limits of the buckets, in microseconds. etcd's alert for slow calls begins at 150 ms.
+const LIMITS_MICROS: [u64; 12] = [
+    1000, 5000, 10_000, 25_000, 50_000, 100_000, 150_000, 250_000, 500_000, 1_000_000, 2_500_000,
+    10_000_000,
+];
+
+/// The calls that have ended since the start.
+#[derive(Debug)]
+pub struct CallCounters {
+    /// In the order of the schema.
+    methods: Vec<MethodCounters>,
+    /// The positions of the methods of `KV`.
+    kv: [usize; KvMethod::ALL.len()],
+    failed_writes: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct MethodCounters {
+    codes: [AtomicU64; CODES.len()],
+    buckets: [AtomicU64; LIMITS_MICROS.len() + 1],
+    sum_micros: AtomicU64,
+}
+
+/// The calls of one method.
+#[derive(Debug)]
+pub struct MethodCounts {
+    /// The values of the labels `grpc_type`, `grpc_service` and `grpc_method`.
+    pub labels: [&'static str; 3],
+    /// The number of calls for `OK`, and for each other code that has occurred.
+    pub codes: Vec<(&'static str, u64)>,
+    /// For `KV`: the upper limit and the number of calls of each bucket, and the time of all calls. Other
+    /// methods may wait on purpose.
+    pub times: Option<(Vec<(Duration, u64)>, Duration)>,
+}
+
+impl CallCounters {
+    pub(crate) fn new() -> Self {
+        let methods = SCHEMA.methods.iter().map(|_| MethodCounters::default()).collect();
+        let kv = KvMethod::ALL.map(|method| {
+            let found = SCHEMA.methods.iter().position(|it| KvMethod::of(&it.path) == Some(method));
+            found.expect("the schema has the service KV")
+        });
+        Self { methods, kv, failed_writes: AtomicU64::new(0) }
+    }
+
+    pub(crate) fn count_kv(&self, method: KvMethod, code: Code, time: Duration) {
+        let counters = &self.methods[self.kv[method as usize]];
+        let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+        add(&counters.codes[code as usize], 1);
+        add(&counters.buckets[LIMITS_MICROS.partition_point(|limit| *limit < micros)], 1);
+        add(&counters.sum_micros, micros);
+    }
+
+    pub(crate) fn count_failed_write(&self) {
+        add(&self.failed_writes, 1);
+    }
+
+    /// The number of valid writes that the cluster has refused, or has not answered in time.
+    pub fn failed_writes(&self) -> u64 {
+        read(&self.failed_writes)
+    }
+
+    /// Reads the counters of all methods.
+    pub fn methods(&self) -> impl Iterator<Item = MethodCounts> {
+        SCHEMA.methods.iter().zip(&self.methods).map(|(method, counters)| {
+            let kind = match (method.streams_requests, method.streams_responses) {
+                (false, false) => "unary",
+                (false, true) => "server_stream",
+                (true, false) => "client_stream",
+                (true, true) => "bidi_stream",
+            };
+            let (service, name) = method.path[1..].split_once('/').unwrap_or_default();
+            let codes = CODES.into_iter().zip(counters.codes.iter().map(read));
+            let codes = codes.filter(|&(code, count)| count > 0 || code == CODES[0]).collect();
+            let times = KvMethod::of(&method.path).map(|_| {
+                let limits = LIMITS_MICROS.into_iter().map(Duration::from_micros);
+                let buckets = limits.chain([Duration::MAX]).zip(counters.buckets.iter().map(read));
+                (buckets.collect(), Duration::from_micros(read(&counters.sum_micros)))
+            });
+            MethodCounts { labels: [kind, service, name], codes, times }
+        })
+    }
+}
+
+fn add(counter: &AtomicU64, count: u64) {
+    counter.fetch_add(count, Ordering::Relaxed);
+}
+
+fn read(counter: &AtomicU64) -> u64 {
+    counter.load(Ordering::Relaxed)
+}
+
+/// A service of tonic whose calls are counted.
+#[derive(Clone, Debug)]
+pub(crate) struct CountedService<S>(pub(crate) S, pub(crate) Backend);
+
+/// A call in progress. It is counted when this value is dropped.
+struct CountedCall {
+    backend: Backend,
+    method: Option<usize>,
+    code: Code,
+    body: Body,
+}
+
+impl<S: NamedService> NamedService for CountedService<S> {
+    const NAME: &'static str = S::NAME;
+}
+
+impl<S> Service<Request<Body>> for CountedService<S>
+where
+    S: Service<Request<Body>, Response = Response<Body>, Error = Infallible>,
+    S::Future: Send + 'static,
+{
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.0.poll_ready(context)
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let (backend, method) = (self.1.clone(), SCHEMA.position(request.uri().path()));
+        let mut call = CountedCall { backend, method, code: Code::Cancelled, body: Body::empty() };
+        let response = self.0.call(request);
+        Box::pin(async move {
+            let response = response.await?;
+            call.note(response.headers());
+            Ok(response.map(|body| {
+                call.body = body;
+                Body::new(call)
+            }))
+        })
+    }
+}
+
+impl CountedCall {
+    fn note(&mut self, headers: &HeaderMap) {
+        if let Some(code) = raft_rpc::header(headers, "grpc-status") {
+            self.code = Code::from_bytes(code.as_bytes());
+        }
+    }
+}
+
+impl http_body::Body for CountedCall {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let frame = ready!(Pin::new(&mut self.body).poll_frame(context)?);
+        if let Some(trailers) = frame.as_ref().and_then(Frame::trailers_ref) {
+            self.note(trailers);
+        }
+        Poll::Ready(frame.map(Ok))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+}
+
+impl Drop for CountedCall {
+    fn drop(&mut self) {
+        if let Some(method) = self.method {
+            add(&self.backend.counters().methods[method].codes[self.code as usize], 1);
+        }
+    }
+}

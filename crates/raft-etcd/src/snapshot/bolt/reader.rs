@@ -1,0 +1,228 @@
+//! Reads a database that may be damaged.
+//!
+//! The reader visits each page at most once, and the elements of a node must not overlap. So its work
+//! is limited by the size of the file. It keeps only the nodes on one path from the root in memory.
+
+use std::io;
+
+use bytes::{Buf as _, Bytes};
+
+use super::{
+    BRANCH, FILE_BYTES_MAX, HEAD_BYTES, IS_BUCKET, LEAF, LEAF_BYTES_MAX, MAGIC, PAGE_BYTES, fnv,
+};
+use crate::snapshot::SnapshotError::{self, Damaged};
+
+/// Reads at an offset of a file. It fills the buffer, except at the end of the file.
+pub type ReadAt<'a> = &'a dyn Fn(u64, &mut [u8]) -> io::Result<usize>;
+
+type Visitor<'a> = &'a mut dyn FnMut(Item) -> Result<(), SnapshotError>;
+
+/// The size of the largest page and of the largest branch.
+const PAGE_BYTES_MAX: usize = 64 << 10;
+
+/// A tree of the largest file has six levels.
+const DEPTH_MAX: usize = 32;
+
+/// A key and its value.
+pub(in crate::snapshot) struct Item {
+    pub(in crate::snapshot) key: Bytes,
+    pub(in crate::snapshot) value: Bytes,
+    pub(in crate::snapshot) is_bucket: bool,
+}
+
+/// An open database. Each of its buckets can be read once.
+pub(in crate::snapshot) struct Database<'a> {
+    read_at: ReadAt<'a>,
+    meta: Meta,
+    /// One bit for each page that has been read.
+    visited: Vec<u64>,
+}
+
+/// The content of one of the first two pages.
+#[derive(Clone, Copy)]
+struct Meta {
+    page_bytes: usize,
+    root: u64,
+    pages: u64,
+    transaction: u64,
+}
+
+/// Whether the file is a database of bbolt. The second page counts too, in case the first is damaged.
+pub fn is_database(read_at: ReadAt<'_>) -> bool {
+    [0, PAGE_BYTES].into_iter().any(|page| {
+        let mut magic = [0; MAGIC.len()];
+        read_at((page + HEAD_BYTES) as u64, &mut magic).is_ok() && magic == MAGIC
+    })
+}
+
+impl Meta {
+    fn read(read_at: ReadAt<'_>, offset: usize) -> Result<Self, SnapshotError> {
+        let mut bytes = [0; 64];
+        read_exact(read_at, (offset + HEAD_BYTES) as u64, &mut bytes)?;
+        let (page_bytes, number) = ((&bytes[8..]).get_u32_le(), |at| u64_at(&bytes, at));
+        let page_bytes = page_bytes as usize;
+        let is_size = (PAGE_BYTES..=PAGE_BYTES_MAX).contains(&page_bytes);
+        if !bytes.starts_with(&MAGIC) || number(56) != fnv(&bytes[..56]) || !is_size {
+            return Err(Damaged("its header is wrong"));
+        }
+        Ok(Self { page_bytes, root: number(16), pages: number(40), transaction: number(48) })
+    }
+}
+
+impl<'a> Database<'a> {
+    /// Reads the first two pages. bbolt would accept one intact page, but it may describe an older state.
+    pub(in crate::snapshot) fn open(read_at: ReadAt<'a>) -> Result<Self, SnapshotError> {
+        let first = Meta::read(read_at, 0)?;
+        let second = Meta::read(read_at, first.page_bytes)?;
+        let meta = if first.transaction < second.transaction { second } else { first };
+        let bytes = meta.pages.saturating_mul(meta.page_bytes as u64);
+        if FILE_BYTES_MAX < bytes {
+            return Err(SnapshotError::TooLarge(bytes));
+        }
+        if meta.pages <= meta.root {
+            return Err(Damaged("its header is wrong"));
+        }
+        let words = usize::try_from(meta.pages.div_ceil(64)).expect("the size has a limit");
+        Ok(Self { read_at, meta, visited: vec![0; words] })
+    }
+
+    /// The size of all pages. The file may be longer.
+    pub(in crate::snapshot) fn bytes(&self) -> u64 {
+        self.meta.pages * self.meta.page_bytes as u64
+    }
+
+    /// Reads a part of the pages.
+    pub(in crate::snapshot) fn read(
+        &self,
+        offset: u64,
+        buffer: &mut [u8],
+    ) -> Result<(), SnapshotError> {
+        read_exact(self.read_at, offset, buffer)
+    }
+
+    /// The bucket whose items are the other buckets.
+    pub(in crate::snapshot) fn root(&self) -> Bytes {
+        [self.meta.root.to_le_bytes(), [0; 8]].concat().into()
+    }
+
+    /// Visits the items of a bucket from the last key to the first.
+    pub(in crate::snapshot) fn visit_backwards(
+        &mut self,
+        bucket: &Bytes,
+        mut visit: impl FnMut(Item) -> Result<(), SnapshotError>,
+    ) -> Result<(), SnapshotError> {
+        let mut previous: Option<Vec<u8>> = None;
+        let mut in_order = |item: Item| {
+            if previous.replace(item.key.to_vec()).is_some_and(|previous| item.key >= previous) {
+                return Err(Damaged("its keys are out of order"));
+            }
+            visit(item)
+        };
+        if bucket.len() < HEAD_BYTES {
+            return Err(Damaged("a bucket is too short"));
+        }
+        match u64_at(bucket, 0) {
+            0 => visit_leaf(&bucket.slice(HEAD_BYTES..), self.meta.page_bytes, &mut in_order),
+            page => self.visit_tree(page, 0, &mut in_order),
+        }
+    }
+
+    fn visit_tree(
+        &mut self,
+        page: u64,
+        depth: usize,
+        visit: Visitor<'_>,
+    ) -> Result<(), SnapshotError> {
+        if DEPTH_MAX < depth {
+            return Err(Damaged("a tree is too deep"));
+        }
+        let (kind, node) = self.read_node(page)?;
+        if kind != BRANCH {
+            return visit_leaf(&node, self.meta.page_bytes, visit);
+        }
+        let children = elements(&node, BRANCH)?;
+        if children.is_empty() {
+            return Err(Damaged("a branch is empty"));
+        }
+        let mut pages = children.iter().rev().map(|element| u64_at(element, 8));
+        pages.try_for_each(|child| self.visit_tree(child, depth + 1, visit))
+    }
+
+    /// Returns the kind of a node, and all its pages.
+    fn read_node(&mut self, page: u64) -> Result<(u16, Bytes), SnapshotError> {
+        let Meta { page_bytes, pages, .. } = self.meta;
+        if !(2..pages).contains(&page) {
+            return Err(Damaged("a page is outside of the database"));
+        }
+        let (offset, mut node) = (page * page_bytes as u64, vec![0; page_bytes]);
+        self.read(offset, &mut node)?;
+        let mut head = &node[..];
+        let (number, kind, _elements, further) =
+            (head.get_u64_le(), head.get_u16_le(), head.get_u16_le(), head.get_u32_le());
+        if number != page {
+            return Err(Damaged("a page has a wrong number"));
+        }
+        let (last, bytes) =
+            (page + u64::from(further), (further as usize).saturating_mul(page_bytes));
+        let bytes_max = if kind == LEAF { LEAF_BYTES_MAX } else { PAGE_BYTES_MAX };
+        if pages <= last || bytes_max <= bytes {
+            return Err(Damaged("a node has too many pages"));
+        }
+        for page in page..=last {
+            let word = usize::try_from(page / 64).expect("the size has a limit");
+            if self.visited[word] & (1 << (page % 64)) != 0 {
+                return Err(Damaged("a page is used twice"));
+            }
+            self.visited[word] |= 1 << (page % 64);
+        }
+        if further > 0 {
+            node = vec![0; page_bytes + bytes];
+            self.read(offset, &mut node)?;
+        }
+        Ok((kind, node.into()))
+    }
+}
+
+/// Visits the items of a leaf backwards. At most `unused_max` bytes may follow its last value.
+fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(), SnapshotError> {
+    let elements = elements(node, LEAF)?;
+    let (table_end, mut limit) = (HEAD_BYTES * (1 + elements.len()), node.len());
+    for (at, element) in elements.iter().enumerate().rev() {
+        let mut element = &element[..];
+        let is_bucket = element.get_u32_le() & IS_BUCKET != 0;
+        let mut end = HEAD_BYTES * (1 + at);
+        let [key, value, end] = [(); 3].map(|()| {
+            end = end.saturating_add(element.get_u32_le() as usize);
+            end
+        });
+        if key < table_end || limit < end || unused_max < limit - end {
+            return Err(Damaged("a key or value is not at its place"));
+        }
+        limit = key;
+        visit(Item { key: node.slice(key..value), value: node.slice(value..end), is_bucket })?;
+    }
+    if unused_max < limit - table_end {
+        return Err(Damaged("a node has too many pages"));
+    }
+    Ok(())
+}
+
+/// The elements of a node, which must be of this kind.
+fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEAD_BYTES]], SnapshotError> {
+    let (head, rest) = node.as_chunks::<HEAD_BYTES>().0.split_first().unzip();
+    let head = head.filter(|head| head[8..10] == kind.to_le_bytes());
+    let count = head.map(|head| usize::from(u16::from_le_bytes([head[10], head[11]])));
+    let elements = rest.zip(count).and_then(|(rest, count)| rest.get(..count));
+    elements.ok_or(Damaged("a node has a wrong head"))
+}
+
+fn u64_at(bytes: &[u8], at: usize) -> u64 {
+    (&bytes[at..]).get_u64_le()
+}
+
+fn read_exact(read_at: ReadAt<'_>, offset: u64, buffer: &mut [u8]) -> Result<(), SnapshotError> {
+    if read_at(offset, buffer)? < buffer.len() {
+        return Err(Damaged("it is cut short"));
+    }
+    Ok(())
+}

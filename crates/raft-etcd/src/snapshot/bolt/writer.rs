@@ -1,0 +1,141 @@
+//! Writes a database from its first page to its last, with one leaf in memory.
+
+use std::io::{self, Write};
+
+use bytes::BufMut as _;
+
+use super::{BRANCH, FREE_LIST, HEAD_BYTES, IS_BUCKET, LEAF, MAGIC, META, PAGE_BYTES, fnv};
+
+/// The page of the empty free list. The trees follow it.
+const FREE_LIST_PAGE: u64 = 2;
+
+/// This many children fit into a page, if their keys have up to 24 bytes.
+const CHILDREN_MAX: usize = 100;
+
+/// A key and its value.
+type Pair = (Vec<u8>, Vec<u8>);
+
+/// The first key of a node, and its page.
+type Child = (Vec<u8>, u64);
+
+/// The name of a bucket, and its keys and values in ascending order.
+pub(in crate::snapshot) type Bucket<'a> = (&'static str, Box<dyn Iterator<Item = Pair> + 'a>);
+
+/// What the first pages of a database say about its trees.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::snapshot) struct Layout {
+    root: u64,
+    pages: u64,
+}
+
+struct PageWriter<'a> {
+    out: &'a mut dyn Write,
+    /// The number of the next page.
+    next: u64,
+}
+
+impl Layout {
+    /// The size of the database.
+    pub(in crate::snapshot) fn bytes(self) -> u64 {
+        self.pages * PAGE_BYTES as u64
+    }
+}
+
+/// Writes the pages before the trees. The layout comes from a trial run of [`write_trees`].
+pub(in crate::snapshot) fn write_head(layout: Layout, out: &mut dyn Write) -> io::Result<()> {
+    let mut writer = PageWriter { out, next: 0 };
+    for transaction in [0, 1] {
+        let mut meta = MAGIC.to_vec();
+        // The page size, and the flags after it, which are 0.
+        meta.put_u64_le(PAGE_BYTES as u64);
+        for number in [layout.root, 0, FREE_LIST_PAGE, layout.pages, transaction] {
+            meta.put_u64_le(number);
+        }
+        meta.put_u64_le(fnv(&meta));
+        writer.node(META, 0, &[&meta])?;
+    }
+    writer.node(FREE_LIST, 0, &[]).map(drop)
+}
+
+/// Writes the buckets, which must be in the order of their names.
+pub(in crate::snapshot) fn write_trees(
+    buckets: Vec<Bucket<'_>>,
+    out: &mut dyn Write,
+) -> io::Result<Layout> {
+    let (mut writer, mut roots) = (PageWriter { out, next: FREE_LIST_PAGE + 1 }, Vec::new());
+    for (name, pairs) in buckets {
+        let root = writer.tree(pairs, 0)?;
+        roots.push((name.into(), [root.to_le_bytes(), [0; 8]].concat()));
+    }
+    let root = writer.tree(roots.into_iter(), IS_BUCKET)?;
+    Ok(Layout { root, pages: writer.next })
+}
+
+impl PageWriter<'_> {
+    /// Writes a tree whose elements have these flags, and returns the page of its root.
+    fn tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
+        let (mut level, mut leaf, mut used) = (Vec::new(), Vec::new(), HEAD_BYTES);
+        for pair in pairs {
+            let bytes = HEAD_BYTES + pair.0.len() + pair.1.len();
+            if !leaf.is_empty() && used.next_multiple_of(PAGE_BYTES) < used + bytes {
+                level.push(self.leaf(&std::mem::take(&mut leaf), flags)?);
+                used = HEAD_BYTES;
+            }
+            used += bytes;
+            leaf.push(pair);
+        }
+        level.push(self.leaf(&leaf, flags)?);
+        while level.len() > 1 {
+            // The branches get equal shares, because bbolt needs two children in each.
+            let (children, branches) = (level.len(), level.len().div_ceil(CHILDREN_MAX));
+            let share = |at: usize| at * children / branches..(at + 1) * children / branches;
+            let above = (0..branches).map(|at| self.branch(&level[share(at)]));
+            level = above.collect::<io::Result<_>>()?;
+        }
+        Ok(level[0].1)
+    }
+
+    fn leaf(&mut self, pairs: &[Pair], flags: u32) -> io::Result<Child> {
+        let (mut table, mut data, mut end) = (Vec::new(), Vec::new(), HEAD_BYTES * pairs.len());
+        for (key, value) in pairs {
+            for number in [flags, small(end - table.len()), small(key.len()), small(value.len())] {
+                table.put_u32_le(number);
+            }
+            data.extend([&key[..], &value[..]]);
+            end += key.len() + value.len();
+        }
+        data.insert(0, &table);
+        let first = pairs.first().map(|(key, _)| key.clone()).unwrap_or_default();
+        Ok((first, self.node(LEAF, pairs.len(), &data)?))
+    }
+
+    fn branch(&mut self, children: &[Child]) -> io::Result<Child> {
+        let (mut table, mut keys) = (Vec::new(), Vec::new());
+        for (key, page) in children {
+            table.put_u32_le(small(HEAD_BYTES * children.len() + keys.len() - table.len()));
+            table.put_u32_le(small(key.len()));
+            table.put_u64_le(*page);
+            keys.extend_from_slice(key);
+        }
+        Ok((children[0].0.clone(), self.node(BRANCH, children.len(), &[&table, &keys])?))
+    }
+
+    /// Writes a node with this content after its head, and returns its first page.
+    fn node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
+        let used = HEAD_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
+        let (page, pages) = (self.next, used.div_ceil(PAGE_BYTES));
+        let mut head = page.to_le_bytes().to_vec();
+        head.put_u16_le(kind);
+        head.put_u16_le(elements.try_into().expect("only the first element begins a further page"));
+        head.put_u32_le(small(pages - 1));
+        self.out.write_all(&head)?;
+        content.iter().try_for_each(|part| self.out.write_all(part))?;
+        self.out.write_all(&[0; PAGE_BYTES][..pages * PAGE_BYTES - used])?;
+        self.next += pages as u64;
+        Ok(page)
+    }
+}
+
+fn small(number: usize) -> u32 {
+    number.try_into().expect("the store limits keys and values")
+}

@@ -1,0 +1,226 @@
+//! Reads a snapshot into a store.
+
+use std::collections::BTreeSet;
+
+use bytes::{Buf as _, Bytes};
+use prost::Message as _;
+use raft_kv::messages::KeyValue;
+use raft_kv::request::StoreError;
+use raft_kv::{KeyInfo, RULES_MAX, Store};
+use ring::digest::{Context, SHA256};
+
+use super::SnapshotError::{self, Damaged};
+use super::bolt::{Database, Item, LEAF_BYTES_MAX, ReadAt};
+use super::{CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease};
+
+/// The store can count on from this revision or version for ever.
+const NUMBER_MAX: i64 = 1 << 62;
+
+/// The checksum is computed in parts of this size.
+const PART_BYTES: usize = 256 << 10;
+
+/// The memory that a deleted key needs besides its bytes, while the history is read.
+const DELETION_OVERHEAD: u64 = 64;
+
+/// The deleted keys may have this much memory even if the data may have less.
+const DELETIONS_BYTES_MIN: u64 = 64 << 20;
+
+/// The number of bytes of a key that an error shows.
+const SHOWN_BYTES: usize = 100;
+
+/// The settings for reading a snapshot.
+#[derive(Clone, Copy, Debug)]
+pub struct Importer {
+    /// Whether the checksum may be missing or wrong.
+    pub skips_checksum: bool,
+    /// Whether authentication may be enabled.
+    pub ignores_auth: bool,
+    /// The limit for the keys and values, with the overhead of all items.
+    pub bytes_max: u64,
+    /// The memory that each of [`Store::items`] needs besides its data.
+    pub item_overhead: u64,
+}
+
+/// The content of a snapshot.
+#[derive(Debug)]
+pub struct Imported {
+    /// The present keys and the leases. The store has the revision of the snapshot, and no history.
+    pub store: Store,
+    /// Whether authentication is enabled.
+    pub has_auth: bool,
+}
+
+impl Importer {
+    /// Reads and checks a whole snapshot.
+    pub fn read(&self, read_at: ReadAt<'_>) -> Result<Imported, SnapshotError> {
+        let mut database = Database::open(read_at)?;
+        database.read(database.bytes() - 1, &mut [0])?;
+        if !self.skips_checksum {
+            verify_checksum(&database, read_at)?;
+        }
+        let [keys, leases, meta, auth] = buckets(&mut database, ["key", "lease", "meta", "auth"])?;
+        let (Some(keys), Some(leases), Some(meta)) = (keys, leases, meta) else {
+            return Err(Damaged("it lacks one of the buckets `key`, `lease` and `meta`"));
+        };
+        let has_auth = auth.map_or(Ok(false), |auth| has_auth(&mut database, &auth))?;
+        if has_auth && !self.ignores_auth {
+            return Err(SnapshotError::HasAuth);
+        }
+        let mut store = Store::new();
+        store.use_rules(RULES_MAX);
+        database.visit_backwards(&leases, |item| self.add_lease(&mut store, item))?;
+        let last_change = self.add_keys(&mut store, &mut database, &keys)?;
+        // A compaction can remove the last changes, if they are deletions.
+        let revision = last_change.max(compacted(&mut database, &meta)?);
+        store.skip_revisions(revision - store.revision());
+        Ok(Imported { store, has_auth })
+    }
+
+    /// The size of a store, as the limit counts it.
+    pub fn bytes_of(&self, store: &Store) -> u64 {
+        store.bytes() + store.items() as u64 * self.item_overhead
+    }
+
+    fn add_lease(&self, store: &mut Store, item: Item) -> Result<(), SnapshotError> {
+        const WRONG: &str = "a lease is wrong";
+        let lease = StoredLease::decode(item.value).or(Err(Damaged(WRONG)))?;
+        if item.key != lease.id.to_be_bytes()[..] {
+            return Err(Damaged(WRONG));
+        }
+        store.import_lease(lease.id, lease.ttl.max(1)).or(Err(Damaged(WRONG)))?;
+        self.check_size(store)
+    }
+
+    /// Adds the keys whose last change is a put, and returns the revision of the last change. The changes
+    /// are read from the newest on, so older values never take memory, and need not obey any limit.
+    fn add_keys(
+        &self,
+        store: &mut Store,
+        database: &mut Database<'_>,
+        bucket: &Bytes,
+    ) -> Result<i64, SnapshotError> {
+        let (mut last, mut deleted, mut deleted_bytes) = (1, BTreeSet::<Vec<u8>>::new(), 0);
+        database.visit_backwards(bucket, |Item { key: place, value, .. }| {
+            let (revision, is_deletion) = parse_revision(&place)?;
+            let change = KeyValue::decode(value).or(Err(Damaged("a change is unreadable")))?;
+            let key = &change.key[..];
+            last = last.max(revision);
+            // `etcdutl snapshot restore --bump-revision` writes a change without a key.
+            if key.is_empty() || store.get(key).is_some() || deleted.contains(key) {
+                return Ok(());
+            }
+            if !is_deletion {
+                add_key(store, &change, revision)?;
+                return self.check_size(store);
+            }
+            deleted_bytes += key.len() as u64 + DELETION_OVERHEAD;
+            if self.bytes_max.max(DELETIONS_BYTES_MIN) < deleted_bytes {
+                return Err(SnapshotError::TooManyDeletions);
+            }
+            deleted.insert(key.to_vec());
+            Ok(())
+        })?;
+        Ok(last)
+    }
+
+    fn check_size(&self, store: &Store) -> Result<(), SnapshotError> {
+        if self.bytes_max < self.bytes_of(store) {
+            return Err(SnapshotError::TooMuchData(self.bytes_max));
+        }
+        Ok(())
+    }
+}
+
+fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), SnapshotError> {
+    let &KeyValue { ref key, ref value, create_revision, mod_revision, version, lease } = put;
+    if mod_revision != revision
+        || !(1..=revision).contains(&create_revision)
+        || !(1..=NUMBER_MAX).contains(&version)
+    {
+        return Err(Damaged("a key has impossible revisions"));
+    }
+    // If the lease is missing, etcd also keeps the key for ever.
+    let lease = store.lease(lease).map_or(0, |lease| lease.id);
+    let info = KeyInfo { create_revision, mod_revision, version, lease };
+    store.import_key(key, value, info).map_err(|error| {
+        let shown = format!("`{}`", key[..key.len().min(SHOWN_BYTES)].escape_ascii());
+        match error {
+            StoreError::KeyTooLong => SnapshotError::KeyTooLong(shown, key.len()),
+            StoreError::ValueTooLong => SnapshotError::ValueTooLong(shown, value.len()),
+            _ => Damaged("a key is wrong"),
+        }
+    })
+}
+
+/// Compares the SHA-256 of the pages with the end of the file.
+fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), SnapshotError> {
+    let mut stored = [0; CHECKSUM_BYTES + 1];
+    match read_at(database.bytes(), &mut stored)? {
+        CHECKSUM_BYTES => (),
+        1..CHECKSUM_BYTES => return Err(Damaged("it is cut short")),
+        _ => return Err(SnapshotError::NoChecksum),
+    }
+    let (mut part, empty) = (vec![0; PART_BYTES], vec![0; PART_BYTES]);
+    let (mut checksum, mut zeros) = (Context::new(&SHA256), 0);
+    for offset in (0..database.bytes()).step_by(PART_BYTES) {
+        part.truncate(usize::try_from(database.bytes() - offset).unwrap_or(usize::MAX));
+        database.read(offset, &mut part)?;
+        // Even a free page has been a part of a node. Without this rule, a sparse file takes minutes.
+        zeros = if part == empty { zeros + PART_BYTES } else { 0 };
+        if LEAF_BYTES_MAX < zeros {
+            return Err(Damaged("a large part of it contains only zeros"));
+        }
+        checksum.update(&part);
+    }
+    if checksum.finish().as_ref() != &stored[..CHECKSUM_BYTES] {
+        return Err(Damaged("its checksum is wrong"));
+    }
+    Ok(())
+}
+
+/// Finds the buckets with these names.
+fn buckets<const COUNT: usize>(
+    database: &mut Database<'_>,
+    names: [&str; COUNT],
+) -> Result<[Option<Bytes>; COUNT], SnapshotError> {
+    let (root, mut found) = (database.root(), [const { None }; COUNT]);
+    database.visit_backwards(&root, |item| {
+        if !item.is_bucket {
+            return Err(Damaged("a key is outside of all buckets"));
+        }
+        if let Some(at) = names.iter().position(|name| item.key == name.as_bytes()) {
+            found[at] = Some(item.value);
+        }
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+fn has_auth(database: &mut Database<'_>, bucket: &Bytes) -> Result<bool, SnapshotError> {
+    let mut is_enabled = false;
+    database.visit_backwards(bucket, |item| {
+        is_enabled |= item.key == "authEnabled" && item.value != [0][..];
+        Ok(())
+    })?;
+    Ok(is_enabled)
+}
+
+/// The revision of the last compaction, even if it is unfinished.
+fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, SnapshotError> {
+    let mut revision = 0;
+    database.visit_backwards(bucket, |item| {
+        if [FINISHED_COMPACTION, SCHEDULED_COMPACTION].contains(&&item.key[..]) {
+            revision = revision.max(parse_revision(&item.value)?.0);
+        }
+        Ok(())
+    })?;
+    Ok(revision)
+}
+
+/// Returns the revision of a change, and whether it is a deletion.
+fn parse_revision(mut place: &[u8]) -> Result<(i64, bool), SnapshotError> {
+    let is_deletion = place.len() == 18 && place[17] == b't';
+    let has_form = (place.len() == 17 || is_deletion) && place[8] == b'_';
+    let revision = has_form.then(|| place.get_i64()).filter(|it| (0..=NUMBER_MAX).contains(it));
+    Ok((revision.ok_or(Damaged("a revision is wrong"))?, is_deletion))
+}

@@ -1,0 +1,393 @@
+//! Reading and writing snapshots. The tests of `raft-server` pass them to the real etcd.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use prost::Message as _;
+use raft_api::etcd::maintenance_client::MaintenanceClient;
+use raft_api::etcd::{DeleteRangeRequest, LeaseGrantRequest, PutRequest, SnapshotRequest};
+use raft_kv::messages::KeyValue;
+use raft_kv::request::Request;
+use raft_kv::{KeyInfo, RULES_MAX, Store};
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+use ring::digest::{SHA256, digest};
+use tonic::Code;
+
+use super::bolt::{self, Bucket, Database};
+use super::export::{Export, place};
+use super::*;
+use crate::Rights;
+use crate::testing::Fixture;
+
+/// A snapshot of etcd with authentication, inline buckets, a branch, history, and a bumped revision.
+const REAL: &[u8] = include_bytes!("etcd-3.5.30.db");
+
+const PAGE: usize = 4096;
+
+const IMPORTER: Importer =
+    Importer { skips_checksum: false, ignores_auth: true, bytes_max: 64 << 20, item_overhead: 264 };
+
+type Pair = (Vec<u8>, Vec<u8>);
+
+/// Reads a file that has `len` bytes, and only zeros between `start` and `end`. Also returns the number of
+/// bytes that were read.
+fn read_sparse(
+    importer: Importer,
+    (start, end): (&[u8], &[u8]),
+    len: usize,
+) -> (Result<Imported, SnapshotError>, usize) {
+    let total = Cell::new(0);
+    let result = importer.read(&|offset, buffer| {
+        let offset = usize::try_from(offset).unwrap();
+        let count = buffer.len().min(len.saturating_sub(offset));
+        buffer.fill(0);
+        for (at, part) in [(0, start), (len - end.len(), end)] {
+            let (from, to) = (offset.max(at), (offset + count).min(at + part.len()));
+            if from < to {
+                buffer[from - offset..to - offset].copy_from_slice(&part[from - at..to - at]);
+            }
+        }
+        total.set(total.get() + count);
+        Ok(count)
+    });
+    (result, total.get())
+}
+
+fn read(importer: Importer, file: &[u8]) -> Result<Store, SnapshotError> {
+    read_sparse(importer, (file, &[]), file.len()).0.map(|imported| imported.store)
+}
+
+fn damage(file: &[u8]) -> &'static str {
+    match read(IMPORTER, file) {
+        Err(SnapshotError::Damaged(how)) => how,
+        other => panic!("{:?}", other.map(drop)),
+    }
+}
+
+fn write(store: &Store) -> Vec<u8> {
+    let (export, mut file) = (Export::of(store), Vec::new());
+    let checksum = export.write(export.layout(), &mut file).unwrap();
+    assert_eq!(file.len() as u64, export.layout().bytes());
+    [file, checksum.into()].concat()
+}
+
+/// Corrects the three checksums of a changed file.
+fn sealed(mut file: Vec<u8>) -> Vec<u8> {
+    for meta in [16, PAGE + 16] {
+        let sum = bolt::fnv(&file[meta..meta + 56]);
+        file[meta + 56..meta + 64].copy_from_slice(&sum.to_le_bytes());
+    }
+    file.truncate(file.len() - CHECKSUM_BYTES);
+    let checksum = digest(&SHA256, &file);
+    [&file, checksum.as_ref()].concat()
+}
+
+fn patched(file: &[u8], places: &[usize], bytes: &[u8]) -> Vec<u8> {
+    let mut file = file.to_vec();
+    for &at in places {
+        file[at..at + bytes.len()].copy_from_slice(bytes);
+    }
+    sealed(file)
+}
+
+/// A snapshot with these changes and this content of the bucket `meta`, and without leases.
+fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
+    let buckets = || -> Vec<Bucket<'_>> {
+        vec![
+            ("key", Box::new(changes.iter().cloned())),
+            ("lease", Box::new(std::iter::empty())),
+            ("meta", Box::new(meta.iter().cloned())),
+        ]
+    };
+    let mut file = Vec::new();
+    bolt::write_head(bolt::write_trees(buckets(), &mut io::sink()).unwrap(), &mut file).unwrap();
+    bolt::write_trees(buckets(), &mut file).unwrap();
+    sealed([file, vec![0; CHECKSUM_BYTES]].concat())
+}
+
+fn put(revision: i64, key: &[u8], value: &[u8], lease: i64) -> Pair {
+    let (key, value) = (key.to_vec().into(), value.to_vec().into());
+    let (create_revision, mod_revision) = (revision, revision);
+    let put = KeyValue { key, create_revision, mod_revision, version: 1, value, lease };
+    (place(revision, 0, ""), put.encode_to_vec())
+}
+
+fn deletion(revision: i64, key: &[u8]) -> Pair {
+    let deletion = KeyValue { key: key.to_vec().into(), ..KeyValue::default() };
+    (place(revision, 0, "t"), deletion.encode_to_vec())
+}
+
+/// All that a snapshot must keep.
+fn content(store: &Store) -> impl PartialEq + use<> {
+    let keys = store.iter().map(|(key, value)| (key.to_vec(), value.clone(), store.key_info(key)));
+    let leases = store.leases_after(0).map(|it| (it.id, it.ttl, store.lease_keys(it.id).count()));
+    let leases: std::collections::BTreeSet<_> = leases.collect();
+    (store.revision(), store.bytes(), keys.collect::<Vec<_>>(), leases)
+}
+
+fn random_store(seed: u64, commands: usize) -> Store {
+    let (mut rng, mut store) = (StdRng::seed_from_u64(seed), Store::new());
+    store.use_rules(RULES_MAX);
+    for _ in 0..commands {
+        let key = format!("k{}", rng.random_range(0..commands)).into();
+        let id = [-1, 1, 1 << 40][rng.random_range(0..3)];
+        let len = [0, 10, 2000, 4030, 9000][rng.random_range(0..5)] + rng.random_range(0..2) * 17;
+        let (value, lease) = (vec![rng.random(); len].into(), id * rng.random_range(0..2));
+        let request = match rng.random_range(0..10) {
+            0 => Request::Grant(LeaseGrantRequest { ttl: rng.random_range(1..1000), id }),
+            1 => Request::DeleteRange(DeleteRangeRequest { key, ..DeleteRangeRequest::default() }),
+            _ => Request::Put(PutRequest { key, value, lease, ..PutRequest::default() }),
+        };
+        store.apply_bytes(&request.encode());
+    }
+    store
+}
+
+#[test]
+fn snapshot_of_etcd_gives_its_present_keys_and_leases() {
+    let store = read(IMPORTER, REAL).unwrap();
+    assert_eq!((store.revision(), store.compacted()), (1012, 1012));
+    assert_eq!((store.len(), store.lease_count(), store.get(b"k/10")), (54, 2, None));
+    let lease = 7_587_899_849_487_639_557;
+    for (key, value, [create_revision, mod_revision, version, lease]) in [
+        ("old", "2", [2, 3, 2, 0]),
+        ("leased", "v", [1004, 1004, 1, lease]),
+        ("empty", "", [1005, 1005, 1, 0]),
+        ("large", &"x".repeat(9000), [1006, 1006, 1, 0]),
+        ("again", "2", [1009, 1009, 1, 0]),
+        ("k/2", "v2", [1010, 1011, 2, 0]),
+    ] {
+        let info = KeyInfo { create_revision, mod_revision, version, lease };
+        assert_eq!(store.get(key.as_bytes()).unwrap(), value);
+        assert_eq!(store.key_info(key.as_bytes()), Some(info), "{key}");
+    }
+    assert_eq!(store.lease(lease).unwrap().ttl, 600);
+    assert!(store.lease_keys(lease).eq([b"leased"]));
+    let refused = read(Importer { ignores_auth: false, ..IMPORTER }, REAL);
+    assert!(matches!(refused, Err(SnapshotError::HasAuth)));
+}
+
+#[test]
+fn written_snapshot_has_the_content_of_the_store() {
+    for (seed, commands) in [(1, 0), (2, 1), (3, 20), (4, 1000)] {
+        let mut store = random_store(seed, commands);
+        for skipped in [0, 1_000_000_000] {
+            store.skip_revisions(skipped);
+            let restored = read(Importer { ignores_auth: false, ..IMPORTER }, &write(&store));
+            assert!(content(&restored.unwrap()) == content(&store), "seed {seed}");
+        }
+    }
+}
+
+/// etcd accepts a watcher that begins at the compacted revision.
+#[test]
+fn written_snapshot_has_the_deletions_of_its_last_revision() {
+    let mut store = random_store(1, 20);
+    let key = store.iter().next().unwrap().0.to_vec();
+    let delete = DeleteRangeRequest { key: key.clone().into(), ..DeleteRangeRequest::default() };
+    store.apply_bytes(&Request::DeleteRange(delete).encode());
+    let (file, deletion) = (write(&store), deletion(0, &key).1);
+    let expected = [place(store.revision(), store.len(), "t"), deletion].concat();
+    assert!(file.windows(expected.len()).any(|it| it == expected));
+}
+
+#[test]
+fn unfinished_compaction_gives_the_revision_and_revives_no_key() {
+    let changes = [deletion(3, b"a"), put(4, b"b", b"v", 0), deletion(5, b"b")];
+    let meta = [(FINISHED_COMPACTION, 2), (SCHEDULED_COMPACTION, 9)];
+    let meta = meta.map(|(name, revision)| (name.to_vec(), place(revision, 0, "")));
+    let store = read(IMPORTER, &with_history(&changes, &meta)).unwrap();
+    assert_eq!((store.revision(), store.len()), (9, 0));
+}
+
+#[test]
+fn key_of_a_missing_lease_stays_without_it() {
+    let store = read(IMPORTER, &with_history(&[put(2, b"a", b"v", 7)], &[])).unwrap();
+    assert_eq!(store.key_info(b"a").unwrap().lease, 0);
+}
+
+#[test]
+fn limits_of_the_store_apply_only_to_present_keys() {
+    let (key, value) = (vec![b'k'; KEY_BYTES_MAX + 1], vec![1; VALUE_BYTES_MAX + 1]);
+    let read = |bytes_max, changes: Vec<Pair>| {
+        read(Importer { bytes_max, ..IMPORTER }, &with_history(&changes, &[]))
+    };
+    let (long_key, long_value) = (put(2, &key, b"", 0), put(3, b"a", &value, 0));
+    let refused = read(u64::MAX, vec![long_key.clone()]);
+    assert!(matches!(refused, Err(SnapshotError::KeyTooLong(_, 4097))));
+    let refused = read(u64::MAX, vec![long_value.clone()]);
+    assert!(matches!(refused, Err(SnapshotError::ValueTooLong(key, _)) if key == "`a`"));
+    let changes = vec![long_key, long_value, deletion(4, &key), put(5, b"a", b"v", 0)];
+    assert_eq!(read(266, changes).unwrap().len(), 1);
+    let refused = read(265, vec![put(5, b"a", b"v", 0)]);
+    assert!(matches!(refused, Err(SnapshotError::TooMuchData(265))));
+}
+
+#[test]
+fn changed_or_truncated_file_is_refused() {
+    for at in (0..REAL.len()).step_by(509).chain([REAL.len() - 1]) {
+        let mut file = REAL.to_vec();
+        file[at] ^= 1;
+        damage(&file);
+        assert_eq!(damage(&REAL[..at]), "it is cut short", "{at}");
+    }
+}
+
+#[test]
+fn database_without_checksum_needs_consent() {
+    let database = &REAL[..REAL.len() - CHECKSUM_BYTES];
+    let skipping = Importer { skips_checksum: true, ..IMPORTER };
+    // In a data directory, the file is longer than its pages.
+    for file in [database, &[database, &[0; PAGE]].concat()] {
+        assert!(matches!(read(IMPORTER, file), Err(SnapshotError::NoChecksum)));
+        assert_eq!(read(skipping, file).unwrap().len(), 54);
+    }
+    let refused = read(skipping, &database[..database.len() - 1]);
+    assert!(matches!(refused, Err(SnapshotError::Damaged("it is cut short"))));
+}
+
+#[test]
+fn wrong_tree_with_correct_checksums_is_refused() {
+    let changes = [2, 3, 4].map(|revision| put(revision, b"a", &[1; 3000], 0));
+    // The leaves have the pages 3 to 5, and their branch has page 6.
+    let file = with_history(&changes, &[]);
+    let (leaf, branch) = (3 * PAGE, 6 * PAGE);
+    let child = |number: usize| branch + 24 + 16 * number;
+    for (at, bytes, expected) in [
+        (child(0), &[6][..], "a page is used twice"),
+        (child(0), &[4], "a page is used twice"),
+        (child(0), &[99], "a page is outside of the database"),
+        (child(0), &[2], "a node has a wrong head"),
+        (branch + 10, &[0], "a branch is empty"),
+        (leaf, &[4], "a page has a wrong number"),
+        (leaf + 10, &[255, 255], "a node has a wrong head"),
+        (leaf + 12, &[1], "a page is used twice"),
+        (leaf + 12, &[255; 4], "a node has too many pages"),
+        (leaf + 20, &[0], "a key or value is not at its place"),
+        (leaf + 28, &[255; 4], "a key or value is not at its place"),
+        (leaf + 39, &[9], "its keys are out of order"),
+        (5 * PAGE + 39, &[9], "a key has impossible revisions"),
+    ] {
+        assert_eq!(damage(&patched(&file, &[at], bytes)), expected, "{at}");
+    }
+}
+
+#[test]
+fn huge_sparse_file_is_refused_early() {
+    let claiming = |bytes: usize| patched(REAL, &[56, PAGE + 56], &(bytes / PAGE).to_le_bytes());
+    for (start, bytes, read_max, expected) in [
+        (REAL.to_vec(), 1 << 40, PAGE, "does not end with a checksum"),
+        (claiming(1 << 40), 1 << 40, PAGE, "describes a database of 1TiB"),
+        (claiming(100 << 30), 1 << 30, PAGE, "it is cut short"),
+        (claiming(100 << 30), 100 << 30, 65 << 20, "only zeros"),
+    ] {
+        let (result, count) = read_sparse(IMPORTER, (&start, &[1; 32]), bytes + CHECKSUM_BYTES);
+        let error = result.unwrap_err().to_string();
+        assert!(error.contains(expected) && count <= read_max, "{count}: {error}");
+    }
+}
+
+/// Changes a few numbers or bytes, mostly near the beginning of a page.
+fn mutated(file: &[u8], rng: &mut StdRng) -> Vec<u8> {
+    let (mut file, pages) = (file.to_vec(), file.len() / PAGE);
+    for _ in 0..rng.random_range(1..4) {
+        let reach = [16, 80, 400, 1500, PAGE][rng.random_range(0..5)];
+        let mut place = || rng.random_range(0..pages) * PAGE + rng.random_range(0..reach);
+        let (at, other) = (place(), place());
+        let number: u64 = match rng.random_range(0..4) {
+            0 => rng.random_range(0..2 * pages as u64),
+            1 => u64::MAX >> rng.random_range(0..64),
+            2 => 1 << rng.random_range(0..64),
+            _ => rng.random(),
+        };
+        let len = 1 << rng.random_range(0..4);
+        match rng.random_range(0..4) {
+            0 => file[at] ^= 1 << rng.random_range(0..8),
+            1 => file.copy_within(other & !15..(other & !15) + 16, at & !15),
+            _ => file[at / len * len..][..len].copy_from_slice(&number.to_le_bytes()[..len]),
+        }
+    }
+    sealed(file)
+}
+
+/// The reader neither panics nor reads a page more than three times, and each store that it accepts
+/// survives a snapshot of the node and one for etcd. `RAFT_ETCD_SEEDS=N` runs N times as many cases.
+#[test]
+fn mutated_file_with_correct_checksums_is_refused_or_usable() {
+    let rounds = std::env::var("RAFT_ETCD_SEEDS").map_or(1, |count| count.parse().unwrap());
+    let (files, mut accepted) = ([REAL.to_vec(), write(&random_store(5, 12))], 0);
+    let mut errors = std::collections::BTreeSet::new();
+    for seed in 0..1000 * rounds {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let file = mutated(&files[rng.random_range(0..2)], &mut rng);
+        let (result, count) = read_sparse(IMPORTER, (&file, &[]), file.len());
+        assert!(count <= 3 * file.len(), "seed {seed}");
+        match result {
+            Ok(Imported { store, .. }) => {
+                let mut image = Vec::new();
+                store.image().write_to(&mut image).unwrap();
+                assert!(Store::restore(&mut &image[..]).unwrap() == store, "seed {seed}");
+                let again = read(IMPORTER, &write(&store)).unwrap();
+                assert!(content(&again) == content(&store), "seed {seed}");
+                accepted += 1;
+            }
+            Err(SnapshotError::Damaged(how)) => drop(errors.insert(how)),
+            Err(_) => (),
+        }
+    }
+    assert!(100 < accepted && 10 < errors.len(), "{accepted} {errors:?}");
+}
+
+#[test]
+fn only_files_of_bbolt_are_recognised() {
+    let recognises = |file: &[u8]| {
+        let read_at = |offset, buffer: &mut [u8]| {
+            io::Read::read(&mut file.get(usize::try_from(offset).unwrap()..).unwrap_or(&[]), buffer)
+        };
+        (is_database(&read_at), Database::open(&read_at).is_ok())
+    };
+    assert_eq!(recognises(REAL), (true, true));
+    assert_eq!(recognises(&REAL[..24]), (true, false));
+    assert_eq!(recognises(&[&[0; PAGE], &REAL[PAGE..]].concat()), (true, false));
+    assert_eq!(recognises(&REAL[1..]), (false, false));
+}
+
+#[tokio::test]
+async fn call_sends_the_state_at_its_beginning_even_without_a_leader() {
+    let fixture = Fixture::with(|settings| settings.election_timeout = Duration::ZERO);
+    fixture.node.change(|store| *store = random_store(6, 500));
+    for leader in [Some(1), None] {
+        fixture.node.set_leader(leader);
+        let (expected, request) = (fixture.node.store(), fixture.request(SnapshotRequest {}));
+        let parts = MaintenanceClient::new(fixture.routes.clone()).snapshot(request).await.unwrap();
+        fixture.node.put("later", "v");
+        let parts: Vec<_> = parts.into_inner().try_collect().await.unwrap();
+        let file = parts.iter().map(|part| &part.blob[..]).collect::<Vec<_>>().concat();
+        let after_first = file.len() - CHECKSUM_BYTES - parts[0].blob.len();
+        assert_eq!((parts[0].remaining_bytes, parts.len() > 3), (after_first as u64, true));
+        assert!(content(&read(IMPORTER, &file).unwrap()) == content(&expected));
+    }
+}
+
+#[tokio::test]
+async fn call_needs_all_rights() {
+    let fixture = Fixture::start();
+    let request = fixture.request_as(Rights::limited(&[""], &[""]), SnapshotRequest {});
+    let refused = MaintenanceClient::new(fixture.routes.clone()).snapshot(request).await;
+    assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
+}
+
+#[tokio::test]
+async fn client_that_does_not_read_or_leaves_makes_way_for_the_next() {
+    let fixture = Fixture::start();
+    fixture.node.change(|store| *store = random_store(7, 1000));
+    let (backend, request) = (&fixture.backend, fixture.request(()));
+    let sender = SnapshotSender::with_delay_max(Duration::from_millis(10));
+    let unread = sender.send(backend, &request).await.unwrap();
+    drop(sender.send(backend, &request).await.unwrap());
+    drop(sender.send(backend, &request).await.unwrap());
+    let last = unread.collect::<Vec<_>>().await.pop().unwrap();
+    assert_eq!(last.unwrap_err().code(), Code::DeadlineExceeded);
+}

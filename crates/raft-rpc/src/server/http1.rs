@@ -1,0 +1,232 @@
+//! Recognises and serves connections with HTTP/1.
+
+use std::convert::Infallible;
+use std::future::poll_fn;
+use std::io::{self, IoSlice};
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use bytes::BytesMut;
+use futures_util::FutureExt as _;
+use http::{Request, Version};
+use hyper::server::conn::http1::Builder;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
+use tokio::time::{Instant, Sleep, sleep, timeout};
+use tonic::body::Body;
+
+use super::completion_queue::CompletionQueue;
+use super::connection::HEADERS_MAX;
+use super::http_handler::HttpService;
+use super::unary_handler::reading_max;
+use crate::batching::BatchingSocket;
+use crate::read_ahead::ReadAhead;
+
+/// The beginning of HTTP/2's connection preface.
+const PREFACE: &[u8] = b"PRI ";
+
+/// After this time, the server assumes that a silent client uses HTTP/2 and waits for the server's settings.
+const SILENCE_MAX: Duration = Duration::from_secs(2);
+
+/// How long a connection may wait for the headers of its next request. It is longer than the usual intervals
+/// of clients that poll.
+const IDLE_MAX: Duration = Duration::from_secs(90);
+
+/// Finds out whether the client uses HTTP/1, if the TLS handshake has not chosen the `version`. The returned
+/// socket still has all data.
+pub(super) async fn detect<T: AsyncRead + Unpin>(
+    mut socket: T,
+    version: Option<Version>,
+) -> io::Result<(ReadAhead<T>, bool)> {
+    if let Some(version) = version {
+        return Ok((ReadAhead::new(socket), version < Version::HTTP_2));
+    }
+    let (mut first, mut length) = ([0; PREFACE.len()], 0);
+    while length < PREFACE.len() && PREFACE.starts_with(&first[..length]) {
+        let Ok(read) = timeout(SILENCE_MAX, socket.read(&mut first[length..])).await else { break };
+        match read? {
+            0 => break,
+            more => length += more,
+        }
+    }
+    // A request begins with its method. Any other data, such as a TLS handshake, gets HTTP/2's refusal.
+    let is_http1 = first[0].is_ascii_uppercase() && !PREFACE.starts_with(&first[..length]);
+    Ok((ReadAhead::after(BytesMut::from(&first[..length]), socket), is_http1))
+}
+
+/// Serves a connection until it ends. If `queue` tells it to leave, it ends after its present request.
+pub(super) async fn serve<T, E>(socket: T, service: HttpService, queue: &CompletionQueue<E>)
+where
+    T: AsyncRead + AsyncWrite + Unpin,
+{
+    let service = service_fn(move |request: Request<hyper::body::Incoming>| {
+        service.respond(request.map(Body::new)).map(Ok::<_, Infallible>)
+    });
+    let mut builder = Builder::new();
+    builder.timer(TokioTimer::new()).header_read_timeout(IDLE_MAX);
+    // Without vectored writes, hyper would copy a response and free its reservation before it is sent.
+    builder.max_buf_size(HEADERS_MAX as usize).writev(true);
+    let socket = TimedSocket::new(BatchingSocket::new(socket), reading_max);
+    let mut connection = pin!(builder.serve_connection(TokioIo::new(socket), service));
+    let mut is_leaving = false;
+    let serving = poll_fn(|context| {
+        queue.register(context.waker());
+        if !is_leaving && queue.is_leaving() {
+            is_leaving = true;
+            connection.as_mut().graceful_shutdown();
+        }
+        connection.as_mut().poll(context)
+    });
+    // An error is ignored, because the client notices it too.
+    drop(serving.await);
+}
+
+/// A socket that fails if its connection makes no progress. hyper writes or flushes whenever its task runs, so
+/// these calls check the deadlines.
+struct TimedSocket<T> {
+    socket: T,
+    /// The time that a client has for so many bytes.
+    time_for: fn(usize) -> Duration,
+    /// The bytes for which the socket had no room, and when the client must have read them.
+    backlog: Option<(usize, Instant)>,
+    /// When hyper must read again. It stops reading if the next request arrives before the end of a response,
+    /// and then cannot notice that the client has left.
+    read_due: Option<Instant>,
+    timer: Pin<Box<Sleep>>,
+}
+
+impl<T> TimedSocket<T> {
+    fn new(socket: T, time_for: fn(usize) -> Duration) -> Self {
+        let timer = Box::pin(sleep(time_for(0)));
+        Self { socket, time_for, backlog: None, read_due: None, timer }
+    }
+
+    /// Waits until the socket has room for `bytes`.
+    fn block<R>(&mut self, context: &mut Context<'_>, bytes: usize) -> Poll<io::Result<R>> {
+        self.backlog.get_or_insert((bytes, Instant::now() + (self.time_for)(bytes)));
+        self.check(context)?;
+        Poll::Pending
+    }
+
+    /// Fails after the first deadline, and otherwise lets that deadline wake the task.
+    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        let deadlines = [self.backlog.map(|(_, until)| until), self.read_due];
+        let Some(until) = deadlines.into_iter().flatten().min() else { return Ok(()) };
+        if self.timer.deadline() != until {
+            self.timer.as_mut().reset(until);
+        }
+        match self.timer.as_mut().poll(context) {
+            Poll::Ready(()) => Err(io::ErrorKind::TimedOut.into()),
+            Poll::Pending => Ok(()),
+        }
+    }
+}
+
+impl<T: AsyncRead + Unpin> AsyncRead for TimedSocket<T> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let polled = Pin::new(&mut self.socket).poll_read(context, buffer);
+        self.read_due = polled.is_ready().then(|| Instant::now() + (self.time_for)(0));
+        polled
+    }
+}
+
+impl<T: AsyncWrite + Unpin> AsyncWrite for TimedSocket<T> {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(context, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let Poll::Ready(written) =
+            Pin::new(&mut self.socket).poll_write_vectored(context, slices)?
+        else {
+            return self.block(context, slices.iter().map(|slice| slice.len()).sum());
+        };
+        let backlog = self.backlog.filter(|(bytes, _)| *bytes > written);
+        self.backlog = backlog.map(|(bytes, until)| (bytes - written, until));
+        Poll::Ready(Ok(written))
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if Pin::new(&mut self.socket).poll_flush(context)?.is_pending() {
+            return self.block(context, 0);
+        }
+        self.backlog = None;
+        Poll::Ready(self.check(context))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        match Pin::new(&mut self.socket).poll_shutdown(context) {
+            Poll::Pending => self.block(context, 0),
+            ended @ Poll::Ready(_) => ended,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+
+    use http::Response;
+    use tokio::io::{AsyncWriteExt as _, duplex};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn first_bytes_tell_the_version_and_stay_readable() {
+        let cases: [(&[u8], _, _); 6] = [
+            (b"POST / HTTP/1.1", None, true),
+            (b"PRIX / HTTP/1.1", None, true),
+            (b"PRI * HTTP/2.0", None, false),
+            (b"\x16\x03\x01", None, false),
+            (b"", Some(Version::HTTP_2), false),
+            (b"", Some(Version::HTTP_11), true),
+        ];
+        for (sent, version, expected) in cases {
+            let (mut client, server) = duplex(1);
+            let sending = async move { client.write_all(sent).await.unwrap() };
+            let receiving = async {
+                let (mut socket, is_http1) = detect(server, version).await.unwrap();
+                let mut received = Vec::new();
+                socket.read_to_end(&mut received).await.unwrap();
+                (received, is_http1)
+            };
+            assert_eq!(tokio::join!(sending, receiving).1, (sent.to_vec(), expected));
+        }
+    }
+
+    /// The client sends these requests and reads nothing. `/large` has an answer, and other paths have none.
+    async fn ends_by_timeout(requests: &str) -> bool {
+        let (mut client, server) = duplex(1024);
+        client.write_all(requests.as_bytes()).await.unwrap();
+        let service = service_fn(async |request: Request<hyper::body::Incoming>| {
+            if request.uri().path() != "/large" {
+                pending::<()>().await;
+            }
+            Ok::<_, Infallible>(Response::new("x".repeat(1 << 20)))
+        });
+        let socket = TimedSocket::new(BatchingSocket::new(server), |_| Duration::from_millis(10));
+        let serving = Builder::new().writev(true).serve_connection(TokioIo::new(socket), service);
+        timeout(Duration::from_millis(200), serving).await.is_ok_and(|ended| ended.is_err())
+    }
+
+    #[tokio::test]
+    async fn connection_without_progress_ends() {
+        assert!(ends_by_timeout("GET /large HTTP/1.1\r\n\r\n").await);
+        assert!(ends_by_timeout("GET /watch HTTP/1.1\r\n\r\nGET").await);
+        assert!(!ends_by_timeout("GET /watch HTTP/1.1\r\n\r\n").await);
+    }
+}

@@ -1,0 +1,183 @@
+//! Serves the requests that are not gRPC calls, with the same limits for their memory.
+
+use std::fmt;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Instant;
+
+use bytes::Bytes;
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use h2::server::SendResponse;
+use h2::{Reason, RecvStream, SendStream};
+use http::request::Parts;
+use http::{Method, Request, Response, Version};
+use http_body::Body as _;
+use tokio::time::{timeout, timeout_at};
+use tonic::Status;
+use tonic::body::Body;
+use tonic::service::Routes;
+
+use super::unary_handler::reading_max;
+use crate::ResponseBudget;
+use crate::body::{Incoming, send};
+use crate::budget::{Budget, Share};
+
+/// The code for the requests of a connection that are not gRPC calls. It is internal to the project.
+#[doc(hidden)]
+#[derive(Clone)]
+pub struct HttpHandler {
+    pub(super) version: Option<Version>,
+    respond: Arc<dyn Fn(HttpRequest) -> BoxFuture<'static, Response<Body>> + Send + Sync>,
+}
+
+/// A request whose headers have arrived. It is internal to the project.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct HttpRequest {
+    /// The method, the URI and the headers.
+    pub head: Parts,
+    /// The body, which may still be on its way.
+    pub body: HttpBody,
+    /// The services that tonic serves.
+    pub routes: Routes,
+    /// The memory for the responses of the connection.
+    pub budget: ResponseBudget,
+}
+
+/// The body of an [`HttpRequest`]. It is internal to the project.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct HttpBody {
+    body: Body,
+    share: Share,
+}
+
+/// A body that counts as an incomplete message until it is dropped.
+struct CountedBody {
+    data: Vec<u8>,
+    share: Share,
+}
+
+/// What the requests of a connection share.
+#[derive(Clone, Debug)]
+pub(super) struct HttpService {
+    pub(super) handler: HttpHandler,
+    pub(super) routes: Routes,
+    pub(super) budget: Budget,
+    pub(super) response_budget: ResponseBudget,
+}
+
+impl HttpHandler {
+    /// Creates a handler. `version` is the result of the TLS handshake, if that has chosen one. The future of
+    /// `respond` is dropped if the client leaves. Its response must reserve the memory for its data.
+    pub fn new<F>(
+        version: Option<Version>,
+        respond: impl Fn(HttpRequest) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output = Response<Body>> + Send + 'static,
+    {
+        Self { version, respond: Arc::new(move |request| respond(request).boxed()) }
+    }
+}
+
+impl HttpBody {
+    /// Returns the whole body, if it has at most `bytes_max` bytes and arrives before `until`. A refused
+    /// body is discarded until then, because most clients read no response while they send.
+    pub async fn read(self, bytes_max: usize, until: Instant) -> Result<Bytes, Status> {
+        let Self { mut body, share } = self;
+        let mut whole = Ok(CountedBody { data: Vec::new(), share });
+        let reading = async {
+            while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await
+            {
+                let frame = frame.map_err(|_broken| {
+                    Status::invalid_argument("the body of the request is broken or incomplete")
+                })?;
+                if let (Some(data), Ok(counted)) = (frame.data_ref(), &mut whole)
+                    && let Err(status) = counted.add(data, bytes_max)
+                {
+                    whole = Err(status);
+                }
+            }
+            Ok(())
+        };
+        let late = || Status::deadline_exceeded("the body of the request did not arrive in time");
+        let ended = timeout_at(until.into(), reading).await.unwrap_or_else(|_elapsed| Err(late()));
+        let whole = whole?;
+        ended.map(|()| Bytes::from_owner(whole))
+    }
+}
+
+impl CountedBody {
+    fn add(&mut self, data: &[u8], bytes_max: usize) -> Result<(), Status> {
+        let length = self.data.len() + data.len();
+        if length > bytes_max {
+            let why = format!("the body of the request has more than {bytes_max} bytes");
+            return Err(Status::resource_exhausted(why));
+        }
+        self.share.hold(length)?;
+        self.data.extend_from_slice(data);
+        Ok(())
+    }
+}
+
+impl AsRef<[u8]> for CountedBody {
+    fn as_ref(&self) -> &[u8] {
+        &self.data
+    }
+}
+
+impl HttpService {
+    pub(super) fn respond(&self, request: Request<Body>) -> BoxFuture<'static, Response<Body>> {
+        let (head, body) = request.into_parts();
+        let body = HttpBody { body, share: self.budget.share() };
+        let (routes, budget) = (self.routes.clone(), self.response_budget.clone());
+        (self.handler.respond)(HttpRequest { head, body, routes, budget })
+    }
+
+    /// Serves a request on an HTTP/2 connection.
+    pub(super) fn serve_stream(
+        &self,
+        request: Request<RecvStream>,
+        mut respond: SendResponse<Bytes>,
+    ) -> impl Future<Output = ()> + use<> {
+        let is_head = request.method() == Method::HEAD;
+        let response = self.respond(request.map(|body| Body::new(Incoming::new(body))));
+        async move {
+            let (head, body) = tokio::select! {
+                biased;
+                response = response => response.into_parts(),
+                _reset = poll_fn(|context| respond.poll_reset(context)) => return,
+            };
+            // If this fails, the client has cancelled the request.
+            if let Ok(mut stream) = respond.send_response(Response::from_parts(head, ()), is_head)
+                && !is_head
+                && send_body(body, &mut stream).await.is_none()
+            {
+                stream.send_reset(Reason::CANCEL);
+            }
+        }
+    }
+}
+
+/// Returns `None` if the client has left or reads too slowly.
+async fn send_body(mut body: Body, stream: &mut SendStream<Bytes>) -> Option<()> {
+    loop {
+        let frame = tokio::select! {
+            biased;
+            frame = poll_fn(|context| Pin::new(&mut body).poll_frame(context)) => frame,
+            _reset = poll_fn(|context| stream.poll_reset(context)) => return None,
+        };
+        let Some(frame) = frame else { return stream.send_data(Bytes::new(), true).ok() };
+        let data = frame.ok()?.into_data().ok()?;
+        timeout(reading_max(data.len()), send(data, stream)).await.ok()?.ok()?;
+    }
+}
+
+impl fmt::Debug for HttpHandler {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("HttpHandler")
+    }
+}

@@ -1,0 +1,56 @@
+//! Authorities that a process trusts for a while after they have left its files.
+//!
+//! New files reach the machines at different times, and a machine may skip a version. So a process
+//! with the newest files can meet certificates from an authority that these files no longer name.
+
+use std::time::{Duration, Instant};
+
+const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+const END: &str = "-----END CERTIFICATE-----";
+
+/// Certificates in PEM format, each with the end of the trust in it. Internal.
+#[derive(Clone, Debug, Default)]
+pub struct FormerAuthorities(Vec<(String, Instant)>);
+
+impl FormerAuthorities {
+    /// Keeps the certificates of a file that another file has replaced, for `overlap` from now.
+    pub fn keep(&mut self, replaced: &[u8], now: Instant, overlap: Duration) {
+        let replaced = blocks(replaced);
+        self.0.retain(|(kept, until)| now < *until && !replaced.contains(kept));
+        self.0.extend(replaced.into_iter().map(|block| (block, now + overlap)));
+    }
+
+    /// The content of the present file, and then the certificates that only this list has at this time.
+    pub fn added_to(&self, present: &[u8], now: Instant) -> Vec<u8> {
+        let named = blocks(present);
+        let removed = self.0.iter().filter(|(block, until)| now < *until && !named.contains(block));
+        present.iter().copied().chain(removed.flat_map(|(block, _)| block.bytes())).collect()
+    }
+}
+
+fn blocks(pem: &[u8]) -> Vec<String> {
+    let text = String::from_utf8_lossy(pem);
+    let bodies = text.split(BEGIN).skip(1).filter_map(|rest| rest.split_once(END));
+    bodies.map(|(body, _)| format!("\n{BEGIN}{body}{END}\n")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removed_authority_is_trusted_until_its_own_end() {
+        let file = |body: &str| format!("{BEGIN}\n{body}\n{END}\n").into_bytes();
+        let (start, overlap) = (Instant::now(), Duration::from_secs(10));
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let mut former = FormerAuthorities::default();
+        former.keep(&[file("a"), b"a private key".to_vec()].concat(), at(0), overlap);
+        assert_eq!(former.added_to(&file("a"), at(0)), file("a"), "the file still names it");
+        former.keep(&file("b"), at(5), overlap);
+        let trusted = |now| former.added_to(&file("c"), at(now));
+        assert!(!String::from_utf8(trusted(9)).unwrap().contains("key"));
+        assert_eq!(blocks(&trusted(9)), blocks(&["c", "a", "b"].map(file).concat()));
+        assert_eq!(blocks(&trusted(10)), blocks(&["c", "b"].map(file).concat()));
+        assert_eq!(trusted(15), file("c"));
+    }
+}

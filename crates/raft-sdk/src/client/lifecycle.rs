@@ -1,0 +1,50 @@
+//! Asks a node to found a cluster, and announces that a node will stop. These methods are internal to the
+//! programs of this workspace.
+
+use raft_api::pb;
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_rpc::client::Channel;
+use tokio::time::timeout;
+use tonic::{Response, Status};
+
+use super::Client;
+use crate::attempt::fault_of;
+use crate::{Fault, FaultKind};
+
+impl Client {
+    /// Asks the node at this address to become the only member of a new cluster. Internal.
+    #[doc(hidden)]
+    pub async fn found(&self, addr: &str, request: pb::FoundRequest) -> Result<(), Fault> {
+        self.call_node(addr, async |mut node| node.found(request).await).await.map(drop)
+    }
+
+    /// Announces that the node at this address will stop, or withdraws the announcement. Internal.
+    #[doc(hidden)]
+    pub async fn set_stop_notice(&self, addr: &str, is_announced: bool) -> Result<(), Fault> {
+        let request = pb::SetStopNoticeRequest { is_announced };
+        self.call_node(addr, async |mut node| node.set_stop_notice(request).await).await.map(drop)
+    }
+
+    /// Whether a stop of the node at this address is announced. Internal.
+    #[doc(hidden)]
+    pub async fn has_stop_notice(&self, addr: &str) -> Result<bool, Fault> {
+        let request = pb::GetStopNoticeRequest {};
+        let answer = self.call_node(addr, async |mut node| node.get_stop_notice(request).await);
+        Ok(answer.await?.is_announced)
+    }
+
+    async fn call_node<T>(
+        &self,
+        addr: &str,
+        call: impl AsyncFnOnce(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
+    ) -> Result<T, Fault> {
+        let link = self.0.directory.link(addr);
+        let asking = async {
+            let connection = link.any_connection().await?;
+            let answer = call(ClusterRpcClient::new((*connection.channel).clone())).await;
+            answer.map(Response::into_inner).map_err(|status| fault_of(&status))
+        };
+        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
+        timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)
+    }
+}

@@ -1,0 +1,32 @@
+//! Recognises and reads a snapshot of etcd.
+
+use std::any::TypeId;
+
+use raft_etcd::snapshot::{Imported, Importer, SnapshotError, is_database};
+use raft_replica::{Disk as _, DiskFile, KvStore, StateMachine};
+
+use super::BackupSource;
+
+/// Opens the backup if it is a snapshot of etcd, and `S` is the key-value store.
+pub(crate) fn open_etcd_snapshot<S: StateMachine>(
+    source: &BackupSource,
+) -> Option<Box<dyn DiskFile>> {
+    if TypeId::of::<S>() != TypeId::of::<KvStore>() {
+        return None;
+    }
+    let file = source.open(source.name()).ok()?;
+    is_database(&|offset, buffer| file.read_at(offset, buffer)).then_some(file)
+}
+
+/// The strictest settings for a state of at most `bytes_max` bytes, as the quota counts them.
+pub(crate) fn importer(bytes_max: u64) -> Importer {
+    let item_overhead = KvStore::default().item_overhead();
+    Importer { skips_checksum: false, ignores_auth: false, bytes_max, item_overhead }
+}
+
+pub(crate) fn read_etcd_snapshot(
+    importer: &Importer,
+    file: &dyn DiskFile,
+) -> Result<Imported, SnapshotError> {
+    importer.read(&|offset, buffer| file.read_at(offset, buffer))
+}

@@ -1,0 +1,73 @@
+//! Shows the content of a snapshot of etcd.
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use raft_etcd::snapshot::{Imported, Importer, SnapshotError};
+use raft_replica::DiskFile;
+use serde_json::json;
+
+use super::{Failure, JsonFlag};
+use crate::admin::recover::{importer, read_etcd_snapshot};
+use crate::memory::available::available;
+
+/// `path` is the argument of the command, and `name` its form for people.
+pub(super) fn run(
+    file: &dyn DiskFile,
+    (path, name): (&Path, &Path),
+    format: &JsonFlag,
+) -> Result<ExitCode, Failure> {
+    let strict = Importer { ignores_auth: true, ..importer(available(1) / 3) };
+    let (mut found, mut problem) = (read_etcd_snapshot(&strict, file), None);
+    if matches!(found, Err(SnapshotError::NoChecksum)) {
+        found = read_etcd_snapshot(&Importer { skips_checksum: true, ..strict }, file);
+        problem = Some(SnapshotError::NoChecksum);
+    }
+    let found = found.map_err(|error| problem = Some(error)).ok();
+    let message = problem.as_ref().map(|error| format!("{} {error}", name.display()));
+    if let Some(SnapshotError::Unreadable(_)) = problem {
+        return Err(Failure::usage(message.unwrap_or_default()));
+    }
+    let quota = |it: &Imported| strict.bytes_of(&it.store);
+    let shown = if format.is_set() {
+        let mut json = json!({"backup": path, "format": "etcd", "whole": problem.is_none()});
+        if let Some(message) = message {
+            json["problem"] = message.into();
+        }
+        if let Some(it) = &found {
+            json["revision"] = it.store.revision().into();
+            json["items"] = it.store.len().into();
+            json["leases"] = it.store.lease_count().into();
+            json["bytes"] = it.store.bytes().into();
+            json["quota_bytes"] = quota(it).into();
+            json["auth"] = it.has_auth.into();
+        }
+        format!("{json:#}\n")
+    } else {
+        let content = found.as_ref().map(|it| text(name, it, quota(it))).unwrap_or_default();
+        let intact = "intact: `raft-server restore` makes a new cluster from it";
+        let hint = problem.as_ref().and_then(SnapshotError::hint);
+        let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
+        format!("{content}{}\n{hint}", message.as_deref().unwrap_or(intact))
+    };
+    super::super::emit(&shown)?;
+    Ok(if problem.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+}
+
+fn text(name: &Path, Imported { store, has_auth }: &Imported, quota: u64) -> String {
+    format!(
+        "{name}: a snapshot of etcd\n\
+         revision    {revision}\n\
+         state       {keys} keys, {bytes} bytes, {leases} leases\n\
+         quota       at least {mib} MiB, and three times as much memory\n\
+         auth        {auth}\n\n",
+        name = name.display(),
+        revision = store.revision(),
+        keys = store.len(),
+        bytes = store.bytes(),
+        leases = store.lease_count(),
+        mib = quota.div_ceil(1 << 20),
+        auth =
+            if *has_auth { "enabled: `raft-server restore` needs --without-auth" } else { "off" },
+    )
+}

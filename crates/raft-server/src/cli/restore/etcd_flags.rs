@@ -1,0 +1,86 @@
+//! The flags of `etcdutl snapshot restore`, which describe the new member in place of a cluster file.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::PathBuf;
+
+use raft_api::cluster::ClusterSpec;
+use raft_core::NodeId;
+use raft_etcd::flags::{self, Environment, Invocation};
+
+use super::Failure;
+use crate::admin::recover::{missing_dirs, remove_empty};
+
+#[expect(clippy::doc_markdown, reason = "comments here are help texts")]
+#[derive(Debug, clap::Args)]
+#[group(id = "etcd", conflicts_with_all = ["id", "config"])]
+#[command(next_help_heading = "For a member that starts with etcd's flags")]
+pub(super) struct EtcdFlags {
+    /// The name of the member [default: default]
+    #[arg(long)]
+    name: Option<String>,
+
+    /// The data directory of the member [default: NAME.etcd]
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
+
+    /// The URL of the member for its peers [default: http://localhost:2380]
+    #[arg(long, value_name = "URLS")]
+    initial_advertise_peer_urls: Option<String>,
+
+    /// The same with the name. It must list only this member
+    #[arg(long, value_name = "NAME=URL", hide_short_help = true)]
+    initial_cluster: Option<String>,
+
+    /// A text that makes the name of the cluster unique [default: etcd-cluster]
+    #[arg(long, value_name = "TOKEN", hide_short_help = true)]
+    initial_cluster_token: Option<String>,
+
+    /// The quota with which the member will run [default: a third of the memory]
+    #[arg(long, value_name = "N", hide_short_help = true)]
+    quota_backend_bytes: Option<u64>,
+}
+
+impl EtcdFlags {
+    /// Returns the cluster of the member, and its id. Leaves no file.
+    pub(super) fn cluster(self) -> Result<(ClusterSpec, NodeId), Failure> {
+        let Invocation::Start(flags) = flags::parse(&self.arguments(), &Environment::new())? else {
+            unreachable!("no argument asks for help");
+        };
+        let node_dir = flags.node_dir();
+        // The cluster file belongs to the member that has this directory.
+        if node_dir.join("IDENTITY").exists() {
+            let error = format!("{} already contains the data of a member", node_dir.display());
+            return Err(Failure::usage(error).hint("start that member, or use another --data-dir"));
+        }
+        let missing = missing_dirs(&node_dir);
+        let written = flags.write_cluster_file(None);
+        // The start writes the file again, from all flags and as the member's user.
+        if let Ok((config, _)) = &written {
+            drop(fs::remove_file(&config.path));
+        }
+        remove_empty(&missing);
+        let (config, id) = written?;
+        if config.nodes.len() > 1 {
+            return Err(Failure::usage("--initial-cluster has more than one member").hint(
+                "restore only the first member, and add the others with `etcdctl member add`",
+            ));
+        }
+        Ok((config, id))
+    }
+
+    fn arguments(self) -> Vec<OsString> {
+        // `https` would need certificates, and the data directory contains no scheme.
+        let plain = |urls: String| urls.replace("https://", "http://").into();
+        let values: [(_, Option<OsString>); 6] = [
+            ("--name", self.name.map(Into::into)),
+            ("--data-dir", self.data_dir.map(Into::into)),
+            ("--initial-advertise-peer-urls", self.initial_advertise_peer_urls.map(plain)),
+            ("--initial-cluster", self.initial_cluster.map(plain)),
+            ("--initial-cluster-token", self.initial_cluster_token.map(Into::into)),
+            ("--quota-backend-bytes", self.quota_backend_bytes.map(|it| it.to_string().into())),
+        ];
+        let given = values.into_iter().filter_map(|(flag, value)| Some([flag.into(), value?]));
+        given.flatten().collect()
+    }
+}

@@ -1,0 +1,76 @@
+//! Reads and checks the certificates of `tls.clients` and `tls.peers`.
+
+use std::path::PathBuf;
+
+use raft_api::cluster::PortTls;
+use raft_rpc::tls::hosts::Protocols;
+use raft_rpc::tls::pem::Blocks;
+use raft_rpc::tls::{Credentials, CredentialsError};
+use time::OffsetDateTime;
+
+use super::node::{CertificatesError, NodeCertificates, NodeFiles};
+use crate::security::presented::PresentedCertificate;
+
+impl NodeFiles {
+    /// Reads a certificate and its key, and the authorities of a port.
+    pub(crate) fn read_pair(
+        pair: &[PathBuf; 2],
+        port: &PortTls,
+    ) -> Result<Self, CertificatesError> {
+        let [chain, key] = pair.clone();
+        let roots = port.ca.as_deref().map(Self::content).transpose()?;
+        let contents = [Self::content(&chain)?, Self::content(&key)?, roots.unwrap_or_default()];
+        Ok(Self { paths: [chain, key, port.ca.clone().unwrap_or_default()], contents })
+    }
+
+    /// Checks what a node can know of a certificate alone. Its clients may trust other authorities than
+    /// the node does.
+    pub(crate) fn check_pair(self, port: &PortTls) -> Result<NodeCertificates, CertificatesError> {
+        let protocols = Protocols::new(port.has_tls_1_2, port.has_tls_1_3, &port.cipher_suites);
+        let protocols = protocols.map_err(CertificatesError::Protocols)?;
+        let [chain, key, roots] = &self.contents;
+        let roots = port.ca.is_some().then_some(&**roots);
+        let credentials = Credentials::with_protocols(chain, key, roots, &protocols);
+        let credentials = credentials.map_err(|error| self.invalid(error))?;
+        let checked = self.with_expiry(credentials)?;
+        if checked.own.at < OffsetDateTime::now_utc() {
+            return Err(checked.files.refused("it has expired".to_owned()));
+        }
+        Ok(checked)
+    }
+}
+
+impl NodeCertificates {
+    /// The certificate as the other end sees it.
+    pub(crate) fn presented(&self) -> Result<PresentedCertificate, CertificatesError> {
+        let invalid = |why| self.files.invalid(CredentialsError::Certificate(why));
+        let chain = Blocks::read(&self.files.contents[0]).map_err(invalid)?.certificates;
+        let own = chain.first().expect("credentials have a certificate");
+        Ok(PresentedCertificate::new(own, self.credentials.names().to_vec()))
+    }
+}
+
+/// Checks that peers with the same settings accept a node that serves and connects with these
+/// certificates.
+pub(crate) fn check_as_peer(
+    server: &NodeCertificates,
+    client: &NodeCertificates,
+    port: &PortTls,
+) -> Result<(), CertificatesError> {
+    let no_host = || "it has no host name and no IP address in subjectAltName".to_owned();
+    let host = server.presented()?.hosts().first().map(|host| host.replace('*', "any"));
+    let host = host.ok_or_else(|| server.files.refused(no_host()))?;
+    if let Some(why) = client.credentials.flaw() {
+        return Err(client.files.refused(why.to_owned()));
+    }
+    let handshake = client.credentials.try_handshake_with(&server.credentials, &host);
+    handshake.map_err(|why| server.files.refused(why))?;
+    for end in [server, client] {
+        end.presented()?.check_allowed(port).map_err(|why| end.files.refused(why))?;
+    }
+    if client.presented()?.may_be_peer(port) {
+        Ok(())
+    } else {
+        Err(client.files.refused(no_host()))
+    }
+}

@@ -1,0 +1,229 @@
+//! Lists and changes the members in etcd's terms, at any node.
+//!
+//! A node passes a change to the leader's port for peers. The leader turns it into an ordinary change
+//! of the configuration.
+
+mod discovery;
+mod plan;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use prost::Message as _;
+use raft_api::contact::MemberRecord;
+use raft_api::etcd::Member;
+use raft_core::{Index, Membership, MembershipChange, MembershipRefusal, NodeId, RoleName, Token};
+use raft_etcd::{ChangedMembers, MemberChange, MemberError};
+use raft_replica::{Consistency, PeerStatus, Refused, Status};
+use raft_rpc::BidiStream;
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tonic::codegen::http::uri::PathAndQuery;
+
+pub(super) use self::discovery::serve_list;
+pub(crate) use self::discovery::{ask, describe};
+pub(crate) use self::plan::published;
+use super::{ServiceContext, Services, leader_channel, peer};
+use crate::handle::{OperationKind, Rejection, SharedInspection};
+
+/// The time limit for a change that no client waits for, or that another node has passed on.
+pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The pause before a refused change is tried again, and between two looks at the followers.
+const PAUSE: Duration = Duration::from_millis(10);
+
+/// The maximum size of an answer with all members.
+const ANSWER_BYTES_MAX: usize = 1 << 20;
+
+/// The leader's answer to a change.
+#[derive(Clone, PartialEq, prost::Message)]
+struct ChangeAnswer {
+    #[prost(message, optional, tag = "1")]
+    changed: Option<ChangedMembers>,
+    /// The reason, if `changed` is missing.
+    #[prost(enumeration = "MemberError", tag = "2")]
+    error: i32,
+}
+
+/// Lists the members of a configuration. As in etcd, a member has no name until it has started.
+pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Member> {
+    let node = &context.node;
+    let (peer_scheme, client_scheme) =
+        (node.config.tls.peer_scheme(), node.config.tls.client_scheme());
+    let urls = |given: Vec<String>, scheme: &str, address: &str| {
+        let is_derived = given.is_empty() && !address.is_empty();
+        if is_derived { vec![format!("{scheme}://{address}")] } else { given }
+    };
+    let member = |id: NodeId| {
+        let MemberRecord { mut peer, client, mut name, peer_urls, client_urls, wants_vote, .. } =
+            MemberRecord::of(membership, id);
+        if peer.is_empty() {
+            peer = node.config.node(id).map(|it| it.peer.clone()).unwrap_or_default();
+        }
+        // A member that etcd's API has added counts as started when it has published its addresses.
+        let waits = client.is_empty() && !peer_urls.is_empty();
+        let client = if waits { String::new() } else { node.address_book.client_address(id) };
+        if name.is_empty() && !client.is_empty() {
+            name = node.config.node_name(id);
+        }
+        Member {
+            id: id.0,
+            name,
+            peer_ur_ls: urls(peer_urls, peer_scheme, &peer),
+            client_ur_ls: urls(client_urls, client_scheme, &client),
+            is_learner: !membership.is_voter(id) && !wants_vote,
+        }
+    };
+    membership.members().into_iter().map(member).collect()
+}
+
+/// Makes a change at the leader. The node repeats it only as long as no leader has accepted it.
+pub(crate) async fn change(
+    context: &ServiceContext,
+    change: &MemberChange,
+    until: Instant,
+) -> Result<ChangedMembers, MemberError> {
+    plan::check(change, context.node.config.tls.peer_scheme())?;
+    let mut view = context.handle.watch();
+    loop {
+        let now = *view.borrow_and_update();
+        let attempt = async {
+            match now.leader {
+                Some(leader) if leader == context.node.id => at_leader(context, change).await,
+                Some(leader) => forward(context, leader, change).await,
+                None if now.removed => Err(MemberError::Stopped),
+                None => Err(MemberError::NoLeader),
+            }
+        };
+        match timeout_at(until, Box::pin(attempt)).await {
+            Ok(Err(MemberError::NoLeader)) if Instant::now() + PAUSE < until => {
+                drop(timeout(PAUSE, view.changed()).await);
+            }
+            Ok(Err(MemberError::NoLeader)) if now.leader.is_some() => {
+                return Err(MemberError::TimedOut);
+            }
+            Ok(ended) => return ended,
+            Err(_elapsed) => return Err(MemberError::TimedOut),
+        }
+    }
+}
+
+async fn forward(
+    context: &ServiceContext,
+    leader: NodeId,
+    change: &MemberChange,
+) -> Result<ChangedMembers, MemberError> {
+    // On a new connection, a failure shows whether the leader can have received the change.
+    let channel = leader_channel::at_peer_port(context, leader).await;
+    let channel = channel.ok_or(MemberError::NoLeader)?;
+    let path = PathAndQuery::from_static(peer::CHANGE_MEMBERS);
+    let answer: ChangeAnswer =
+        channel.unary(path, change, ANSWER_BYTES_MAX).await.or(Err(MemberError::TimedOut))?;
+    let error = answer.error();
+    answer.changed.ok_or(error)
+}
+
+/// Serves a change that another member passes on.
+pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream) {
+    let attempt = async {
+        let message = stream.message().await.and_then(Result::ok);
+        let change = message.and_then(|message| MemberChange::decode(message).ok());
+        let change = change.ok_or(MemberError::InvalidUrls)?;
+        plan::check(&change, context.node.config.tls.peer_scheme())?;
+        at_leader(&context, &change).await
+    };
+    let ended = timeout(CHANGE_TIMEOUT, Box::pin(attempt)).await;
+    stream.put(&match ended.unwrap_or(Err(MemberError::TimedOut)) {
+        Ok(changed) => ChangeAnswer { changed: Some(changed), ..ChangeAnswer::default() },
+        Err(error) => ChangeAnswer { changed: None, error: error.into() },
+    });
+    stream.finish(Ok(())).await;
+}
+
+/// Tries a change once.
+async fn at_leader(
+    context: &ServiceContext,
+    change: &MemberChange,
+) -> Result<ChangedMembers, MemberError> {
+    let status = settled(context).await.filter(|status| status.role == RoleName::Leader);
+    let Status { membership: present, commit, .. } = status.ok_or(MemberError::NoLeader)?;
+    let (id, mut target) = plan::target(change, &present, &list(context, &present), commit)?;
+    if target.voters != present.voters {
+        let promoted = target.voters.difference(&present.voters).next().copied();
+        await_voters(context, &target, promoted, commit).await?;
+    }
+    let changed = ChangedMembers { id: id.0, members: list(context, &target) };
+    // A member without a seat in the request keeps its data, which may have changed in the meantime.
+    target.seats.retain(|&id, seat| seat.contact != present.contact(id));
+    let (token, from) = (Token::default(), Some(present));
+    let request = MembershipChange { token, target, from, force: false };
+    context.handle.change_membership(request).await.map(|_done| changed).map_err(|it| error_of(&it))
+}
+
+/// Returns the node's status if its configuration is committed, and contains all changes that ended
+/// before this call.
+pub(super) async fn settled(context: &ServiceContext) -> Option<Status> {
+    let handle = &context.handle;
+    // With other state machines, nodes only publish their addresses, and repeat this until it works.
+    if context.node.services == Services::WithKv {
+        let nothing = SharedInspection::new(Box::new(|_store| ()));
+        handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own).await.ok()?;
+    }
+    let status = handle.status().await?;
+    let is_committed = handle.view().members_as_of <= status.commit;
+    (is_committed && !status.membership.is_joint()).then_some(status)
+}
+
+/// Waits until a majority of the voters of `target` has answered the leader again, and a promoted
+/// learner has the log up to `commit`. The core accepts older answers, so it would count a member that
+/// has failed a moment ago.
+async fn await_voters(
+    context: &ServiceContext,
+    target: &Membership,
+    promoted: Option<NodeId>,
+    commit: Index,
+) -> Result<(), MemberError> {
+    let (began, limit) = (Instant::now(), context.node.config.raft.election_timeout.min());
+    let silence = |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
+    loop {
+        let waited = began.elapsed();
+        let status = context.handle.status().await.filter(|it| it.role == RoleName::Leader);
+        let Status { id: me, peers, .. } = status.ok_or(MemberError::NoLeader)?;
+        let answers =
+            |peer: &&PeerStatus| target.voters.contains(&peer.id) && silence(peer) < waited;
+        let count = peers.iter().filter(answers).count() + usize::from(target.voters.contains(&me));
+        let learner = peers.iter().find(|peer| Some(peer.id) == promoted);
+        let error = match learner {
+            // Callers repeat a promotion with short time limits, until the learner runs.
+            Some(peer) if peer.matched == Index(0) || limit < silence(peer) => {
+                return Err(MemberError::NotInSync);
+            }
+            Some(peer) if peer.matched < commit || !answers(&peer) => MemberError::NotInSync,
+            _ if 2 * count <= target.voters.len() => MemberError::Unhealthy,
+            _ => return Ok(()),
+        };
+        if limit <= waited {
+            return Err(error);
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+fn error_of(rejection: &Rejection) -> MemberError {
+    match rejection {
+        Rejection::Replica(Refused::Membership(why)) => match why {
+            MembershipRefusal::Senseless => MemberError::LastVoter,
+            MembershipRefusal::TooMany => MemberError::TooMany,
+            MembershipRefusal::Unreachable => MemberError::Unhealthy,
+            MembershipRefusal::Behind { .. } => MemberError::NotInSync,
+            MembershipRefusal::TooEarly
+            | MembershipRefusal::InProgress
+            | MembershipRefusal::Changed => MemberError::NoLeader,
+        },
+        Rejection::Replica(
+            Refused::NotLeader { .. } | Refused::Transferring { .. } | Refused::Overloaded,
+        )
+        | Rejection::Stopping => MemberError::NoLeader,
+        _ => MemberError::TimedOut,
+    }
+}

@@ -1,0 +1,91 @@
+//! The call at the port for peers with which a process finds out whether it is a member.
+
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use raft_api::contact::MemberRecord;
+use raft_core::{LogId, Membership, NodeId};
+use raft_etcd::{ClusterMember, ClusterMembers};
+use raft_rpc::BidiStream;
+use tokio::time::timeout;
+use tonic::codegen::http::uri::PathAndQuery;
+
+use super::{ANSWER_BYTES_MAX, settled};
+use crate::service::{ServiceContext, peer};
+use crate::transport::greeting;
+use crate::transport::security::Security;
+
+/// How long a node waits for the request, and then for its leader.
+const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The time limit of [`ask`].
+const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Describes a configuration that may be outdated.
+pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> ClusterMembers {
+    let member = |id: NodeId| ClusterMember {
+        id: id.0,
+        is_initial: membership.member_id(id).is_some_and(|member| member.since == LogId::ZERO),
+        record: MemberRecord::of(membership, id),
+    };
+    ClusterMembers {
+        cluster: context.node.config.name.clone(),
+        cluster_id: context.node.identity.cluster_id(),
+        is_current: false,
+        members: membership.members().into_iter().map(member).collect(),
+    }
+}
+
+/// Answers the call. A node without a leader answers at once, so that it delays no initial member.
+pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: BidiStream) {
+    drop(timeout(SERVE_TIMEOUT, stream.message()).await);
+    let mut status = None;
+    if context.handle.view().leader.is_some() {
+        status = timeout(SERVE_TIMEOUT, settled(&context)).await.ok().flatten();
+    }
+    let is_current = status.is_some();
+    if !is_current {
+        status = context.handle.status().await;
+    }
+    let membership = status.map(|status| status.membership).unwrap_or_default();
+    stream.put(&ClusterMembers { is_current, ..describe(&context, &membership) });
+    stream.finish(Ok(())).await;
+}
+
+/// Asks the nodes at these addresses for the members. Returns a current list if a node has one, and
+/// otherwise any list. The error says why no node has answered.
+pub(crate) async fn ask(
+    security: &Security,
+    addresses: &[String],
+) -> Result<ClusterMembers, String> {
+    let mut calls = FuturesUnordered::new();
+    for address in addresses {
+        calls.push(async move {
+            let answer = timeout(ASK_TIMEOUT, ask_at(security, address)).await;
+            let answer = answer.unwrap_or_else(|_elapsed| Err("timeout".to_owned()));
+            answer.map_err(|why| format!("{address}: {why}"))
+        });
+    }
+    let (mut outdated, mut errors) = (None, Vec::new());
+    while let Some(answer) = calls.next().await {
+        match answer {
+            Ok(cluster) if cluster.is_current => return Ok(cluster),
+            Ok(cluster) => outdated = Some(cluster),
+            Err(why) => errors.push(why),
+        }
+    }
+    outdated.ok_or_else(|| errors.join("; "))
+}
+
+async fn ask_at(security: &Security, address: &str) -> Result<ClusterMembers, String> {
+    let socket = security.connect(address, None).await.map_err(|error| error.to_string())?;
+    let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
+    let path = PathAndQuery::from_static(peer::LIST_MEMBERS);
+    let answer = channel.unary(path, &(), ANSWER_BYTES_MAX).await;
+    let cluster: ClusterMembers = answer.map_err(|status| status.message().to_owned())?;
+    if cluster.members.is_empty() {
+        return Err("the node knows no members".to_owned());
+    }
+    Ok(cluster)
+}

@@ -1,0 +1,119 @@
+//! Turns a change in etcd's terms into the next configuration.
+
+use prost::Message as _;
+use raft_api::NodeAddresses;
+use raft_api::contact::MemberRecord;
+use raft_api::etcd::Member;
+use raft_core::{Index, Membership, NodeId};
+use raft_etcd::{ChangeKind, MemberChange, MemberError, split_url};
+
+/// The id of a new member is this number plus the commit index. So no id returns, and the small ids
+/// remain for initial members and for cluster files.
+const ID_BASE: u64 = 100;
+
+/// The maximum size of the name and the URLs in a change. Every configuration repeats them.
+const RECORD_BYTES_MAX: usize = 8 << 10;
+
+/// Checks the URLs and the addresses in a change. `scheme` is that of the ports for peers.
+pub(super) fn check(change: &MemberChange, scheme: &str) -> Result<(), MemberError> {
+    let MemberRecord { peer, client, http, peer_urls, client_urls, .. } = &change.record;
+    let addresses =
+        NodeAddresses { peer: peer.clone(), client: client.clone(), http: http.clone() };
+    let sets_urls = matches!(change.kind(), ChangeKind::Add | ChangeKind::Update);
+    if change.record.encoded_len() > RECORD_BYTES_MAX
+        || addresses.check().is_err()
+        || sets_urls && peer_urls.is_empty()
+        || peer_urls.iter().chain(client_urls).any(|url| split_url(url).is_none())
+    {
+        return Err(MemberError::InvalidUrls);
+    }
+    let mut schemes = peer_urls.iter().filter_map(|url| Some(split_url(url)?.0));
+    if sets_urls && schemes.any(|given| given != scheme) {
+        return Err(MemberError::WrongScheme);
+    }
+    Ok(())
+}
+
+/// Returns the member that a checked change concerns, and the configuration after the change. `listed`
+/// describes the members of `present`, which is committed at `commit`.
+pub(super) fn target(
+    change: &MemberChange,
+    present: &Membership,
+    listed: &[Member],
+    commit: Index,
+) -> Result<(NodeId, Membership), MemberError> {
+    let (kind, given, mut target) = (change.kind(), &change.record, present.clone());
+    let mut id = NodeId(change.id);
+    if kind == ChangeKind::Add {
+        id = NodeId(ID_BASE + commit.0);
+        while present.contains(id) {
+            id.0 += 1;
+        }
+        // Even a requested voter begins as a learner, so that it cannot cost the quorum.
+        target.learners.insert(id);
+    } else if !present.contains(id) {
+        return Err(MemberError::NotFound);
+    }
+    let (old, is_learner) = (MemberRecord::of(present, id), !present.is_voter(id));
+    let record = match kind {
+        ChangeKind::Add => {
+            with_peer_urls(MemberRecord { wants_vote: given.wants_vote, ..old }, given, id, listed)?
+        }
+        ChangeKind::Update => with_peer_urls(old, given, id, listed)?,
+        ChangeKind::Promote if !is_learner || old.wants_vote => {
+            return Err(MemberError::NotLearner);
+        }
+        // A requested voter gets its vote first, because its name tells clients that it is a voter.
+        ChangeKind::Publish if !is_learner || !old.wants_vote => published(present, id, given),
+        ChangeKind::Promote | ChangeKind::Publish => {
+            target.learners.remove(&id);
+            target.voters.insert(id);
+            old
+        }
+        ChangeKind::Remove => {
+            target.learners.remove(&id);
+            target.voters.remove(&id);
+            target.seats.remove(&id);
+            let has_voter = !target.voters.is_empty();
+            return has_voter.then_some((id, target)).ok_or(MemberError::LastVoter);
+        }
+        ChangeKind::Unknown => return Err(MemberError::InvalidUrls),
+    };
+    target.seats.entry(id).or_default().contact = record.encode_to_vec().into();
+    Ok((id, target))
+}
+
+/// Returns the record of a member after it has published `own`. Only an operator changes the address for
+/// peers, except at the first start after a restore, which may not have known the address.
+pub(crate) fn published(present: &Membership, id: NodeId, own: &MemberRecord) -> MemberRecord {
+    let MemberRecord { mut peer, name, mut peer_urls, .. } = MemberRecord::of(present, id);
+    if peer_urls.is_empty() {
+        if peer.is_empty() || present.len() == 1 && name.is_empty() {
+            peer.clone_from(&own.peer);
+        }
+        if addresses_of(&own.peer_urls).next() == Some(peer.as_str()) {
+            peer_urls.clone_from(&own.peer_urls);
+        }
+    }
+    MemberRecord { peer, peer_urls, wants_vote: false, ..own.clone() }
+}
+
+/// Gives the record of the member `id` the URLs for peers in `given`. Peers dial the first of them.
+fn with_peer_urls(
+    record: MemberRecord,
+    given: &MemberRecord,
+    id: NodeId,
+    listed: &[Member],
+) -> Result<MemberRecord, MemberError> {
+    let others = listed.iter().filter(|member| member.id != id.0);
+    let mut taken = others.flat_map(|member| addresses_of(&member.peer_ur_ls));
+    if taken.any(|it| addresses_of(&given.peer_urls).any(|new| new.eq_ignore_ascii_case(it))) {
+        return Err(MemberError::UrlExists);
+    }
+    let peer = addresses_of(&given.peer_urls).next().ok_or(MemberError::InvalidUrls)?.to_owned();
+    Ok(MemberRecord { peer, peer_urls: given.peer_urls.clone(), ..record })
+}
+
+fn addresses_of(urls: &[String]) -> impl Iterator<Item = &str> {
+    urls.iter().filter_map(|url| Some(split_url(url)?.1))
+}

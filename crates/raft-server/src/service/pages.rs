@@ -1,0 +1,46 @@
+//! Serves the requests at the port for clients that are not gRPC calls: etcd's JSON gateway, and the pages for
+//! health checks and monitoring.
+
+use bytes::Bytes;
+use http_body_util::Full;
+use hyper::{Method, Response, Uri};
+use raft_etcd::{Backend, json_error};
+use raft_rpc::server::{Handler as _, HttpRequest};
+use tokio::sync::{mpsc, oneshot};
+use tonic::Status;
+use tonic::body::Body;
+
+use super::calls::Calls;
+
+/// A client that may ask for the health with gRPC may also read the pages.
+const HEALTH_CHECK: &str = "/grpc.health.v1.Health/Check";
+
+/// A request to the thread that writes the pages.
+#[derive(Debug)]
+pub(crate) struct PageQuery {
+    pub(crate) method: Method,
+    pub(crate) uri: Uri,
+    pub(crate) answer: oneshot::Sender<Response<String>>,
+}
+
+/// The queue to this thread.
+pub(crate) type PageQueries = mpsc::Sender<PageQuery>;
+
+pub(super) async fn respond(calls: &Calls, etcd: &Backend, request: HttpRequest) -> Response<Body> {
+    if Backend::serves_json(&request.head) {
+        return etcd.serve_json(calls, request).await;
+    }
+    page(calls, request).await.unwrap_or_else(|status| json_error(&status))
+}
+
+async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Status> {
+    calls.permit(HEALTH_CHECK)?;
+    let HttpRequest { head, budget, .. } = request;
+    let busy = || Status::resource_exhausted("too many requests for pages at a time");
+    let (answer, page) = oneshot::channel();
+    let query = PageQuery { method: head.method, uri: head.uri, answer };
+    calls.pages.try_send(query).map_err(|_full| busy())?;
+    let page = page.await.map_err(|_closed| Status::unavailable("the node is shutting down"))?;
+    let reservation = budget.try_take(page.body().len()).ok_or_else(busy)?;
+    Ok(page.map(|text| Body::new(Full::new(reservation.hold(Bytes::from(text))))))
+}

@@ -1,0 +1,128 @@
+//! The certificates that a node uses at each of its ports, and for the connections that it opens.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use raft_api::cluster::{PortTls, TlsFiles, TlsMode, TlsPorts};
+use raft_core::NodeId;
+use raft_rpc::tls::Credentials;
+use raft_rpc::tls::former::FormerAuthorities;
+
+use super::PortRole;
+use crate::security::certificates::node::{CertificatesError, NodeCertificates, NodeFiles};
+use crate::security::certificates::ports::check_as_peer;
+
+/// How certificates identify nodes and clients.
+#[derive(Debug)]
+pub(super) enum Naming {
+    /// By names that contain the cluster and the id, or the client.
+    Cluster(TlsFiles),
+    /// Nodes by their hosts, and clients by their common names.
+    Hosts(Box<TlsPorts>),
+}
+
+/// A use without certificates has no TLS.
+#[derive(Clone, Debug, Default)]
+pub(super) struct InUse {
+    pub(super) clients: Option<Arc<NodeCertificates>>,
+    pub(super) peers: Option<Arc<NodeCertificates>>,
+    pub(super) dialing: Option<Arc<NodeCertificates>>,
+    /// The last valid content of `tls.dir`, and the authorities that `tls.overlap` adds to it.
+    directory: Option<Arc<(NodeFiles, FormerAuthorities)>>,
+}
+
+impl Naming {
+    /// Returns `None` if no port uses TLS.
+    pub(super) fn of(mode: &TlsMode) -> Option<Self> {
+        match mode {
+            TlsMode::On(files) => Some(Self::Cluster(files.clone())),
+            TlsMode::Ports(ports) => Some(Self::Hosts(ports.clone())),
+            _ => None,
+        }
+    }
+
+    /// The settings of a port, if it has its own.
+    pub(super) fn port(&self, role: PortRole) -> Option<&PortTls> {
+        match (self, role) {
+            (Self::Cluster(_), _) => None,
+            (Self::Hosts(ports), PortRole::Clients) => ports.clients.as_ref(),
+            (Self::Hosts(ports), PortRole::Peers) => ports.peers.as_ref(),
+        }
+    }
+}
+
+impl InUse {
+    /// Reads and checks all files. Returns `None` if they contain the present certificates.
+    pub(super) fn read_again(
+        &self,
+        naming: &Naming,
+        id: NodeId,
+    ) -> Result<Option<Self>, CertificatesError> {
+        match naming {
+            Naming::Cluster(settings) => self.read_directory(settings, id),
+            Naming::Hosts(ports) => self.read_ports(ports),
+        }
+    }
+
+    fn read_directory(
+        &self,
+        TlsFiles { dir, name, overlap, .. }: &TlsFiles,
+        id: NodeId,
+    ) -> Result<Option<Self>, CertificatesError> {
+        let (files, now) = (NodeFiles::read(dir, id)?, Instant::now());
+        let mut former = FormerAuthorities::default();
+        if let Some((last, kept)) = self.directory.as_deref() {
+            former.clone_from(kept);
+            if *last != files {
+                // A former authority must not make wrong files valid.
+                files.clone().check(name, id)?;
+                former.keep(last.authorities(), now, *overlap);
+            }
+        }
+        let trusted = files.clone().with_authorities(former.added_to(files.authorities(), now));
+        if self.all().any(|present| present.files == trusted) {
+            return Ok(None);
+        }
+        let all = Some(Arc::new(trusted.check(name, id)?));
+        let directory = Some(Arc::new((files, former)));
+        Ok(Some(Self { clients: all.clone(), peers: all.clone(), dialing: all, directory }))
+    }
+
+    fn read_ports(&self, ports: &TlsPorts) -> Result<Option<Self>, CertificatesError> {
+        let (mut new, mut has_changed) = (self.clone(), false);
+        for (present, wanted) in [
+            (&mut new.clients, ports.clients.as_ref().map(|port| (&port.server, port))),
+            (&mut new.peers, ports.peers.as_ref().map(|port| (&port.server, port))),
+            (&mut new.dialing, ports.peers.as_ref().map(|port| (&port.client, port))),
+        ] {
+            let Some((pair, port)) = wanted else { continue };
+            let files = NodeFiles::read_pair(pair, port)?;
+            if present.as_ref().is_none_or(|present| present.files != files) {
+                (*present, has_changed) = (Some(Arc::new(files.check_pair(port)?)), true);
+            }
+        }
+        if let (true, Some(port), Some(server), Some(client)) =
+            (has_changed, &ports.peers, &new.peers, &new.dialing)
+        {
+            check_as_peer(server, client, port)?;
+        }
+        Ok(has_changed.then_some(new))
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Arc<NodeCertificates>> {
+        [&self.clients, &self.peers, &self.dialing].into_iter().flatten()
+    }
+
+    /// The content of all files with authorities.
+    pub(super) fn authorities(&self) -> Vec<&[u8]> {
+        self.all().map(|it| it.files.authorities()).collect()
+    }
+
+    /// The certificates for a connection to this port.
+    pub(super) fn accepting(&self, role: PortRole) -> Option<Credentials> {
+        match role {
+            PortRole::Clients => Some(self.clients.as_ref()?.credentials.clone().with_http1()),
+            PortRole::Peers => Some(self.peers.as_ref()?.credentials.clone()),
+        }
+    }
+}

@@ -1,0 +1,253 @@
+//! etcd's JSON gateway and the pages at the port for clients, with HTTP/1.1 and HTTP/2.
+
+mod fuzz;
+
+use std::process::Command;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use http_body_util::{BodyExt as _, Full};
+use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper::{Request, Response};
+use hyper_util::rt::TokioIo;
+use serde_json::{Value, json};
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpStream;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tonic::body::Body;
+use tonic::transport::Channel;
+use tower::ServiceExt as _;
+
+use crate::api_page::{has, run};
+use crate::scrape::Scrape;
+use crate::support::{Cluster, TIME_LIMIT, connect, until};
+use crate::{rights, tls};
+
+/// A single connection.
+pub(crate) enum HttpClient {
+    Http1 { sender: SendRequest<Body>, _task: JoinSet<hyper::Result<()>> },
+    Http2(Channel),
+}
+
+impl HttpClient {
+    pub(crate) async fn http1(cluster: &Cluster) -> Self {
+        let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+        socket.set_nodelay(true).unwrap();
+        let ((sender, connection), mut task) =
+            (handshake(TokioIo::new(socket)).await.unwrap(), JoinSet::new());
+        task.spawn(connection);
+        Self::Http1 { sender, _task: task }
+    }
+
+    async fn both(cluster: &Cluster) -> [Self; 2] {
+        [Self::http1(cluster).await, Self::Http2(connect(&cluster.client_address(1)).await)]
+    }
+
+    async fn send(&mut self, mut request: Request<Body>) -> Response<Body> {
+        request.headers_mut().insert("host", "node".try_into().unwrap());
+        let sending = async {
+            match self {
+                Self::Http1 { sender, .. } => {
+                    sender.ready().await.unwrap();
+                    sender.send_request(request).await.unwrap().map(Body::new)
+                }
+                Self::Http2(channel) => channel.clone().oneshot(request).await.unwrap(),
+            }
+        };
+        timeout(TIME_LIMIT, sending).await.unwrap()
+    }
+
+    /// Returns the status code and the body.
+    async fn text(&mut self, request: Request<Body>) -> (u16, String) {
+        let (head, body) = self.send(request).await.into_parts();
+        let body = timeout(TIME_LIMIT, body.collect()).await.unwrap().unwrap().to_bytes();
+        (head.status.as_u16(), String::from_utf8(body.into()).unwrap())
+    }
+
+    /// Returns the status code and the only JSON value of the answer.
+    pub(crate) async fn call(&mut self, path: &str, body: &Value) -> (u16, Value) {
+        let (code, text) = self.text(post(path, body.to_string())).await;
+        (code, serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}")))
+    }
+
+    /// Begins a stream.
+    pub(crate) async fn stream(&mut self, path: &str, body: &Value) -> Lines {
+        let response = self.send(post(path, body.to_string())).await;
+        assert_eq!(response.status(), 200);
+        Lines(response.into_body(), Vec::new())
+    }
+}
+
+/// The body of a stream, and its data that has arrived.
+pub(crate) struct Lines(Body, Vec<u8>);
+
+impl Lines {
+    pub(crate) async fn next(&mut self) -> Option<Value> {
+        loop {
+            if let Some(end) = self.1.iter().position(|&byte| byte == b'\n') {
+                let line: Vec<u8> = self.1.drain(..=end).collect();
+                return Some(serde_json::from_slice(&line).unwrap());
+            }
+            let frame = timeout(TIME_LIMIT, self.0.frame()).await.unwrap()?.unwrap();
+            self.1.extend_from_slice(frame.data_ref().unwrap());
+        }
+    }
+}
+
+fn post(path: &str, body: impl Into<Bytes>) -> Request<Body> {
+    Request::post(format!("/v3/{path}")).body(Body::new(Full::new(body.into()))).unwrap()
+}
+
+fn get(path: &str) -> Request<Body> {
+    Request::get(path).body(Body::empty()).unwrap()
+}
+
+fn with(name: &'static str, value: &str, mut request: Request<Body>) -> Request<Body> {
+    request.headers_mut().insert(name, value.try_into().unwrap());
+    request
+}
+
+fn key(key: &str) -> Value {
+    json!({ "key": STANDARD.encode(key) })
+}
+
+async fn started() -> Cluster {
+    let mut cluster = Cluster::with(1, "etcd: {request_max: 512KiB}\n");
+    cluster.start(1);
+    cluster.put("first", b"").await;
+    cluster
+}
+
+#[tokio::test]
+async fn large_values_pass_calls_and_watches() {
+    let cluster = started().await;
+    let value = STANDARD.encode(vec![7; 200_000]);
+    let pairs = HttpClient::both(&cluster).await.into_iter().zip(HttpClient::both(&cluster).await);
+    for (mut client, mut watcher) in pairs {
+        let range = json!({ "key": "YQ==", "range_end": "Yg==" });
+        let mut lines = watcher.stream("watch", &json!({ "create_request": range })).await;
+        assert_eq!(lines.next().await.unwrap()["result"]["created"], true);
+        for key in ["YTE=", "YTI="] {
+            assert_eq!(client.call("kv/put", &json!({ "key": key, "value": value })).await.0, 200);
+            let kv = &lines.next().await.unwrap()["result"]["events"][0]["kv"];
+            assert!(kv["key"] == key && kv["value"] == value);
+        }
+        let (_, read) = client.call("kv/range", &range).await;
+        assert!(read["count"] == "2" && read["kvs"][1]["value"] == value);
+    }
+    let watchers = async || Scrape::of(&cluster, 1).await.count("raft_watchers", &[]);
+    until("the watchers to end with their clients", async || watchers().await == 0).await;
+    let scrape = Scrape::of(&cluster, 1).await;
+    let put = [("grpc_type", "unary"), ("grpc_service", "etcdserverpb.KV"), ("grpc_method", "Put")];
+    assert_eq!(scrape.count("grpc_server_handling_seconds_count", &put), 4);
+    let handled = |method: &[_], code| {
+        scrape.count("grpc_server_handled_total", &[method, &[("grpc_code", code)]].concat())
+    };
+    let service = ("grpc_service", "etcdserverpb.Watch");
+    let watch = [("grpc_type", "bidi_stream"), service, ("grpc_method", "Watch")];
+    assert_eq!((handled(&put, "OK"), handled(&watch, "Canceled")), (4, 2));
+}
+
+#[tokio::test]
+async fn refused_requests_change_nothing_and_keep_their_connection() {
+    let cluster = started().await;
+    let put = |bytes| {
+        let put = json!({ "key": "YQ==", "value": "A".repeat(bytes) });
+        post("kv/put", put.to_string())
+    };
+    for mut client in HttpClient::both(&cluster).await {
+        for (request, code, text) in [
+            (with("origin", "http://page.example", put(0)), 403, "Origin"),
+            (with("origin", "null", get("/metrics")), 403, "Origin"),
+            (put(800_000), 400, "etcdserver: request is too large"),
+            (put(1_500_000), 429, "the request has more than 1048576 bytes"),
+            (put(3_000_000), 429, "the body of the request has more than 2097152 bytes"),
+            (get("/v3/kv/put"), 501, "Method Not Allowed"),
+            (post("kv/nothing", ""), 404, "Not Found"),
+            (post("auth/user/add", ""), 501, "no users"),
+            (post("watch", "{"), 400, r#""grpc_code":3"#),
+        ] {
+            let answer = client.text(request).await;
+            assert!(answer.0 == code && answer.1.contains(text), "{text}: {answer:?}");
+        }
+        assert_eq!(client.call("kv/range", &key("a")).await.1["kvs"], Value::Null);
+    }
+}
+
+#[tokio::test]
+async fn timeout_ends_a_stream_and_a_missing_body() {
+    let cluster = started().await;
+    let mut client = HttpClient::http1(&cluster).await;
+    let watch = post("watch", json!({ "create_request": key("a") }).to_string());
+    let (_, text) = client.text(with("grpc-timeout", "200m", watch)).await;
+    assert!(text.lines().last().unwrap().contains(r#""grpc_code":4"#), "{text}");
+    let head = "POST /v3/kv/put HTTP/1.1\r\nGrpc-Timeout: 50m\r\nContent-Length: 9\r\n\r\n{";
+    let answer = fuzz::exchange(&cluster, head.as_bytes(), fuzz::Ending::Wait).await;
+    assert!(answer.starts_with("HTTP/1.1 504 "), "{answer}");
+}
+
+#[tokio::test]
+async fn pages_are_served_without_a_leader() {
+    let mut cluster = Cluster::new(3);
+    cluster.start(1);
+    Scrape::of(&cluster, 1).await;
+    for mut client in HttpClient::both(&cluster).await {
+        for (path, code, text) in [
+            ("/version", 200, r#""etcdcluster":"3.5.0""#),
+            ("/livez", 200, "ok"),
+            ("/readyz", 503, "no leader"),
+            ("/health", 503, r#""health":"false""#),
+            ("/metrics", 200, "\netcd_server_has_leader 0\n"),
+            ("/v2/keys", 404, "there are"),
+        ] {
+            let answer = client.text(get(path)).await;
+            assert!(answer.0 == code && answer.1.contains(text), "{path}: {answer:?}");
+        }
+    }
+    // A client that waits for the first bytes gets HTTP/2's frame SETTINGS.
+    let mut socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+    assert_eq!(timeout(TIME_LIMIT, socket.read_u32()).await.unwrap().unwrap() & 0xff, 4);
+}
+
+#[tokio::test]
+async fn json_calls_have_the_rights_of_the_certificate() {
+    let cluster = rights::started().await;
+    let mut web = HttpClient::Http2(tls::channel(rights::dial(&cluster, "web").await).await);
+    for (path, body, code) in [
+        ("kv/put", key("web/a"), 200),
+        ("kv/put", key("secret"), 403),
+        ("kv/range", key("secret"), 403),
+        ("kv/compaction", json!({ "revision": 1 }), 403),
+        ("lease/leases", json!({}), 403),
+        ("lock/unlock", key("secret"), 403),
+    ] {
+        assert_eq!(web.call(path, &body).await.0, code, "{path} {body}");
+    }
+    let mut refused = web.stream("watch", &json!({ "create_request": key("secret") })).await;
+    assert_eq!(refused.next().await.unwrap()["result"]["canceled"], true);
+    let mut lines = web.stream("watch", &json!({ "create_request": key("web/a") })).await;
+    assert_eq!(lines.next().await.unwrap()["result"]["canceled"], Value::Null);
+
+    let has_curl = has("curl", &["--version"]);
+    let curl = |version: &str, path: &str| {
+        let (host, address) = ("n1.test.raft-node.internal", cluster.client_address(1));
+        let mut curl = Command::new("curl");
+        curl.args(["-qsS", "--noproxy", "*", "--cacert", "ca.crt", "--cert", "web.pem", version]);
+        curl.args(["--connect-to", &format!("::{address}"), "-d", &key("secret").to_string()]);
+        curl.arg(format!("https://{host}{path}")).args(["-o", "/dev/null", "-w", "%{http_code}"]);
+        run(curl.current_dir(cluster.dir.path().join("certs")))
+    };
+    for version in ["--http1.1", "--no-alpn"].into_iter().filter(|_| has_curl) {
+        assert_eq!(curl(version, "/v3/kv/range"), "403");
+        assert_eq!(curl(version, "/v3/maintenance/status"), "200");
+    }
+
+    rights::edit(&cluster, |text| text.replace("web: {read: [web/], write: [web/]}, ", ""));
+    let last = timeout(TIME_LIMIT, lines.0.collect()).await.unwrap();
+    assert!(last.is_err() || last.unwrap().to_bytes().starts_with(b"{\"error\":"));
+    let mut web = HttpClient::Http2(tls::channel(rights::dial(&cluster, "web").await).await);
+    assert_eq!(web.call("kv/range", &key("web/a")).await.0, 403);
+    assert_eq!(web.text(get("/metrics")).await.0, 403);
+}

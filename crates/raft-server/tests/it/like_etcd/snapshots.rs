@@ -1,0 +1,242 @@
+//! Snapshots of etcd: the procedure of docs/etcd-migration.md, and the files that `restore` refuses.
+
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+
+use nix::sys::signal::Signal;
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::lease_client::LeaseClient;
+use raft_api::etcd::request_op::Request as Op;
+use raft_api::etcd::{
+    CompactionRequest, DeleteRangeRequest, KeyValue, LeaseGrantRequest, LeaseLeasesRequest,
+    LeaseTimeToLiveRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
+};
+
+use super::{installed, raft_server};
+use crate::support::{Cluster, connect, until};
+
+const PAGE: &str = include_str!("../../../../../docs/etcd-migration.md");
+
+/// A snapshot of etcd with authentication enabled, 54 keys and two leases, at revision 1012.
+const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
+
+/// The keys, and the id, the TTL and the number of keys of each lease.
+type Content = (Vec<KeyValue>, BTreeSet<(i64, i64, usize)>);
+
+/// Two hosts, and a shell with the programs and the variables of the page.
+struct Hosts {
+    cluster: Cluster,
+    bin: PathBuf,
+}
+
+/// The commands in the section of the page with this title.
+fn commands(title: &str) -> Vec<String> {
+    let section = PAGE.split_once(&format!("# {title}\n")).unwrap().1.split("\n#").next().unwrap();
+    let joined = section.replace("\\\n", "");
+    joined.lines().filter(|line| line.starts_with("    ")).map(|it| it.trim().to_owned()).collect()
+}
+
+impl Hosts {
+    fn new() -> Option<Self> {
+        let version = Command::new(installed("etcd")?).arg("--version").output().unwrap();
+        if version.stdout.starts_with(b"etcd Version: 3.4.") {
+            writeln!(std::io::stderr(), "SKIPPED: etcd 3.4 has no etcdutl").unwrap();
+            return None;
+        }
+        let cluster = Cluster::new(2);
+        let bin = cluster.dir.path().join("bin");
+        std::fs::create_dir(&bin).unwrap();
+        std::os::unix::fs::symlink(raft_server(), bin.join("raft-server")).unwrap();
+        for name in ["etcd", "etcdctl", "etcdutl"] {
+            std::os::unix::fs::symlink(installed(name)?, bin.join(name)).unwrap();
+        }
+        Some(Self { cluster, bin })
+    }
+
+    /// Runs a command of the page. One that ends with `&` starts a member.
+    fn run(&mut self, line: &str) -> String {
+        let variables = commands("Move from etcd and back").join("\n");
+        let mut script = format!("{variables}\nexec {}", line.trim_end_matches('&'));
+        for id in self.cluster.ids() {
+            script = script.replace(&format!("10.0.0.{id}:2379"), &self.cluster.client_address(id));
+            script = script.replace(&format!("10.0.0.{id}:2380"), &self.cluster.peer_address(id));
+        }
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", &script]).current_dir(self.cluster.dir.path()).stdin(Stdio::null());
+        shell.env_clear().env("PATH", &self.bin);
+        shell.envs([("ETCD_HEARTBEAT_INTERVAL", "50"), ("ETCD_ELECTION_TIMEOUT", "500")]);
+        shell.envs([("ETCDCTL_DIAL_TIMEOUT", "1m"), ("ETCDCTL_COMMAND_TIMEOUT", "1m")]);
+        if line.ends_with('&') {
+            self.cluster.run(if line.contains("$A") { 1 } else { 2 }, shell);
+            return String::new();
+        }
+        let output = shell.output().unwrap();
+        assert!(output.status.success(), "{line}: {output:?}\n{}", self.cluster.log(1));
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Follows a section of the page, and returns the output of its first step.
+    async fn follow(&mut self, title: &str) -> String {
+        let commands = commands(title);
+        let restore = commands.iter().position(|line| line.contains(" restore ")).unwrap();
+        let output = commands[..restore].iter().map(|line| self.run(line)).collect();
+        self.cluster.signal(1, Signal::SIGTERM);
+        self.cluster.kill(2);
+        if title == "Move from etcd" {
+            self.cluster.ended(1).await;
+        }
+        self.cluster.kill(1);
+        for line in &commands[restore..] {
+            self.run(line);
+        }
+        output
+    }
+}
+
+/// The content of a member, and its revision.
+async fn content(cluster: &Cluster, id: u64) -> (Content, i64) {
+    let channel = connect(&cluster.client_address(id)).await;
+    let (kv, mut leases) = (KvClient::new(channel.clone()), LeaseClient::new(channel));
+    let all = RangeRequest { key: "\0".into(), range_end: "\0".into(), ..RangeRequest::default() };
+    until("a read", async || kv.clone().range(all.clone()).await.is_ok()).await;
+    let (keys, mut found) = (kv.clone().range(all).await.unwrap().into_inner(), BTreeSet::new());
+    for lease in leases.lease_leases(LeaseLeasesRequest {}).await.unwrap().into_inner().leases {
+        let request = LeaseTimeToLiveRequest { id: lease.id, keys: true };
+        let lease = leases.lease_time_to_live(request).await.unwrap().into_inner();
+        found.insert((lease.id, lease.granted_ttl, lease.keys.len()));
+    }
+    ((keys.kvs, found), keys.header.unwrap().revision)
+}
+
+/// Writes enough keys for two levels of branches, with a new lease. The last change is a deletion.
+async fn write(cluster: &Cluster, lease: i64) {
+    content(cluster, 1).await;
+    let channel = connect(&cluster.client_address(1)).await;
+    let (mut kv, mut leases) = (KvClient::new(channel.clone()), LeaseClient::new(channel));
+    leases.lease_grant(LeaseGrantRequest { ttl: 600 + lease, id: lease }).await.unwrap();
+    let put = |key: String, len: usize, lease| {
+        let value = vec![b'v'; len].into();
+        PutRequest { key: key.into(), value, lease, ..PutRequest::default() }
+    };
+    let many = (0..120).map(|at| put(format!("many/{at}"), 2100 + at, lease * i64::from(at < 5)));
+    let success = many.map(|put| RequestOp { request: Some(Op::RequestPut(put)) }).collect();
+    kv.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
+    for (name, len) in [("empty", 0), ("large", 300_000), ("twice", 1), ("twice", 2)] {
+        kv.put(put(format!("{name}/{lease}"), len, 0)).await.unwrap();
+    }
+    let delete = DeleteRangeRequest { key: "many/7".into(), ..DeleteRangeRequest::default() };
+    kv.delete_range(delete).await.unwrap();
+}
+
+#[tokio::test]
+async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back() {
+    let Some(mut hosts) = Hosts::new() else { return };
+    hosts.run("etcd $A --data-dir a.etcd &");
+    write(&hosts.cluster, 1).await;
+    let (before, revision) = content(&hosts.cluster, 1).await;
+    assert_eq!((before.0.len(), before.1.len()), (122, 1));
+    hosts.follow("Move from etcd").await;
+    for id in [1, 2] {
+        assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
+    }
+    let restored =
+        hosts.run("raft-server restore a.etcd/member/snap/db --skip-hash-check --name c");
+    let expected = format!("the 122 keys and 1 leases that etcd had at revision {revision}.");
+    assert!(restored.contains(&expected), "{restored}");
+
+    write(&hosts.cluster, -2).await;
+    let (before, revision) = content(&hosts.cluster, 1).await;
+    let status = hosts.follow("Move back to etcd").await;
+    assert!(status.contains(&format!(", {revision}, ")), "{status}");
+    for id in [1, 2] {
+        assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
+    }
+
+    // etcd can change the trees, and they are still valid afterwards.
+    write(&hosts.cluster, 3).await;
+    let compaction =
+        CompactionRequest { revision: content(&hosts.cluster, 1).await.1, physical: true };
+    let mut kv = KvClient::new(connect(&hosts.cluster.client_address(1)).await);
+    kv.compact(compaction).await.unwrap();
+    for line in &commands("Move back to etcd")[..2] {
+        hosts.run(line);
+    }
+}
+
+/// Runs a shell command in a directory. `$0` is the program.
+fn shell(dir: &Path, script: &str) -> (Option<i32>, String) {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", script]).arg(raft_server()).current_dir(dir).env_remove("RAFT_CONFIG");
+    let Output { status, stdout, stderr } = shell.stdin(Stdio::null()).output().unwrap();
+    (status.code(), String::from_utf8([stdout, stderr].concat()).unwrap())
+}
+
+#[tokio::test]
+async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
+    let mut cluster = Cluster::new(1);
+    std::fs::write(cluster.dir.path().join("etcd.db"), REAL).unwrap();
+    let (code, output) =
+        shell(cluster.dir.path(), "cat etcd.db | \"$0\" restore - --id 1 --without-auth");
+    assert_eq!(code, Some(0), "{output}");
+    cluster.start(1);
+    let ((keys, leases), revision) = content(&cluster, 1).await;
+    assert_eq!((keys.len(), leases.len(), revision), (54, 2, 1_000_001_012));
+    assert_eq!(cluster.get("old").await.unwrap(), b"2");
+}
+
+#[test]
+fn refused_snapshot_leaves_nothing_behind() {
+    let cluster = Cluster::new(1);
+    let (dir, mut changed) = (cluster.dir.path(), REAL.to_vec());
+    changed[20_000] ^= 1;
+    let refuse = |arguments: &str, expected: &str| {
+        let (code, output) = shell(dir, &format!("\"$0\" restore etcd.db {arguments}"));
+        assert!(code == Some(2) && output.contains(expected), "{arguments}: {output}");
+        let names = std::fs::read_dir(dir).unwrap().map(|it| it.unwrap().file_name());
+        assert_eq!(names.count(), 2, "{arguments}: {expected}");
+    };
+    for (file, len, expected) in [
+        (&changed[..], REAL.len() as u64, "its checksum is wrong"),
+        (REAL, 30_000, "it is cut short"),
+        (REAL, 1 << 40, "does not end with a checksum"),
+        (REAL, REAL.len() as u64, "add --without-auth"),
+    ] {
+        std::fs::write(dir.join("etcd.db"), file).unwrap();
+        std::fs::File::options()
+            .write(true)
+            .open(dir.join("etcd.db"))
+            .unwrap()
+            .set_len(len)
+            .unwrap();
+        refuse("--id 1", expected);
+        refuse("--data-dir new/a", expected);
+    }
+    refuse("--without-auth --quota-backend-bytes 8192", "more data than the 8192 bytes");
+    refuse("--name a --initial-cluster a=https://localhost:1,b=https://localhost:2", "member add");
+    std::fs::write(dir.join("etcd.db"), "").unwrap();
+    refuse("--name a", "is not a backup");
+}
+
+#[test]
+fn inspect_describes_a_snapshot_and_its_damage() {
+    let dir = tempfile::tempdir().unwrap();
+    let inspect = |file: &[u8], flag: &str| {
+        std::fs::write(dir.path().join("etcd.db"), file).unwrap();
+        shell(dir.path(), &format!("\"$0\" inspect etcd.db {flag}"))
+    };
+    let (code, json) = inspect(REAL, "--json");
+    let json: serde_json::Value = serde_json::from_str(&json).unwrap();
+    let found = ["format", "whole", "revision", "items", "leases", "auth"].map(|key| &json[key]);
+    assert_eq!(serde_json::json!(found), serde_json::json!(["etcd", true, 1012, 54, 2, true]));
+    assert_eq!(code, Some(0));
+    for (len, expected_code, expected) in [
+        (REAL.len(), 0, "etcd.db: a snapshot of etcd\nrevision    1012\n"),
+        (REAL.len() - 32, 1, "--without-auth\n\netcd.db is a database of etcd, but does not end"),
+        (9000, 1, "etcd.db is a damaged snapshot of etcd: it is cut short\n"),
+    ] {
+        let (code, text) = inspect(&REAL[..len], "");
+        assert!(code == Some(expected_code) && text.contains(expected), "{text}");
+    }
+}
