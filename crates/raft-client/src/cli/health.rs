@@ -20,12 +20,20 @@ pub(crate) struct HealthCommand {
     #[arg(long, value_name = "ID", value_parser = node_id)]
     #[expect(clippy::option_option, reason = "the option and its value are both optional")]
     can_stop: Option<Option<u64>>,
+
+    /// With --can-stop: do not hold up the shutdown of the whole cluster.
+    ///
+    /// The command also ends after 40 s in which all healthy voters wait to stop with this option, or in
+    /// which no other node answers.
+    #[arg(long, requires = "can_stop", hide_short_help = true)]
+    allow_shutdown: bool,
 }
 
 impl HealthCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         if let Some(id) = self.can_stop {
-            return can_stop::run(context, id.map_or_else(own_id, Ok)?).await;
+            let (id, allows_shutdown) = (id.map_or_else(own_id, Ok)?, self.allow_shutdown);
+            return can_stop::StopRequest { id, allows_shutdown }.run(context).await;
         }
         let survey = Survey::take(context).await;
         let verdict = survey.verdict();

@@ -20,6 +20,10 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 /// An election, or a short failure of the network, is over after this time.
 const TRANSIENT_MAX: Duration = Duration::from_secs(5);
 
+/// Signs of a shutdown must last for this time. It exceeds the 30 s for which caches often keep the old
+/// address of a host name.
+const SHUTDOWN_AFTER: Duration = Duration::from_secs(40);
+
 /// The range of the pause between two looks. It is random, so that two commands do not keep
 /// noticing each other.
 const PAUSE_MS: std::ops::Range<u64> = 100..400;
@@ -31,94 +35,108 @@ enum StopAdvice {
     Now(String),
     /// The other voters are a healthy majority.
     Spared,
-    /// Like `Now`, if the reason lasts.
-    IfLasting(String),
+    /// There is no majority to lose, unless an election is in progress.
+    NoLeader,
+    /// The cluster needs the node, but seems to be shutting down.
+    Shutdown(&'static str),
     Wait(String),
 }
 
-pub(super) async fn run(context: &Context, id: u64) -> Result<Done, Failure> {
-    let mut obstacle = "the nodes did not answer in time".to_owned();
-    let waiting = Box::pin(wait(context, id, &mut obstacle));
-    let Ok(reason) = timeout(context.timeout.unwrap_or(TIMEOUT), waiting).await else {
-        let message = format!("the cluster cannot spare n{id}: {obstacle}");
-        return Err(Failure::new(
-            Verdict::TimedOut,
-            message,
-            Some("`raft-client status` shows the nodes"),
-        ));
-    };
-    Ok(Done::with(match context.format {
-        Format::Json => line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason })),
-        Format::Text | Format::Table | Format::Raw => {
-            format!("n{id} can stop: {reason}\n").into_bytes()
-        }
-    }))
+/// The node that shall stop.
+pub(super) struct StopRequest {
+    pub(super) id: u64,
+    pub(super) allows_shutdown: bool,
 }
 
-/// Returns the reason why the node can stop. Until then, `obstacle` has the reason why it cannot.
-async fn wait(context: &Context, id: u64, obstacle: &mut String) -> String {
-    let mut notes = WaitNotes::default();
-    let target = &context.target;
-    let mut listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
-    loop {
-        // A new client has forgotten the former addresses of host names.
-        let client = target.client(LOOK_MAX);
-        let view = ClusterView::take(&client).await;
-        let advice = match advice(&view, id, listed, &BTreeSet::new()) {
-            StopAdvice::Spared => confirm(context, &client, &view, id).await,
-            advice => advice,
+impl StopRequest {
+    pub(super) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let (id, mut obstacle) = (self.id, "the nodes did not answer in time".to_owned());
+        let waiting = Box::pin(self.wait(context, &mut obstacle));
+        let Ok(reason) = timeout(context.timeout.unwrap_or(TIMEOUT), waiting).await else {
+            let message = format!("the cluster cannot spare n{id}: {obstacle}");
+            return Err(Failure::new(
+                Verdict::TimedOut,
+                message,
+                Some("`raft-client status` shows the nodes"),
+            ));
         };
-        match advice {
-            StopAdvice::Now(reason) => return reason,
-            StopAdvice::Spared => return "the other voters are a healthy majority".to_owned(),
-            StopAdvice::IfLasting(reason) => {
-                if TRANSIENT_MAX <= notes.note(context.format, &reason) {
-                    return reason;
-                }
-                *obstacle = reason;
+        Ok(Done::with(match context.format {
+            Format::Json => {
+                line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason }))
             }
-            StopAdvice::Wait(reason) => {
-                notes.note(context.format, &reason);
-                *obstacle = reason;
+            Format::Text | Format::Table | Format::Raw => {
+                format!("n{id} can stop: {reason}\n").into_bytes()
             }
-        }
-        sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
-        let file = target.source.as_ref().filter(|file| file.is_file());
-        if let Some(Ok(spec)) = file.map(|file| ClusterSpec::load(file)) {
-            listed = spec.nodes.len();
-        }
+        }))
     }
-}
 
-/// Announces the stop, and then looks for the announcements of other voters. Of two commands that do
-/// this at the same time, at least one sees the other.
-async fn confirm(context: &Context, client: &Client, view: &ClusterView, id: u64) -> StopAdvice {
-    let voters = view.leader.iter().flat_map(|leader| leader.voters());
-    let (own, others): (Vec<&Member>, Vec<&Member>) =
-        voters.filter(|voter| view.is_healthy(voter) || voter.id == id).partition(|it| it.id == id);
-    let own = own.first().filter(|own| view.answer_of(own).is_ok());
-    if let Some(own) = own {
-        match client.set_stop_notice(&own.client, true).await {
-            Ok(()) => (),
-            Err(fault) if is_unsupported(&fault) => {
-                let warning =
-                    format!("warning: other commands cannot see that n{id} will stop: {fault}");
-                say(context.format, "warning", &warning);
+    /// Returns the reason why the node can stop. Until then, `obstacle` has the reason why it cannot.
+    async fn wait(&self, context: &Context, obstacle: &mut String) -> String {
+        let mut notes = WaitNotes::default();
+        let target = &context.target;
+        let mut listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
+        loop {
+            // A new client has forgotten the former addresses of host names.
+            let (reason, limit) = match self.look(context, &target.client(LOOK_MAX), listed).await {
+                StopAdvice::Now(reason) => return reason,
+                StopAdvice::Spared => return "the other voters are a healthy majority".to_owned(),
+                StopAdvice::NoLeader => ("no node knows a leader".to_owned(), Some(TRANSIENT_MAX)),
+                StopAdvice::Shutdown(reason) => {
+                    (reason.to_owned(), self.allows_shutdown.then_some(SHUTDOWN_AFTER))
+                }
+                StopAdvice::Wait(reason) => (reason, None),
+            };
+            let lasts = notes.note(context.format, &reason);
+            if limit.is_some_and(|limit| limit <= lasts) {
+                return reason;
             }
-            Err(fault) => return StopAdvice::Wait(format!("n{id} does not answer ({fault})")),
+            *obstacle = reason;
+            sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
+            let file = target.source.as_ref().filter(|file| file.is_file());
+            if let Some(Ok(spec)) = file.map(|file| ClusterSpec::load(file)) {
+                listed = spec.nodes.len();
+            }
         }
     }
-    let notices = join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
-    let stops =
-        |notice: Result<bool, Fault>| notice.unwrap_or_else(|fault| !is_unsupported(&fault));
-    let stopping =
-        others.iter().zip(notices).filter_map(|(it, notice)| stops(notice).then_some(it.id));
-    let advice = advice(view, id, 0, &stopping.collect());
-    if let Some(own) = own.filter(|_| advice != StopAdvice::Spared) {
-        // If this fails, the node forgets the notice later.
-        drop(client.set_stop_notice(&own.client, false).await);
+
+    /// If the cluster can spare the node, announces its stop, and then looks for the announcements of other
+    /// voters. Of two commands that do this at the same time, at least one sees the other.
+    async fn look(&self, context: &Context, client: &Client, listed: usize) -> StopAdvice {
+        let (id, view) = (self.id, ClusterView::take(client).await);
+        let is_spared = match advice(&view, id, listed, &BTreeSet::new()) {
+            StopAdvice::Spared => true,
+            // The notice stays, so that the others can recognise a shutdown.
+            StopAdvice::Wait(_) if self.allows_shutdown => false,
+            advice => return advice,
+        };
+        let voters = view.leader.iter().flat_map(|leader| leader.voters());
+        let (own, mut others): (Vec<&Member>, Vec<&Member>) = voters.partition(|it| it.id == id);
+        others.retain(|voter| view.is_healthy(voter));
+        let own = own.first().filter(|own| view.answer_of(own).is_ok());
+        if let Some(own) = own
+            && let Err(fault) = client.set_stop_notice(&own.client, true).await
+            && is_spared
+        {
+            if !is_unsupported(&fault) {
+                return StopAdvice::Wait(format!("n{id} does not answer ({fault})"));
+            }
+            let warning =
+                format!("warning: other commands cannot see that n{id} will stop: {fault}");
+            say(context.format, "warning", &warning);
+        }
+        let notices =
+            join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
+        let stops =
+            |notice: Result<bool, Fault>| notice.unwrap_or_else(|fault| !is_unsupported(&fault));
+        let stopping =
+            others.iter().zip(notices).filter_map(|(it, notice)| stops(notice).then_some(it.id));
+        let advice = advice(&view, id, listed, &stopping.collect());
+        if let Some(own) = own.filter(|_| is_spared && advice != StopAdvice::Spared) {
+            // If this fails, the node forgets the notice later.
+            drop(client.set_stop_notice(&own.client, false).await);
+        }
+        advice
     }
-    advice
 }
 
 /// Whether the node runs an older program, or the client lacks the right.
@@ -135,14 +153,13 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         Some(StopAdvice::Wait(format!("{addr} does not serve this client ({fault})")))
     });
     // The host names of the other nodes end first when a whole installation is deleted.
-    let alone = is_alone.then(|| StopAdvice::IfLasting("no other node answers".to_owned()));
+    let alone = is_alone.then_some(StopAdvice::Shutdown("no other node answers"));
     let Some(leader) = &view.leader else {
         if view.has_followers() {
             let unreached = StopAdvice::Wait("the leader does not answer".to_owned());
             return refusal.or(alone).unwrap_or(unreached);
         }
-        return refusal
-            .unwrap_or(StopAdvice::IfLasting("the cluster has no leader anyway".to_owned()));
+        return refusal.unwrap_or(StopAdvice::NoLeader);
     };
     let voters = leader.voters();
     if leader.configuration.is_joint {
@@ -159,6 +176,9 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     }
     if listed.max(leader.configuration.members.len()) <= 2 {
         return StopAdvice::Now("a cluster of one or two nodes can never spare one".to_owned());
+    }
+    if !stopping.is_empty() && missing.len() + 1 == voters.len() {
+        return StopAdvice::Shutdown("all other voters are down or about to stop");
     }
     refusal.or(alone).unwrap_or_else(|| {
         StopAdvice::Wait(if missing.is_empty() {
@@ -192,9 +212,11 @@ mod tests {
             ("Hrr", 2, 3, None, "Now"),
             ("H", 1, 1, None, "Now"),
             ("HH", 2, 2, None, "Now"),
-            ("DDH", 3, 3, None, "IfLasting"),
-            ("HDD", 1, 3, None, "IfLasting"),
-            ("ddd", 1, 3, None, "IfLasting"),
+            ("HHD", 1, 3, Some(2), "Shutdown"),
+            ("HHHDD", 1, 5, Some(2), "Wait"),
+            ("DDH", 3, 3, None, "NoLeader"),
+            ("HDD", 1, 3, None, "Shutdown"),
+            ("ddd", 1, 3, None, "NoLeader"),
         ] {
             let found = advice(&view(nodes), id, listed, &stopping.into_iter().collect());
             assert!(format!("{found:?}").starts_with(expected), "{nodes}, n{id}: {found:?}");
