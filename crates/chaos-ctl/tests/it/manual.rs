@@ -30,6 +30,9 @@ raft-server() {
     command raft-server "$@" 2>> "log$2" &
     echo $! > "pid$2"
 }
+systemctl() {
+    raft-server --id "${2#*@}" --config cluster.yaml
+}
 "#;
 
 /// Runs a script in the directory of the test, which is also the home directory.
@@ -129,7 +132,7 @@ fn the_commands_of_the_operations_page_work() {
     let [cluster, restored] = files.as_slice() else { panic!("the page has two cluster files") };
     std::fs::write(stage.path("cluster.yaml"), cluster).unwrap();
     std::fs::write(stage.path("new.yaml"), restored).unwrap();
-    assert_eq!(commands.len(), 14, "{commands:?}");
+    assert_eq!(commands.len(), 11, "{commands:?}");
 
     let mut script = vec![MACHINES.to_owned()];
     script.push("mkdir -p lib backup".to_owned());
@@ -140,10 +143,11 @@ fn the_commands_of_the_operations_page_work() {
     for command in commands {
         script.push(format!("echo '$ {command}'\n{command}"));
     }
-    script.push("for id in 1 2 4; do stop $id; done".to_owned());
+    script.push("for id in 1 2; do stop $id; done".to_owned());
     script.push("raft-server --id 3 --config new.yaml".to_owned());
     script.push("raft-client --config new.yaml --timeout 50s get greeting".to_owned());
     let out = bash(&stage, bin.parent().unwrap(), &script);
+    assert!(out.contains("the members are n1, n2, n3") && out.contains("n2 can stop"), "{out}");
     assert!(out.trim_end().ends_with("hello"), "{out}");
 }
 
@@ -192,7 +196,7 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     let manifest = read("deploy/kubernetes.yaml");
     let lines = manifest.split_once("  cluster.yaml: |\n").unwrap().1.lines();
     let lines: Vec<&str> = lines.map_while(|line| line.strip_prefix("    ")).collect();
-    let mut file = lines.join("\n").replace(", listen: 0.0.0.0", "");
+    let mut file = lines.join("\n").replace("  listen: 0.0.0.0\n", "");
     file = file.replace("/data/raft", "'n{id}'").replace("/etc/raft-certs", "secret");
     for id in 1..=3 {
         file = file.replace(&format!("raft-{id}.raft:"), &format!("{}1{id}:", own_network()));
@@ -200,7 +204,7 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     std::fs::write(stage.path("cluster.yaml"), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;
     let mut script = vec![MACHINES.to_owned(), create_secret.to_owned()];
-    script.extend_from_slice(&blocks(&read("docs/kubernetes.md")).0[1..4]);
+    script.extend_from_slice(&blocks(&read("docs/kubernetes.md")).0[1..5]);
     script.push("for id in 1 2 3; do raft-server --id $id; done".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());

@@ -293,6 +293,9 @@ impl<'a> Reconciler<'a> {
 
     fn report(&self, view: &ClusterView) -> Done {
         let members = view.leader.as_ref().map(|leader| &leader.configuration.members);
+        for why in members.into_iter().flatten().filter_map(|member| view.answer_of(member).err()) {
+            say(self.context.format, "warning", &format!("warning: {why}"));
+        }
         if self.context.format == Format::Json {
             let members =
                 members.map(|members| members.iter().map(member_json).collect::<Vec<_>>());
