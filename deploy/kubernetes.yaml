@@ -1,22 +1,58 @@
 # A cluster of three nodes for Kubernetes 1.28 or later: docs/kubernetes.md describes its use.
+# scripts/check-chart --write generates this file from the Helm chart.
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: raft
+  labels: {app: raft}
+spec:
+  podSelector: {matchLabels: {app: raft}}
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{podSelector: {matchLabels: {app: raft}}}]
+    - from: [{podSelector: {matchLabels: {client-of: raft}}}]
+      ports: [{port: 7101}]
+    - ports: [{port: 7101}]
+    - ports: [{port: 7201}]
+---
+# A cluster of three nodes survives the failure of one, so only one pod at a time may leave its machine for maintenance.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: raft
+  labels: {app: raft}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: raft}}
+---
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: raft, labels: {app: raft}}
+metadata:
+  name: raft
+  labels: {app: raft}
 data:
   cluster.yaml: |
-    # For pods with IPv6 addresses only, write `listen: "::"`.
-    cluster: {name: raft, listen: 0.0.0.0}
+    cluster:
+      listen: 0.0.0.0
+      name: raft
+    storage:
+      dir: /data/raft
+    tls:
+      dir: /etc/raft-certs
+      name: raft
+      overlap: 5m
     nodes:
       - {id: 1, addr: "raft-1.raft:7001"}
       - {id: 2, addr: "raft-2.raft:7001"}
       - {id: 3, addr: "raft-3.raft:7001"}
-    storage: {dir: /data/raft}
-    tls: {dir: /etc/raft-certs}
 ---
 # Gives each pod a name. The names must exist before the pods are ready, because a node needs the other nodes to become ready.
 apiVersion: v1
 kind: Service
-metadata: {name: raft, labels: {app: raft}}
+metadata:
+  name: raft
+  labels: {app: raft}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -26,17 +62,67 @@ spec:
     - {name: client, port: 7101}
     - {name: http, port: 7201}
 ---
-# The cluster survives the failure of one node, so only one pod at a time may leave its machine for maintenance.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: raft, labels: {app: raft}}
+# Leads clients to the nodes that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: raft-client
+  labels: {app: raft}
 spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: raft}}
+  selector: {app: raft}
+  ports: [{name: client, port: 7101}]
+---
+# Keeps the members equal to the cluster file, and lets a node that has lost its volume join again. It never founds a cluster.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: raft-members
+  labels: {app: raft}
+spec:
+  # Two pods with different files must not run at the same time.
+  strategy: {type: Recreate}
+  selector: {matchLabels: {app: raft-members}}
+  template:
+    metadata:
+      labels: {app: raft-members, client-of: raft}
+      # A running pod would get a changed cluster file only after a minute.
+      annotations: {replicas: "3"}
+    spec:
+      restartPolicy: Always
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: members
+          command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--watch"]
+          image: raft:0.1.1
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          env:
+            - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
+            - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
+          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+          volumeMounts:
+            - {name: config, mountPath: /etc/raft, readOnly: true}
+            - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
+      volumes:
+        - {name: config, configMap: {name: raft}}
+        - {name: admin, secret: {secretName: raft-certs, items: [{key: admin.pem, path: admin.pem}]}}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: raft, labels: {app: raft}}
+metadata:
+  name: raft
+  labels: {app: raft}
 spec:
   serviceName: raft
   replicas: 3
@@ -46,9 +132,13 @@ spec:
   minReadySeconds: 5
   selector: {matchLabels: {app: raft}}
   template:
-    metadata: {labels: {app: raft}}
+    metadata:
+      labels: {app: raft}
+      # A change of the settings restarts the pods. Running nodes follow changes of the members and of the rights.
+      annotations: {checksum: "35c5120aa503c0a0"}
     spec:
       automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -56,6 +146,7 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      terminationGracePeriodSeconds: 3600
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -68,36 +159,91 @@ spec:
           labelSelector: {matchLabels: {app: raft}}
       containers:
         - name: raft
+          args: [--join, --log-format, json]
           image: raft:0.1.1
-          args: [--log-format, json]
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           env:
             - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
+            - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
+            - {name: RAFT_EXIT_FILE, value: /dev/termination-log}
             - name: RAFT_ID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
           ports:
             - {name: peer, containerPort: 7001}
             - {name: client, containerPort: 7101}
             - {name: http, containerPort: 7201}
-          livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 3}
+          # An update ignores the disruption budget, so the pod itself waits until the cluster can spare it.
+          lifecycle:
+            preStop: {exec: {command: [raft-client, health, --can-stop, --allow-shutdown, --timeout, 3600s]}}
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 10
           readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 2, timeoutSeconds: 2}
-          # No limit for the processor: a leader that has to pause loses its leadership. The limit of the memory determines how
-          # much data the cluster takes.
           resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 2Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: config, mountPath: /etc/raft, readOnly: true}
             - {name: certs, mountPath: /etc/raft-certs, readOnly: true}
+            - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
       volumes:
         - {name: config, configMap: {name: raft}}
         - {name: certs, secret: {secretName: raft-certs}}
+        - {name: admin, secret: {secretName: raft-certs, items: [{key: admin.pem, path: admin.pem}]}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 20Gi}}
+---
+# Founds the cluster if all nodes answer and none has data. It is no hook, because Helm may wait for ready pods before a hook.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: raft-found-1
+  labels: {app: raft}
+spec:
+  ttlSecondsAfterFinished: 600
+  template:
+    metadata:
+      labels: {app: raft-found, client-of: raft}
+    spec:
+      restartPolicy: OnFailure
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: found
+          command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--found","--timeout","24h"]
+          image: raft:0.1.1
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          env:
+            - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
+            - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
+          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+          volumeMounts:
+            - {name: config, mountPath: /etc/raft, readOnly: true}
+            - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
+      volumes:
+        - {name: config, configMap: {name: raft}}
+        - {name: admin, secret: {secretName: raft-certs, items: [{key: admin.pem, path: admin.pem}]}}

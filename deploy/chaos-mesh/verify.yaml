@@ -1,30 +1,46 @@
-# Writes and reads for 10 minutes. The job fails if the cluster has lost an acknowledged write or applied one twice.
+# The load for the faults in this directory.
+# scripts/check-chart --write generates this file from the Helm chart.
+---
+# Writes, reads all writes back, and deletes its keys. The job fails if the cluster has lost an acknowledged write or applied one twice.
 apiVersion: batch/v1
 kind: Job
-metadata: {name: raft-verify}
+metadata:
+  name: raft-verify
+  labels: {app: raft}
+  annotations: {helm.sh/hook: test}
 spec:
   backoffLimit: 0
+  ttlSecondsAfterFinished: 86400
   template:
-    metadata: {labels: {app: raft-verify}}
+    metadata:
+      labels: {app: raft-verify, client-of: raft}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
-        - name: bench
+        - name: verify
+          command: ["raft-client","bench","--verify","--clean","--no-files","--duration","10m","--rate","100"]
           image: raft:0.1.1
-          command: [raft-client, bench, --verify, --no-files, --duration, 10m]
-          env: [{name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}]
-          resources: {requests: {cpu: "1", memory: 256Mi}, limits: {memory: 1Gi}}
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
+          env:
+            - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
+            - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
+          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
           volumeMounts:
             - {name: config, mountPath: /etc/raft, readOnly: true}
-            - {name: certs, mountPath: /etc/raft-certs, readOnly: true}
+            - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
       volumes:
         - {name: config, configMap: {name: raft}}
-        - {name: certs, secret: {secretName: raft-certs, items: [{key: admin.pem, path: admin.pem}]}}
+        - {name: admin, secret: {secretName: raft-certs, items: [{key: admin.pem, path: admin.pem}]}}

@@ -43,14 +43,17 @@ fn systemd_accepts_the_unit() {
     assert!(output.status.success() && about_unit.is_empty(), "{said}");
 }
 
-/// The manifests use the image of this version.
+/// The chart and the manifests have this version.
 #[test]
 fn the_image_has_the_current_version() {
-    for file in ["deploy/kubernetes.yaml", "deploy/chaos-mesh/verify.yaml"] {
+    let chart = std::fs::read_to_string(root().join("deploy/Chart.yaml")).unwrap();
+    assert!(chart.contains(concat!("\nversion: ", env!("CARGO_PKG_VERSION"), "\n")), "{chart}");
+    for file in ["deploy/values.yaml", "deploy/kubernetes.yaml", "deploy/chaos-mesh/verify.yaml"] {
         let manifest = std::fs::read_to_string(root().join(file)).unwrap();
         let images: Vec<_> = manifest.lines().filter(|line| line.contains("image:")).collect();
         let expected = concat!("image: raft:", env!("CARGO_PKG_VERSION"));
-        assert!(matches!(images[..], [image] if image.trim() == expected), "{file}: {images:?}");
+        assert!(!images.is_empty(), "{file}");
+        assert!(images.iter().all(|image| image.trim() == expected), "{file}: {images:?}");
     }
 }
 

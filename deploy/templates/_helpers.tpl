@@ -1,0 +1,138 @@
+{{/* The metadata of an object. The arguments are the root and the end of its name. */}}
+{{- define "raft.metadata" -}}
+{{- $name := (first .).Release.Name -}}
+name: {{ $name }}{{ last . }}
+labels: {app: {{ $name }}}
+{{- end }}
+
+{{/* The end of the host names of Services. */}}
+{{- define "raft.domain" -}}
+{{ with .Values.clusterDomain }}.{{ $.Release.Namespace }}.svc.{{ . }}{{ end }}
+{{- end }}
+
+{{- define "raft.secret" -}}
+{{ .Values.tls.secret | default (print .Release.Name "-certs") }}
+{{- end }}
+
+{{/* The cluster file without its nodes. The certificates keep the name of the release if the cluster gets another name. */}}
+{{- define "raft.settings" -}}
+{{- $settings := dict
+  "cluster" (dict "name" .Release.Name "listen" "0.0.0.0")
+  "storage" (dict "dir" "/data/raft")
+  "tls" (dict "dir" "/etc/raft-certs" "name" .Release.Name "overlap" "5m") }}
+{{- if hasKey .Values.config "access" }}{{ $_ := set $settings "access" (dict "admin" "all") }}{{ end }}
+{{- mergeOverwrite $settings .Values.config | toYaml }}
+{{- end }}
+
+{{/* The cluster file. The arguments are the root and the number of nodes. */}}
+{{- define "raft.file" -}}
+{{- $root := first . -}}
+{{ include "raft.settings" $root }}
+nodes:
+{{- range $id := untilStep 1 (last . | add1 | int) 1 }}
+  - {id: {{ $id }}, addr: "{{ $root.Release.Name }}-{{ $id }}.{{ $root.Release.Name }}{{ include "raft.domain" $root }}:7001"}
+{{- end }}
+{{- end }}
+
+{{/* What the specs of all pods have in common. */}}
+{{- define "raft.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* What all containers have in common. It ends with the list `env`. */}}
+{{- define "raft.container" -}}
+image: {{ .Values.image }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+env:
+  - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
+  - {name: RAFT_CERT, value: /etc/raft-admin{{ if not .Values.tls.issuer }}/admin.pem{{ end }}}
+{{- end }}
+
+{{/* The volume with the certificate of the client `admin`. */}}
+{{- define "raft.admin" -}}
+{{- if .Values.tls.issuer -}}
+{name: admin, secret: {secretName: {{ .Release.Name }}-admin}}
+{{- else -}}
+{name: admin, secret: {secretName: {{ include "raft.secret" . }}, items: [{key: admin.pem, path: admin.pem}]}}
+{{- end }}
+{{- end }}
+
+{{/*
+The template of a pod that runs one command. The keys of the argument:
+  root, name, command, restartPolicy
+  claims    claims to mount, by the name of their directory
+  nodes     for a hook, which runs before Helm writes the ConfigMap: the number of nodes in its own cluster file
+  replicas  restarts the pod if the number changes
+  offline   the command needs no certificate, and as much memory as a node
+*/}}
+{{- define "raft.command" -}}
+{{- $release := .root.Release.Name -}}
+metadata:
+  labels: {app: {{ $release }}-{{ .name }}, client-of: {{ $release }}}
+  {{- with .nodes }}
+  annotations:
+    cluster-file: {{ include "raft.file" (list $.root .) | quote }}
+  {{- end }}
+  {{- with .replicas }}
+  # A running pod would get a changed cluster file only after a minute.
+  annotations: {replicas: {{ quote . }}}
+  {{- end }}
+spec:
+  restartPolicy: {{ .restartPolicy }}
+  {{- include "raft.pod" .root | nindent 2 }}
+  containers:
+    - name: {{ .name }}
+      command: {{ toJson .command }}
+      {{- include "raft.container" .root | nindent 6 }}
+      {{- if .offline }}
+      resources: {{ toJson .root.Values.resources }}
+      {{- else }}
+      resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+      {{- end }}
+      volumeMounts:
+        - {name: config, mountPath: /etc/raft, readOnly: true}
+        {{- if not .offline }}
+        - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
+        {{- end }}
+        {{- range $directory, $_ := .claims }}
+        - {name: {{ $directory }}, mountPath: /{{ $directory }}}
+        {{- end }}
+  volumes:
+    {{- if .nodes }}
+    - {name: config, downwardAPI: {items: [{path: cluster.yaml, fieldRef: {fieldPath: "metadata.annotations['cluster-file']"}}]}}
+    {{- else }}
+    - {name: config, configMap: {name: {{ $release }}}}
+    {{- end }}
+    {{- if not .offline }}
+    - {{ include "raft.admin" .root }}
+    {{- end }}
+    {{- range $directory, $claim := .claims }}
+    - {name: {{ $directory }}, persistentVolumeClaim: {claimName: {{ quote $claim }}}}
+    {{- end }}
+{{- end }}
+
+{{/* The spec of the claim of a node. */}}
+{{- define "raft.claim" -}}
+accessModes: [ReadWriteOnce]
+resources: {requests: {storage: {{ .Values.storage.size }}}}
+{{- with .Values.storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+{{- end }}

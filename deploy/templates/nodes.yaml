@@ -1,0 +1,90 @@
+{{- $name := .Release.Name }}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) }}
+{{- fail "the name of the release must begin with a letter, and have up to 40 letters, digits and hyphens" }}
+{{- end -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "raft.metadata" (list . "") | nindent 2 }}
+data:
+  cluster.yaml: |
+    {{- include "raft.file" (list . .Values.replicas) | nindent 4 }}
+---
+# A cluster of three nodes survives the failure of one, so only one pod at a time may leave its machine for maintenance.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "raft.metadata" (list . "") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: {{ $name }}}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "raft.metadata" (list . "") | nindent 2 }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ .Values.replicas }}
+  ordinals: {start: 1}
+  # A single node never becomes ready, so the pods must not wait for each other.
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  selector: {matchLabels: {app: {{ $name }}}}
+  template:
+    metadata:
+      labels: {app: {{ $name }}}
+      {{- $settings := include "raft.settings" . | fromYaml }}
+      # A change of the settings restarts the pods. Running nodes follow changes of the members and of the rights.
+      annotations: {checksum: {{ list (omit $settings "access") (hasKey $settings "access") | toJson | sha256sum | trunc 16 | quote }}}
+    spec:
+      {{- include "raft.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- if .Values.separateMachines }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app: {{ $name }}}}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app: {{ $name }}}}
+      containers:
+        - name: raft
+          args: [--join, --log-format, json]
+          {{- include "raft.container" . | nindent 10 }}
+            - {name: RAFT_EXIT_FILE, value: /dev/termination-log}
+            - name: RAFT_ID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+          ports:
+            - {name: peer, containerPort: 7001}
+            - {name: client, containerPort: 7101}
+            - {name: http, containerPort: 7201}
+          # An update ignores the disruption budget, so the pod itself waits until the cluster can spare it.
+          lifecycle:
+            preStop: {exec: {command: [raft-client, health, --can-stop, --allow-shutdown, --timeout, {{ int .Values.terminationGracePeriodSeconds }}s]}}
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+            terminationGracePeriodSeconds: 10
+          readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 2, timeoutSeconds: 2}
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: config, mountPath: /etc/raft, readOnly: true}
+            - {name: certs, mountPath: /etc/raft-certs, readOnly: true}
+            - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
+      volumes:
+        - {name: config, configMap: {name: {{ $name }}}}
+        - {name: certs, secret: {secretName: {{ include "raft.secret" . }}}}
+        - {{ include "raft.admin" . }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        {{- include "raft.claim" . | nindent 8 }}

@@ -1,0 +1,68 @@
+# docs/kubernetes.md describes the chart. The name of the release is the name of the cluster and of its objects.
+image: raft:0.1.1
+imagePullSecrets: []
+
+# The number of nodes, from 1 to 9.
+replicas: 3
+
+# The end of the full host names. With "", the names work only in the namespace of the cluster. Do not change it after the installation.
+clusterDomain: cluster.local
+
+# Further keys of the cluster file (docs/configuration.md), such as `access` or `raft`.
+# For pods with IPv6 addresses only, write `cluster: {listen: "::"}`.
+config: {}
+
+tls:
+  # The secret with the certificates. The default is NAME-certs.
+  secret: ""
+  # An issuer of cert-manager, such as {name: raft-ca, kind: Issuer}. It then writes this secret, and the secret NAME-admin.
+  issuer: {}
+
+# The volume of each node. Kubernetes refuses later changes.
+storage:
+  size: 20Gi
+  className: ""
+
+# No limit for the processor: a leader that has to pause loses its leadership. The limit of the memory determines how much data the
+# cluster takes, and Kubernetes reserves all of it.
+resources:
+  requests: {cpu: "1"}
+  limits: {memory: 2Gi}
+
+# Each node needs a machine of its own. Write false for a trial on fewer machines.
+separateMachines: true
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+# How long a pod that should stop waits until the cluster can spare it.
+terminationGracePeriodSeconds: 3600
+
+# Only nodes reach the port for peers. The lists are the `from` of a NetworkPolicy, and an empty list admits everybody.
+networkPolicy:
+  enabled: true
+  clients: []
+  monitoring: []
+
+# Objects for the Prometheus Operator, with the labels by which it selects them.
+monitoring:
+  podMonitor: false
+  # The alerts cover all clusters that a Prometheus scrapes, so enable them in one release only.
+  prometheusRule: false
+  labels: {}
+
+# Writes backups to an existing PersistentVolumeClaim, if `claim` names one.
+backup:
+  claim: ""
+  schedule: "0 3 * * *"
+  keep: 7
+
+# At the installation, starts the cluster from this file on an existing PersistentVolumeClaim. Has no effect on an upgrade.
+restore:
+  claim: ""
+  file: ""
+
+# The load of `helm test`, with its requests per second.
+verify:
+  duration: 1m
+  rate: 100
