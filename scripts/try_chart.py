@@ -286,6 +286,14 @@ def uninstall(release: Release) -> None:
     require(time.monotonic() - began < UNINSTALL_MAX_S, f"uninstalling took more than {UNINSTALL_MAX_S} s")
 
 
+def clean_up(release: Release) -> None:
+    # A namespace with running nodes would remain for several minutes. The release may be gone already.
+    with suppress(Failure):
+        release.kubectl("delete", "pod", "load", "--ignore-not-found", "--now")
+        uninstall(release)
+    release.kubectl("delete", "namespace", release.name, f"--timeout={PATIENCE_S}s")
+
+
 UNDER_LOAD = [update, update_while_down, drain, lose_volume, scale, replace_authority]
 OPTIONAL = {step.__name__.replace("_", "-"): step for step in [*UNDER_LOAD, back_up_and_restore]}
 
@@ -320,7 +328,7 @@ def main() -> int:
             work = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="raft-chart-")))
             release = Release(args.context, args.image, args.values, work)
             release.kubectl("create", "namespace", release.name)
-            stack.callback(release.kubectl, "delete", "namespace", release.name, f"--timeout={PATIENCE_S}s")
+            stack.callback(clean_up, release)
             print(f"namespace {release.name}", flush=True)
             try:
                 run_steps(release, args.step or list(OPTIONAL))
