@@ -4,7 +4,7 @@
 //! content of a pipe is copied to a file without a name, which disappears when the process ends.
 
 use std::fs::{self, File};
-use std::io::{self, IsTerminal as _, Read as _};
+use std::io::{self, IsTerminal as _, Read as _, Write as _};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
@@ -15,6 +15,9 @@ use raft_replica::{Disk, LockError, ReadOnlyDisk};
 
 /// The path that stands for standard input.
 const STANDARD_INPUT: &str = "-";
+
+/// The maximum number of bytes that are copied at once.
+const PART_BYTES: u64 = 1 << 20;
 
 /// A disk that cannot be changed, and whose only file is the backup.
 #[derive(Debug)]
@@ -32,6 +35,10 @@ pub(crate) struct BackupSource {
 struct Pipe {
     input: Arc<File>,
     copy: Arc<File>,
+    /// The directory of the copy.
+    scratch: PathBuf,
+    /// The error of a write to the copy. A part of the input is then lost, so all later reads fail too.
+    failure: Arc<OnceLock<io::Error>>,
 }
 
 impl BackupSource {
@@ -53,11 +60,13 @@ impl BackupSource {
     fn nameless_file(&self) -> io::Result<File> {
         let path = self.scratch.join(format!("backup-{:016x}.tmp", rand::random::<u64>()));
         let file = File::options().read(true).append(true).create_new(true).mode(0o600).open(&path);
-        file.and_then(|file| fs::remove_file(&path).map(|()| file)).map_err(|error| {
-            let text = format!("no copy can be made in {}: {error}", self.scratch.display());
-            io::Error::new(error.kind(), text)
-        })
+        file.and_then(|file| fs::remove_file(&path).map(|()| file))
+            .map_err(|error| copy_error(&self.scratch, &error))
     }
+}
+
+fn copy_error(scratch: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("no copy can be made in {}: {error}", scratch.display()))
 }
 
 impl Disk for BackupSource {
@@ -76,7 +85,12 @@ impl Disk for BackupSource {
         if input.is_terminal() {
             return Err(io::Error::other("it is a terminal"));
         }
-        let pipe = Pipe { input: Arc::new(input), copy: Arc::new(self.nameless_file()?) };
+        let pipe = Pipe {
+            input: Arc::new(input),
+            copy: Arc::new(self.nameless_file()?),
+            scratch: self.scratch.clone(),
+            failure: Arc::default(),
+        };
         Ok(Box::new(self.pipe.get_or_init(|| pipe).clone()))
     }
 
@@ -112,9 +126,19 @@ impl Disk for BackupSource {
 impl Pipe {
     /// Copies the input up to this offset, or up to its end. Returns the length of the copy.
     fn copy_up_to(&self, end: u64) -> io::Result<u64> {
-        let copied = self.copy.metadata()?.len();
-        let mut missing = (&*self.input).take(end.saturating_sub(copied));
-        Ok(copied + io::copy(&mut missing, &mut &*self.copy)?)
+        loop {
+            if let Some(error) = self.failure.get() {
+                return Err(copy_error(&self.scratch, error));
+            }
+            let (copied, mut part) = (self.copy.metadata()?.len(), Vec::new());
+            let missing = end.saturating_sub(copied).min(PART_BYTES);
+            if (&*self.input).take(missing).read_to_end(&mut part)? == 0 {
+                return Ok(copied);
+            }
+            if let Err(error) = (&*self.copy).write_all(&part) {
+                drop(self.failure.set(error));
+            }
+        }
     }
 }
 

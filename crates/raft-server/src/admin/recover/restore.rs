@@ -8,7 +8,7 @@ use raft_core::NodeId;
 use raft_etcd::snapshot::{Importer, SnapshotError};
 use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{
-    BackupError, Disk, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
+    BackupError, Disk, DiskError, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
     StorageError, restore_backup, restore_store,
 };
 
@@ -70,7 +70,7 @@ pub(crate) fn restore<S: StateMachine>(
         let budget = MemoryBudget::of(config, member);
         let strict = importer(budget.quota.min(budget.bytes));
         let read = read_etcd_snapshot(&Importer { skips_checksum, ignores_auth, ..strict }, &*file);
-        let store = read.map_err(|error| RestoreError::Etcd(source.name().into(), error))?.store;
+        let store = read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?.store;
         let numbers = (store.revision(), store.lease_count());
         let state = restore_store(store, (&disk, into), (id, new)).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(numbers)))
@@ -103,6 +103,16 @@ fn only_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, Recovery
 }
 
 impl RestoreError {
+    /// A failure of the disk is no refusal of the snapshot.
+    fn of_snapshot(name: &Path, error: SnapshotError) -> Self {
+        match error {
+            SnapshotError::Unreadable(error) => {
+                BackupError::Storage(DiskError::new("read", name, error).into()).into()
+            }
+            refusal => Self::Etcd(name.into(), refusal),
+        }
+    }
+
     /// A hint for the operator how to resolve the error.
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {

@@ -186,6 +186,18 @@ async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
     assert_eq!(cluster.get("old").await.unwrap(), b"2");
 }
 
+#[tokio::test]
+async fn no_node_starts_after_a_snapshot_from_a_pipe_did_not_fit_on_the_disk() {
+    let mut cluster = Cluster::new(1);
+    std::fs::write(cluster.dir.path().join("etcd.db"), REAL).unwrap();
+    let script = "trap '' XFSZ; ulimit -f 16; cat etcd.db | \"$0\" restore - --id 1 --without-auth";
+    let (code, output) = shell(cluster.dir.path(), script);
+    assert!(code == Some(2) && output.contains("no copy can be made in"), "{output}");
+    cluster.start(1);
+    assert_eq!(cluster.ended(1).await.code(), Some(2));
+    assert!(cluster.log(1).contains("did not finish there"), "{}", cluster.log(1));
+}
+
 #[test]
 fn refused_snapshot_leaves_nothing_behind() {
     let cluster = Cluster::new(1);
