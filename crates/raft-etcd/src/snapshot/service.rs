@@ -17,7 +17,7 @@ use tonic::Status;
 use super::export::Export;
 use crate::errors::status_of;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, Freshness, NodeError, View};
 
 /// The size of a part of the file.
 const PART_BYTES: usize = 256 << 10;
@@ -32,6 +32,10 @@ const PART_TIME: Duration = Duration::from_millis(250);
 /// How far a client may fall behind this rate.
 const DELAY_MAX: Duration = Duration::from_mins(1);
 
+/// The error of a node whose state may be that of an old snapshot, or empty.
+const STATE_UNKNOWN: &str = "this member has no leader, and does not know which of its entries are \
+    committed: start a majority of the members, or make a new cluster from its data with `raft-server recover`";
+
 /// The responses of the call.
 pub(crate) type SnapshotParts = Responses<SnapshotResponse>;
 
@@ -39,7 +43,9 @@ pub(crate) type SnapshotParts = Responses<SnapshotResponse>;
 #[derive(Debug)]
 pub(crate) struct SnapshotSender {
     running: Arc<Semaphore>,
-    delay_max: Duration,
+    pub(super) delay_max: Duration,
+    /// The leader at the node's start, or since when it knew none.
+    first_leader: Result<u64, Instant>,
 }
 
 /// Cuts the file into parts.
@@ -50,15 +56,11 @@ struct PartWriter {
     remaining: u64,
 }
 
-impl Default for SnapshotSender {
-    fn default() -> Self {
-        Self::with_delay_max(DELAY_MAX)
-    }
-}
-
 impl SnapshotSender {
-    pub(super) fn with_delay_max(delay_max: Duration) -> Self {
-        Self { running: Arc::new(Semaphore::new(1)), delay_max }
+    /// `view` is that of the node at its start.
+    pub(crate) fn new(view: View) -> Self {
+        let running = Arc::new(Semaphore::new(1));
+        Self { running, delay_max: DELAY_MAX, first_leader: view.leader }
     }
 
     /// Waits for the end of an earlier snapshot, and begins the next.
@@ -71,16 +73,7 @@ impl SnapshotSender {
         caller.rights.check_all().map_err(status_of)?;
         let permit = timeout_at(caller.until, Arc::clone(&self.running).acquire_owned()).await;
         let permit = permit.or(Err(NodeError::Overloaded))?.expect("the semaphore is never closed");
-        // As in etcd, the last member of a broken cluster still gives its data.
-        let freshness = match backend.require_leader(caller.until).await {
-            Ok(()) => Freshness::Linearizable,
-            Err(_) => {
-                tracing::warn!("without a leader, the snapshot can lack acknowledged writes");
-                Freshness::Applied
-            }
-        };
-        let until = Instant::now() + crate::caller::TIME_LIMIT;
-        let store = backend.inspect(freshness, until, Store::clone).await?;
+        let store = self.state(backend, caller.until).await?;
         let ((parts, received), delay_max) = (mpsc::channel(1), self.delay_max);
         // The thread ends at its next part if the task has ended.
         let writing = spawn_blocking(move || {
@@ -92,6 +85,24 @@ impl SnapshotSender {
             forward(received, responses, delay_max).await?;
             writing.await.ok().and_then(Result::ok).ok_or_else(|| NodeError::Stopped.into())
         }))
+    }
+
+    /// The state for a snapshot. As in etcd, the last member of a broken cluster still gives its data, but
+    /// only if a leader has told it since its start which entries are committed.
+    async fn state(&self, backend: &Backend, until: Instant) -> Result<Store, Status> {
+        let has_had_leader =
+            self.first_leader.is_ok() || backend.view().leader != self.first_leader;
+        if backend.require_leader(until).await.is_ok() {
+            let until = Instant::now() + crate::caller::TIME_LIMIT;
+            return Ok(backend.inspect(Freshness::Linearizable, until, Store::clone).await?);
+        }
+        let store = backend.peek(Store::clone).await?;
+        if !has_had_leader || store.check_upgraded().is_err() {
+            // Clients repeat a call that ends as unavailable.
+            return Err(Status::failed_precondition(STATE_UNKNOWN));
+        }
+        tracing::warn!("sending a snapshot without a leader: it can lack acknowledged writes");
+        Ok(store)
     }
 }
 

@@ -372,6 +372,27 @@ async fn call_sends_the_state_at_its_beginning_even_without_a_leader() {
 }
 
 #[tokio::test]
+async fn call_without_a_leader_is_refused_until_the_node_has_learnt_what_is_committed() {
+    let fixture = Fixture::founding(|settings| settings.election_timeout = Duration::ZERO);
+    let (backend, request) = (&fixture.backend, fixture.request(()));
+    let is_refused = async |sender: &SnapshotSender| {
+        let Err(error) = sender.send(backend, &request).await else { return false };
+        assert_eq!(error.code(), Code::FailedPrecondition);
+        error.message().contains("`raft-server recover`")
+    };
+    fixture.node.set_leader(None);
+    assert!(is_refused(backend.snapshots()).await, "the node has applied nothing");
+
+    fixture.node.change(|store| *store = random_store(6, 5));
+    let restarted = SnapshotSender::new(backend.view());
+    assert!(is_refused(&restarted).await, "the node has only its old snapshot");
+    for leader in [Some(2), None] {
+        fixture.node.set_leader(leader);
+        assert!(!is_refused(&restarted).await);
+    }
+}
+
+#[tokio::test]
 async fn call_needs_all_rights() {
     let fixture = Fixture::start();
     let request = fixture.request_as(Rights::limited(&[""], &[""]), SnapshotRequest {});
@@ -384,7 +405,8 @@ async fn client_that_does_not_read_or_leaves_makes_way_for_the_next() {
     let fixture = Fixture::start();
     fixture.node.change(|store| *store = random_store(7, 1000));
     let (backend, request) = (&fixture.backend, fixture.request(()));
-    let sender = SnapshotSender::with_delay_max(Duration::from_millis(10));
+    let mut sender = SnapshotSender::new(backend.view());
+    sender.delay_max = Duration::from_millis(10);
     let unread = sender.send(backend, &request).await.unwrap();
     drop(sender.send(backend, &request).await.unwrap());
     drop(sender.send(backend, &request).await.unwrap());
