@@ -73,7 +73,7 @@ pub enum MemberError {
     InvalidUrls = 3,
     /// A URL has another scheme than the peers use.
     WrongScheme = 4,
-    /// Another member has one of the URLs.
+    /// Another member has one of the URLs, or any member serves clients at its address.
     UrlExists = 5,
     /// No member has this id.
     NotFound = 6,

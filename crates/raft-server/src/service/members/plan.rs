@@ -106,8 +106,12 @@ fn with_peer_urls(
     listed: &[Member],
 ) -> Result<MemberRecord, MemberError> {
     let others = listed.iter().filter(|member| member.id != id.0);
-    let mut taken = others.flat_map(|member| addresses_of(&member.peer_ur_ls));
-    if taken.any(|it| addresses_of(&given.peer_urls).any(|new| new.eq_ignore_ascii_case(it))) {
+    let peer_urls = others.map(|member| &member.peer_ur_ls);
+    let client_urls = listed.iter().map(|member| &member.client_ur_ls);
+    // A cluster file has each address only once, and compares them in this form.
+    let normal = |address: &str| address.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
+    let mut taken = peer_urls.chain(client_urls).flat_map(|urls| addresses_of(urls)).map(normal);
+    if taken.any(|it| addresses_of(&given.peer_urls).any(|new| normal(new) == it)) {
         return Err(MemberError::UrlExists);
     }
     let peer = addresses_of(&given.peer_urls).next().ok_or(MemberError::InvalidUrls)?.to_owned();

@@ -45,6 +45,7 @@ fn apply(
     let member = |id: NodeId| Member {
         id: id.0,
         peer_ur_ls: vec![format!("http://{}", MemberRecord::of(present, id).peer)],
+        client_ur_ls: MemberRecord::of(present, id).client_urls,
         ..Member::default()
     };
     let listed: Vec<_> = present.members().into_iter().map(member).collect();
@@ -84,6 +85,20 @@ fn invalid_and_existing_peer_urls_are_refused() {
         assert_eq!(apply(&single(), ChangeKind::Add, FIRST, with_urls(urls)), Err(error));
     }
     assert!(apply(&single(), ChangeKind::Update, FIRST, with_urls(&["http://a:1"])).is_ok());
+}
+
+#[test]
+fn peer_url_with_a_client_address_or_another_name_of_a_taken_address_is_refused() {
+    let one = apply(&single(), ChangeKind::Publish, FIRST, own("localhost:1")).unwrap();
+    let two = apply(&one, ChangeKind::Add, FIRST, with_urls(&["http://b:1"])).unwrap();
+    for url in ["http://c:1", "http://C:2", "http://127.0.0.1:1"] {
+        for kind in [ChangeKind::Add, ChangeKind::Update] {
+            let changed = apply(&two, kind, NodeId(107), with_urls(&[url]));
+            assert_eq!(changed, Err(MemberError::UrlExists), "{url}");
+        }
+    }
+    let changed = apply(&two, ChangeKind::Update, FIRST, with_urls(&["http://c:1"]));
+    assert_eq!(changed, Err(MemberError::UrlExists));
 }
 
 #[test]
