@@ -121,6 +121,14 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
     }
 }
 
+/// The names of the `ETCD_` variables that ask for TLS.
+pub fn tls_variables(environment: &Environment) -> Vec<&str> {
+    let for_tls = sources::variables(environment).filter(|(_, name, value)| {
+        table::is_for_tls(table::canonical(name)) && !table::is_off(name, &value.to_string_lossy())
+    });
+    for_tls.map(|(variable, ..)| variable).collect()
+}
+
 /// Reads the arguments after the name of the program, the variables and the configuration file.
 pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invocation, Failure> {
     let from_command_line = sources::command_line(arguments)?;
@@ -135,7 +143,16 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     }
     let mut flags = Flags { values: BTreeMap::new(), ignored: Vec::new() };
     let mut given = sources::environment(environment, &mut flags.ignored)?;
-    given.extend(from_command_line);
+    for (name, flag) in from_command_line {
+        let is_contradicted = |it: &&sources::Setting| it.value != flag.value;
+        if let Some(variable) = given.get(&name).filter(is_contradicted)
+            && table::may_protect(&name)
+        {
+            let error = format!("{} contradicts {}", flag.shown, variable.shown);
+            return Err(Failure::usage(error).hint("remove the flag or the variable"));
+        }
+        given.insert(name, flag);
+    }
     flags.add(given)?;
     if let Some(path) = flags.values.remove("config-file") {
         // Like etcd, the program then reads only the file.
@@ -143,6 +160,10 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         let replaced = std::mem::take(&mut flags.values).into_keys();
         flags.ignored.extend(replaced.map(|name| format!("--{name} (because of --config-file)")));
         flags.add(sources::file(Path::new(&path))?)?;
+        if flags.value("config-file").is_some() {
+            let error = format!("`config-file` in {path} is not supported");
+            return Err(Failure::usage(error).hint("write all settings into one file"));
+        }
     }
     flags.choice("log-level", &["info", "debug", "warn", "error", "panic", "fatal"])?;
     flags.choice("log-format", &["console", "json"])?;

@@ -227,6 +227,7 @@ impl Serve {
         let dial = dial_overrides(id, self.dial)?;
         let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
         let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
+        etcd::warn_of_tls_variables(&config.tls);
         let options = ServerBuilder {
             joins: self.join,
             join_address: self.addr,

@@ -86,8 +86,16 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
         "",
     ),
     (
-        Treatment::Refused("clients can use only gRPC, and not JSON over HTTP"),
-        "listen-client-http-urls cors host-whitelist",
+        Treatment::Refused("the URLs of --listen-client-urls serve both gRPC and HTTP"),
+        "listen-client-http-urls",
+        "",
+    ),
+    (
+        Treatment::Refused(
+            "remove this setting: the server refuses every JSON request with the header `Origin`, \
+             which web pages send",
+        ),
+        "cors host-whitelist",
         "",
     ),
     (
@@ -117,6 +125,11 @@ pub(super) fn find(name: &str) -> Option<Flag> {
 
 pub(super) fn is_for_tls(name: &str) -> bool {
     TLS.iter().flat_map(|names| names.split_whitespace()).any(|known| known == name)
+}
+
+/// Whether the flag is for TLS, or is refused like the protections that this program lacks.
+pub(super) fn may_protect(name: &str) -> bool {
+    is_for_tls(name) || find(name).is_some_and(|it| matches!(it.treatment, Treatment::Refused(_)))
 }
 
 /// Whether this value of a switch or of a refused flag asks for nothing.

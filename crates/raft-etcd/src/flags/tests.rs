@@ -138,6 +138,7 @@ fn flag_replaces_variable_and_file_replaces_both() {
     for (text, error) in [
         (text.replace("client-cert-auth: false", "auto-tls: true"), "is not supported"),
         (text.replace("client-transport", "clients-transport"), "is not a flag"),
+        (format!("{text}config-file: other.yml"), "`config-file` in "),
     ] {
         fs::write(&file, text).unwrap();
         assert!(flags(&line, "").unwrap_err().error.contains(error));
@@ -145,10 +146,26 @@ fn flag_replaces_variable_and_file_replaces_both() {
 }
 
 #[test]
+fn flag_that_contradicts_a_protecting_variable_is_refused() {
+    for (flag, value, variable, protection) in [
+        ("--trusted-ca-file", "", "ETCD_TRUSTED_CA_FILE", "ca.crt"),
+        ("--peer-trusted-ca-file", "other.crt", "ETCD_PEER_TRUSTED_CA_FILE", "ca.crt"),
+        ("--client-cert-auth", "false", "ETCD_CLIENT_CERT_AUTH", "true"),
+        ("--client-crl-file", "", "ETCD_CLIENT_CRL_FILE", "revoked.crl"),
+    ] {
+        let refusal = flags(&format!("{flag}={value}"), &format!("{variable}={protection}"));
+        assert_eq!(refusal.unwrap_err().error, format!("{flag} contradicts {variable}"));
+    }
+    let equal = flags("--trusted-ca-file ca.crt", "ETCD_TRUSTED_CA_FILE=ca.crt").unwrap();
+    assert_eq!(equal.value("trusted-ca-file"), Some("ca.crt"));
+}
+
+#[test]
 fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
     for (line, error) in [
         ("--peer-crl-file false", "--peer-crl-file is not supported"),
         ("--auth-token jwt", "--auth-token is not supported"),
+        ("--cors http://h", "--cors is not supported"),
         ("--force-new-cluster", "--force-new-cluster is not supported"),
         ("--listen-client-urls unix://h:1", "`unix://h:1` is not a URL"),
         ("--listen-client-urls http://0.0.0.0:1", "clients cannot connect"),
@@ -205,7 +222,8 @@ fn first_start_follows_the_answer_of_the_cluster() {
         ("existing", Some((ours, (2, "h2:2380", ""))), "Found"),
         ("existing", Some(("other", (2, "h2:2380", ""))), "has never started"),
         ("new", Some((ours, (2, "h2:2380", "b"))), "member 2 (b) has run before"),
-        ("new", Some(("other", (2, "h2:2380", "b"))), "Found"),
+        ("new", Some(("other", (2, "h2:2380", "b"))), "runs already"),
+        ("new", Some(("other", (3, "h3:2380", "c"))), "runs already"),
         ("existing", Some(("other", (255, "h2:2380", "b"))), "member ff (b) has run before"),
         ("existing", Some(("other", (255, "h2:2380", ""))), "Join 255"),
         ("new", Some(("other", (255, "h2:2380", ""))), "Join 255"),

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use raft_api::NodeAddresses;
+use raft_api::cluster::TlsMode;
 use raft_console::exit::Failure;
 use raft_etcd::flags::{self, Environment, FirstStart, Flags, Invocation, StoredMember};
 use raft_replica::disk::DirUser;
@@ -25,6 +26,17 @@ pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failur
         Invocation::Print(text) => emit(&text).map(|()| ExitCode::SUCCESS),
         Invocation::Start(flags) => serve::<S>(flags),
     }))
+}
+
+/// A node with a cluster file does not read etcd's variables, so they do not protect its ports.
+pub(super) fn warn_of_tls_variables(tls: &TlsMode) {
+    let environment: Environment = std::env::vars_os().collect();
+    let names = flags::tls_variables(&environment).join(", ");
+    if !names.is_empty() && [tls.client_scheme(), tls.peer_scheme()].contains(&"http") {
+        tracing::warn!(
+            "the cluster file leaves a port without TLS, and these variables have no effect: {names}"
+        );
+    }
 }
 
 fn serve<S: StateMachine + Default>(flags: Flags) -> Result<ExitCode, Failure> {

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
 
-use crate::support::{Cluster, TIME_LIMIT};
+use crate::support::{Cluster, TIME_LIMIT, until};
 
 /// The program with a cluster file and without `--id`.
 fn program(cluster: &Cluster, id: &str) -> Command {
@@ -39,6 +39,18 @@ async fn the_id_can_come_from_the_environment() {
     let command = program(&cluster, "1");
     cluster.run(1, command);
     assert_eq!(cluster.leader().await, 1);
+}
+
+#[tokio::test]
+async fn node_without_tls_warns_of_etcds_variables_for_tls() {
+    let mut cluster = Cluster::new(1);
+    let mut command = program(&cluster, "1");
+    command.envs([("ETCD_CLIENT_CERT_AUTH", "true"), ("ETCD_TRUSTED_CA_FILE", "ca.crt")]);
+    command.envs([("ETCD_PEER_CLIENT_CERT_AUTH", "false"), ("ETCD_NAME", "a")]);
+    cluster.run(1, command);
+    assert_eq!(cluster.leader().await, 1);
+    let warning = "have no effect: ETCD_CLIENT_CERT_AUTH, ETCD_TRUSTED_CA_FILE";
+    until("the warning", async || cluster.log(1).contains(warning)).await;
 }
 
 /// systemd starts a service with `Type=notify` and dependent units only after this message.
