@@ -345,8 +345,8 @@ fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     } else if have_cause(reasons, FaultCause::PeerPort) {
         "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
     } else if have_cause(reasons, FaultCause::UntrustedNode) {
-        "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the file of this \
-         client must contain the authority of that certificate"
+        "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the file of \
+         --cert needs the client's certificate, its key and the authority of the node together"
     } else if have_cause(reasons, FaultCause::Certificate) {
         "`raft-server certs NAME` creates the certificate of a client. If the client has one, copy its \
          newest version. The log of the node has the exact reason"

@@ -122,6 +122,7 @@ impl Survey {
         let mut remarks =
             if outdated { Vec::new() } else { rows::removed(&mut nodes, &member_ids) };
         remarks.extend(rows::one_for_each_node(&mut nodes, &identities, &ids, &listed));
+        remarks.extend(unstarted_notes(&known, &nodes, &ids));
         remarks.extend(identities.copies(&nodes, &known));
         remarks.extend(identities.open(&nodes));
         remarks.extend(identities.expiring(&nodes, target.certificate.as_ref()));
@@ -201,6 +202,20 @@ fn follows_somebody(node: &NodeStatus) -> bool {
 /// The name of a node in tables.
 pub(super) fn name(id: Option<u64>) -> String {
     id.map_or_else(|| "-".to_owned(), |id| format!("n{id}"))
+}
+
+/// The remarks about members without a row, which have not announced their client address yet.
+fn unstarted_notes(
+    members: &BTreeMap<u64, pb::Member>,
+    nodes: &[NodeStatus],
+    ids: &BTreeMap<String, u64>,
+) -> Vec<String> {
+    let has_row = |id: u64| nodes.iter().any(|node| id_of(node, ids) == Some(id));
+    let unstarted = members.values().filter(|it| it.client_addr.is_empty() && !has_row(it.id));
+    let note = |pb::Member { id, peer_addr, .. }: &pb::Member| {
+        format!("n{id} at {peer_addr} is a member, but has not started: it has no client address\n")
+    };
+    unstarted.map(note).collect()
 }
 
 /// The remark about members that only a removed node has named.

@@ -2,6 +2,8 @@
 
 use std::io::{BufRead as _, BufReader};
 
+use raft_api::pb::MemberRole;
+
 use crate::command_line::{run, stdout};
 use crate::fake::Fakes;
 
@@ -15,6 +17,18 @@ fn a_node_that_is_down_degrades_the_status() {
     assert!(stdout(&output).contains("2/3 up"), "{}", stdout(&output));
     let row = stdout(&output).lines().find(|line| line.starts_with("n3")).unwrap();
     assert!(row.ends_with("connection refused"), "{row}");
+}
+
+#[test]
+fn status_names_a_member_that_has_not_started() {
+    let fakes = Fakes::start(2);
+    fakes.world().applied = 3;
+    let added = fakes.world().member(3, MemberRole::Learner);
+    fakes.world().members.insert(3, added);
+    let output = run(&["--endpoints", &fakes.addrs().join(","), "status"]);
+    let note = "n3 at 10.0.0.1:7003 is a member, but has not started";
+    assert!(stdout(&output).contains(note), "{}", stdout(&output));
+    assert_eq!(output.status.code(), Some(0));
 }
 
 /// A comparison without all nodes has the exit code of a degraded cluster.

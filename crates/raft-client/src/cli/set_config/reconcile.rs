@@ -123,7 +123,7 @@ impl<'a> Reconciler<'a> {
         let Ok(finished) = timeout(limit, self.until_finished()).await else {
             let message =
                 format!("the members are not those of {}: {}", self.file.display(), self.reason);
-            let hint = "repeat the command to continue. `raft-client status` shows the nodes";
+            let hint = "`raft-client status` shows the nodes. If a majority is up, repeat the command to continue";
             return Err(Failure::new(Verdict::TimedOut, message, Some(hint)).of_unknown_outcome());
         };
         Ok(self.report(&*finished?))
@@ -275,7 +275,13 @@ impl<'a> Reconciler<'a> {
             self.may_found = false;
             return Ok(self.changed(&format!("founded the cluster on n{}", first.id)));
         };
-        let message = format!("n{} did not found the cluster: {fault}", first.id);
+        let why = match fault.kind {
+            FaultKind::OtherService => {
+                "its program is too old, or this client lacks the right".to_owned()
+            }
+            _ => fault.to_string(),
+        };
+        let message = format!("n{} did not found the cluster: {why}", first.id);
         // Another founder may have caused the first refusal. Then the next look finds its cluster.
         let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
         if std::mem::replace(&mut self.was_refused, is_refusal) && is_refusal {

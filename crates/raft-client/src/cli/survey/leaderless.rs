@@ -40,7 +40,12 @@ pub(super) fn explained(survey: &Survey) -> Option<String> {
         let reported =
             |(what, addrs): (_, Vec<_>)| format!("{}: the node runs, but {what}", addrs.join(", "));
         let refusals = refusals.into_iter().map(reported).collect::<Vec<_>>().join("; ");
-        return Some(format!("{refusals}, so the client cannot tell whether there is a leader"));
+        let mut text = format!("{refusals}, so the client cannot tell whether there is a leader");
+        if survey.nodes.iter().any(|node| survey.is_untrusted(node)) {
+            text +=
+                ". The file of --cert needs the certificate, its key and the authority together";
+        }
+        return Some(text);
     }
     let voters = Voters::of(survey)?;
     (!voters.silent.is_empty()).then(|| voters.described())
