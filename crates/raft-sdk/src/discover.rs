@@ -206,7 +206,7 @@ impl Directory {
             if failed.is_behind_relay() {
                 known.relay.take_if(|relay| same(relay));
             } else if known.leader.as_ref().is_some_and(same) {
-                let time_limit = failed.link.was_reached().then_some(relay::TIME_LIMIT);
+                let time_limit = failed.link.has_led_in(failed.term).then_some(relay::TIME_LIMIT);
                 known.relay_from = Some(Instant::now() + time_limit.unwrap_or_default());
                 known.leader = None;
                 known.suspect = Some((Arc::clone(failed.link.addr()), failed.term));

@@ -4,7 +4,7 @@
 //! immediately. Only the retry loop makes pauses: a pause here would lengthen every failover. On
 //! each new connection, the client first asks for the node's identity.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -53,6 +53,8 @@ pub(crate) struct Link {
     /// Until this time, requests that any member can answer go to other nodes first, because this
     /// node did not answer.
     avoided_until: Mutex<Option<Instant>>,
+    /// The last term in which a leader has answered at this address, or 0.
+    leader_term: AtomicU64,
     slots: Vec<Slot>,
     pub(crate) choice: ConnectionChoice,
 }
@@ -134,6 +136,7 @@ impl Link {
             greeting: Arc::default(),
             is_untrusted: AtomicBool::default(),
             avoided_until: Mutex::default(),
+            leader_term: AtomicU64::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
             choice: ConnectionChoice::default(),
         }
@@ -163,8 +166,21 @@ impl Link {
         until.is_some_and(|until| Instant::now() < until)
     }
 
+    /// Remembers that the leader of this term has answered at this address.
+    pub(crate) fn note_leader(&self, term: u64) {
+        // Every request comes here, and concurrent stores would compete for the processor's cache.
+        if !self.has_led_in(term) {
+            self.leader_term.store(term, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether the leader of this term has answered at this address.
+    pub(crate) fn has_led_in(&self, term: u64) -> bool {
+        self.leader_term.load(Ordering::Relaxed) == term
+    }
+
     /// Whether a node has ever answered at this address.
-    pub(crate) fn was_reached(&self) -> bool {
+    fn was_reached(&self) -> bool {
         (0..self.slots.len()).any(|slot| self.lock(slot).number > 0)
     }
 

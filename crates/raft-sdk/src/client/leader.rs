@@ -242,6 +242,9 @@ impl Client {
         if reply.etcd.is_none() {
             self.0.directory.note_members_as_of(reply.receipt.members_as_of);
         }
+        if !leader.is_behind_relay() {
+            leader.link.note_leader(leader.term.max(reply.receipt.term));
+        }
         // If the leader itself answered, the term in its answer is certain.
         if leader.term < reply.receipt.term && reply.receipt.node == reply.receipt.leader {
             let link = Arc::clone(&leader.link);

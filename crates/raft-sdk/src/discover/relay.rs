@@ -12,8 +12,8 @@ use tokio::time::Instant;
 use super::{Directory, Leader};
 use crate::link::Link;
 
-/// If the client has reached a failed leader before, it waits this long before it uses a relay. Such a
-/// leader has usually ended, and the client finds the next leader sooner by itself.
+/// If the client has reached a failed leader in its term, it waits this long before it uses a relay. Such
+/// a leader has usually ended, and the client finds the next leader sooner by itself.
 pub(super) const TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// After this time without a leader, the client opens another connection to each stand-in.
@@ -79,6 +79,27 @@ impl Directory {
     pub(crate) fn redial_stand_ins(&self, began: Instant) {
         if began.elapsed() >= REDIAL {
             self.links().iter().for_each(|link| link.redial(REDIAL));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Options;
+
+    /// After a restart, the name of a node can lead to its old address for as long as DNS caches it.
+    #[test]
+    fn relay_is_due_at_once_if_leader_was_reached_only_in_earlier_term() {
+        for (term, wait) in [(1, TIME_LIMIT), (3, Duration::ZERO)] {
+            let directory = Directory::new(Options::new(["n1:7101"]), None);
+            let leader = Leader::at(directory.link("n1:7101"), 1, term);
+            leader.link.note_leader(1);
+            directory.adopt(leader.clone());
+            let before = Instant::now();
+            directory.suspect(&leader);
+            let from = directory.known.borrow().relay_from.unwrap();
+            assert!((before + wait..=Instant::now() + wait).contains(&from), "term {term}");
         }
     }
 }

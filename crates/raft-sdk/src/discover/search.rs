@@ -276,6 +276,7 @@ impl Search<'_> {
             return;
         }
         let at = if is_leader_itself {
+            link.note_leader(answer.term);
             Arc::clone(link)
         } else {
             self.directory.link(&answer.leader_addr)
