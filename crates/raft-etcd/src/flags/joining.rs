@@ -61,7 +61,14 @@ impl Flags {
             Some(ClusterMember { id, is_initial: false, record }) if record.name.is_empty() => {
                 Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
             }
-            _ if !is_initial_cluster && !self.expects_cluster()? => Ok(FirstStart::Found),
+            // That cluster may have the data, for example from a snapshot.
+            _ if !is_initial_cluster && !self.expects_cluster()? => {
+                let error = "a member of --initial-cluster runs already, in a cluster that did not \
+                    begin with this list and this token";
+                Err(Failure::usage(error).hint(format!(
+                    "to join it, {ADD}. A new cluster needs the same flags for all its members"
+                )))
+            }
             Some(ClusterMember { id, record, .. }) if !record.name.is_empty() => {
                 let (name, dir) = (record.name.escape_debug(), self.data_dir());
                 let dir = dir.display();
