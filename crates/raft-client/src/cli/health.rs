@@ -32,8 +32,9 @@ pub(crate) struct HealthCommand {
 impl HealthCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         if let Some(id) = self.can_stop {
-            let (id, allows_shutdown) = (id.map_or_else(own_id, Ok)?, self.allow_shutdown);
-            return can_stop::StopRequest { id, allows_shutdown }.run(context).await;
+            let (is_own, allows_shutdown) = (id.is_none(), self.allow_shutdown);
+            let id = id.map_or_else(own_id, Ok)?;
+            return can_stop::StopRequest { id, is_own, allows_shutdown }.run(context).await;
         }
         let survey = Survey::take(context).await;
         let verdict = survey.verdict();

@@ -287,6 +287,8 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
     let mut joiners = Joiners::founded();
     joiners.nodes.remove(&3);
     assert!(joiners.succeeds("-f 3.yaml health --can-stop 3").starts_with("n3 can stop"));
+    let [mistyped] = joiners.at_once(["-f 3.yaml health --can-stop 67"]);
+    assert_eq!(mistyped.status.code(), Some(2), "{mistyped:?}");
     let reason = "down, behind or about to stop: n3";
     let mut commands = [
         Node(joiners.command("-f 3.yaml health --can-stop").env("RAFT_ID", "1").spawn().unwrap()),

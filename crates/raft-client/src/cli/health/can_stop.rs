@@ -33,6 +33,8 @@ const PAUSE_MS: std::ops::Range<u64> = 100..400;
 enum StopAdvice {
     /// Waiting would not help the cluster.
     Now(String),
+    /// The id belongs to no member, and may be a mistake.
+    NoMember,
     /// The other voters are a healthy majority.
     Spared,
     /// There is no majority to lose, unless an election is in progress.
@@ -45,6 +47,8 @@ enum StopAdvice {
 /// The node that shall stop.
 pub(super) struct StopRequest {
     pub(super) id: u64,
+    /// Whether the id comes from the environment of the node.
+    pub(super) is_own: bool,
     pub(super) allows_shutdown: bool,
 }
 
@@ -60,6 +64,7 @@ impl StopRequest {
                 Some("`raft-client status` shows the nodes"),
             ));
         };
+        let reason = reason?;
         Ok(Done::with(match context.format {
             Format::Json => {
                 line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason }))
@@ -71,15 +76,18 @@ impl StopRequest {
     }
 
     /// Returns the reason why the node can stop. Until then, `obstacle` has the reason why it cannot.
-    async fn wait(&self, context: &Context, obstacle: &mut String) -> String {
+    async fn wait(&self, context: &Context, obstacle: &mut String) -> Result<String, Failure> {
         let mut notes = WaitNotes::default();
         let target = &context.target;
         let mut listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
         loop {
             // A new client has forgotten the former addresses of host names.
             let (reason, limit) = match self.look(context, &target.client(LOOK_MAX), listed).await {
-                StopAdvice::Now(reason) => return reason,
-                StopAdvice::Spared => return "the other voters are a healthy majority".to_owned(),
+                StopAdvice::Now(reason) => return Ok(reason),
+                StopAdvice::NoMember => return self.without_member(context),
+                StopAdvice::Spared => {
+                    return Ok("the other voters are a healthy majority".to_owned());
+                }
                 StopAdvice::NoLeader => ("no node knows a leader".to_owned(), Some(TRANSIENT_MAX)),
                 StopAdvice::Shutdown(reason) => {
                     (reason.to_owned(), self.allows_shutdown.then_some(SHUTDOWN_AFTER))
@@ -88,7 +96,7 @@ impl StopRequest {
             };
             let lasts = notes.note(context.format, &reason);
             if limit.is_some_and(|limit| limit <= lasts) {
-                return reason;
+                return Ok(reason);
             }
             *obstacle = reason;
             sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
@@ -97,6 +105,16 @@ impl StopRequest {
                 listed = spec.nodes.len();
             }
         }
+    }
+
+    /// A mistyped id must not permit the stop of a voter.
+    fn without_member(&self, context: &Context) -> Result<String, Failure> {
+        let mut listed = context.target.spec.iter().flat_map(|spec| &spec.nodes);
+        if self.is_own || listed.any(|node| node.id.0 == self.id) {
+            return Ok("it is no member".to_owned());
+        }
+        let message = format!("n{} is neither a member nor in the cluster file", self.id);
+        Err(Failure::usage(message, Some("`raft-client status` shows the ids")))
     }
 
     /// If the cluster can spare the node, announces its stop, and then looks for the announcements of other
@@ -165,6 +183,9 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     if leader.configuration.is_joint {
         return StopAdvice::Wait("a change of the members is in progress".to_owned());
     }
+    if leader.configuration.member(id).is_none() {
+        return StopAdvice::NoMember;
+    }
     if voters.iter().all(|voter| voter.id != id) {
         return StopAdvice::Now("it is no voter".to_owned());
     }
@@ -209,7 +230,7 @@ mod tests {
             ("HHL", 2, 0, None, "Wait"),
             ("HHe", 2, 3, None, "Wait"),
             ("HHDL", 4, 4, None, "Now"),
-            ("Hrr", 2, 3, None, "Now"),
+            ("Hrr", 2, 3, None, "NoMember"),
             ("H", 1, 1, None, "Now"),
             ("HH", 2, 2, None, "Now"),
             ("HHD", 1, 3, Some(2), "Shutdown"),
