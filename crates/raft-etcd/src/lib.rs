@@ -33,10 +33,10 @@ mod watch;
 pub use self::admin::unsupported;
 pub use self::backend::Backend;
 pub use self::caller::{Client, until_of};
+pub use self::json::json_error;
 pub use self::members::{
     ChangeKind, ChangedMembers, ClusterMember, ClusterMembers, MemberChange, MemberError, split_url,
 };
-pub use self::json::json_error;
 pub use self::metrics::{CallCounters, MethodCounts};
 pub use self::node::{Freshness, Inspection, Node, NodeError, NodeStatus, Settings, View};
 pub use self::rights::{Rights, denials};

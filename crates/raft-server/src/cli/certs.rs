@@ -78,8 +78,10 @@ impl Certs {
             TlsMode::On(TlsFiles { dir, name, .. }) => (dir.clone(), name.clone()),
             TlsMode::Ports(_) => {
                 let file = config.path.display();
-                return Err(Failure::usage(format!("{file} names certificates from another source"))
-                    .hint("renew the files of `tls.clients` and `tls.peers` there"));
+                return Err(Failure::usage(format!(
+                    "{file} names certificates from another source"
+                ))
+                .hint("renew the files of `tls.clients` and `tls.peers` there"));
             }
             TlsMode::Off => {
                 return Err(Failure::usage(format!("{} says `tls: off`", config.path.display()))

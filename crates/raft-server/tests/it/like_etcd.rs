@@ -3,8 +3,8 @@
 mod comparison;
 mod etcdctl;
 mod flags;
-mod members;
 mod json;
+mod members;
 mod requests;
 mod snapshots;
 mod tls;
