@@ -1,4 +1,4 @@
-//! etcd's snapshot file: a [bbolt database](bolt), followed by its SHA-256.
+//! etcd's snapshot file: a bbolt database, followed by its SHA-256.
 //!
 //! ```text
 //! bucket  key                                          value
