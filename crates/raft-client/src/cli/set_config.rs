@@ -57,7 +57,7 @@ Examples:
     raft-client set-config --promote 4
   Show the changes that would make the nodes of a file the members:
     raft-client set-config --file five.yaml --dry-run
-  Make them the members, also if a member has lost its disk and runs with an empty directory:
+  Make them the members, and replace each member that has lost its disk:
     raft-client set-config --file five.yaml --reconcile
 
 Start a new node before you add it. The leader first sends it the log, and makes it a voter when \

@@ -23,7 +23,7 @@ Examples:
   Create certificates for two more clients:
     raft-server certs web backup
 
-  Replace the authority without an interruption. Copy the files after each step, or set `tls.overlap`:
+  Replace the authority without an interruption. Copy the files after each step:
     raft-server certs --new-authority
     raft-server certs
     raft-server certs --remove-old-authority
