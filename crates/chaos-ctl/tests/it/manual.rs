@@ -172,7 +172,10 @@ fn the_commands_of_the_security_page_work() {
     let stage = Stage::new();
     let bin = built("raft-server");
     let page = std::fs::read_to_string(root().join("docs/security.md")).unwrap();
-    let (commands, files) = blocks(page.split("## Firewall").next().unwrap());
+    // The section on hosts describes another cluster, with the certificates of another program.
+    let (start, rest) = page.split_once("## Certificates that name hosts").unwrap();
+    let rest = rest.split_once("## Rights of clients").unwrap().1;
+    let (commands, files) = blocks(&[start, rest.split("## Firewall").next().unwrap()].concat());
     assert_eq!((commands.len(), files.len()), (6, 1), "{commands:?}");
     std::fs::write(stage.path("access.yaml"), &files[0]).unwrap();
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];

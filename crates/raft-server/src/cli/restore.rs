@@ -51,8 +51,9 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
 pub(super) struct Restore {
-    /// The backup or snapshot, or `-` for standard input. A file from a pipe needs its size once more on the disk of the data
-    /// directory, until the command ends
+    /// The backup or snapshot, or `-` for standard input
+    ///
+    /// A file from a pipe needs its size once more on the disk of the data directory, until the command ends.
     file: PathBuf,
 
     /// The id of the new cluster's first node
