@@ -74,11 +74,10 @@ impl Client {
                 if tries.attempts > 1 {
                     self.0.tally.retry();
                 }
-                let (began, mut ends) = (Instant::now(), tries.attempt_ends());
-                if place + 1 < count {
-                    // Leave time to ask the other members before the deadline.
-                    ends = ends.min(began + tries.left() / 2);
-                }
+                let (began, usual) = (Instant::now(), tries.attempt_ends());
+                // Leave time to ask the other members before the deadline.
+                let ends =
+                    if place + 1 < count { usual.min(began + tries.left() / 2) } else { usual };
                 let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, "").into());
                 let answer = timeout_at(ends, ask.send(&link, None)).await.unwrap_or_else(silent);
                 self.notify(&link, ask, began, &answer);
@@ -86,6 +85,15 @@ impl Client {
                     Ok(mut reply) => {
                         reply.receipt.attempts = tries.attempts;
                         return Ok(reply);
+                    }
+                    // Near the deadline, an attempt has almost no time. The earlier reason says more.
+                    Err(error)
+                        if ends < usual
+                            && error.fault.kind == FaultKind::TimedOut
+                            && tries.reasons.knows(link.addr()) =>
+                    {
+                        link.avoid();
+                        self.0.tally.fault(FaultKind::TimedOut);
                     }
                     Err(error) => self.on_member_error(&link, error, tries)?,
                 }
