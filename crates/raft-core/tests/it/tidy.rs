@@ -7,23 +7,24 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 21] = [
+const IMPORTS: [(&str, &[&str]); 22] = [
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),
     ("raft-rpc", &[]),
+    ("raft-typed", &[]),
     ("lin-check", &[]),
     ("chaos-net", &[]),
     ("chaos-client", &[]),
     ("chaos-intercept", &[]),
     ("chaos-run", &["raft-console"]),
     ("chaos-report", &["chaos-run", "raft-console"]),
-    ("raft-replica", &["raft-core", "raft-kv"]),
+    ("raft-replica", &["raft-core", "raft-kv", "raft-typed"]),
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
-    ("raft-features", &["raft-api", "raft-console", "raft-kv"]),
+    ("raft-features", &["raft-api", "raft-console", "raft-kv", "raft-sdk"]),
     ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),
-    ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc"]),
-    ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-etcd", "raft-features", "raft-kv", "raft-replica", "raft-rpc"]),
+    ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc", "raft-typed"]),
+    ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-etcd", "raft-features", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-client", "chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-client", &["chaos-run", "raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),

@@ -1,0 +1,32 @@
+//! The encoding of commands, replies, queries and answers. Internal.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// Encodes a message.
+pub fn encode(message: &impl Serialize) -> Result<Vec<u8>, String> {
+    serde_json::to_vec(message).map_err(|error| error.to_string())
+}
+
+/// Decodes a message, and skips the fields that the type does not have.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+    serde_json::from_slice(bytes).map_err(|error| error.to_string())
+}
+
+/// Decodes a request, and refuses a field that the type does not have. Its client relies on that field, and a later
+/// program would apply the logged command in another way.
+pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+    let mut unknown = None;
+    let mut json = serde_json::Deserializer::from_slice(bytes);
+    let request = serde_ignored::deserialize(&mut json, |path| {
+        unknown.get_or_insert_with(|| match path {
+            serde_ignored::Path::Map { key, .. } => key,
+            other => other.to_string(),
+        });
+    });
+    let request = request.and_then(|request| json.end().map(|()| request));
+    match (unknown, request) {
+        (Some(field), _) => Err(format!("unknown field `{field}`")),
+        (None, request) => request.map_err(|error| error.to_string()),
+    }
+}
