@@ -12,47 +12,35 @@
 //! * [`client::Channel`] makes unary calls itself, and works with generated clients for all other
 //!   calls.
 //! * [`tls`] protects the connections.
+//!
+//! The client, and the parts that it shares with the server, come from the crate `raft-channel`.
 
 mod authority;
-mod batching;
-mod body;
-mod budget;
-mod call_stream;
-pub mod client;
-mod frame;
-mod headers;
-mod keepalive;
-mod read_ahead;
-mod response_budget;
 pub mod server;
-mod stream;
 mod timeout;
-pub mod tls;
 
-pub use body::{Disconnected, Incoming};
+pub use raft_channel::{
+    BidiStream, Disconnected, Incoming, KeepAlive, Reservation, ResponseBudget, StreamHandler,
+    client, put, tls,
+};
 #[doc(hidden)]
-pub use call_stream::{CallStream, Loss, StreamedCall};
-pub use frame::{put, put_with};
-#[doc(hidden)]
-pub use headers::header;
-pub use keepalive::KeepAlive;
-pub use response_budget::{Reservation, ResponseBudget};
-pub use stream::{BidiStream, StreamHandler};
+pub use raft_channel::{CallStream, Loss, StreamedCall, header, put_with};
+use raft_channel::{batching, body, budget, frame, keepalive, read_ahead, response_budget, stream};
 pub use timeout::{Received, timeout_of};
 
 // Former names of public items, for programs that use them.
 #[doc(hidden)]
+#[deprecated(note = "renamed to `BidiStream`")]
+pub use raft_channel::BidiStream as Talk;
+#[doc(hidden)]
 #[deprecated(note = "renamed to `Disconnected`")]
-pub use body::Disconnected as Gone;
+pub use raft_channel::Disconnected as Gone;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Reservation`")]
-pub use response_budget::Reservation as Place;
+pub use raft_channel::Reservation as Place;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `ResponseBudget`")]
-pub use response_budget::ResponseBudget as Room;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `BidiStream`")]
-pub use stream::BidiStream as Talk;
+pub use raft_channel::ResponseBudget as Room;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `StreamHandler`")]
-pub use stream::StreamHandler as Talker;
+pub use raft_channel::StreamHandler as Talker;

@@ -2,11 +2,11 @@
 
 mod completion_queue;
 mod connection;
+mod encoding;
 mod fallback;
 mod frame_filter;
 mod http1;
 mod http_handler;
-mod message_check;
 mod read_limit;
 mod unary;
 mod unary_handler;
@@ -18,6 +18,8 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use futures_util::stream::{Stream, StreamExt as _, pending};
+#[doc(hidden)]
+pub use raft_channel::message_check::MessageCheck;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::{Id, JoinSet};
 use tonic::Status;
@@ -34,8 +36,6 @@ pub use self::completion_queue::Responder as Teller;
 use self::connection::{Connection, until_revoked};
 #[doc(hidden)]
 pub use self::http_handler::{HttpBody, HttpHandler, HttpRequest};
-#[doc(hidden)]
-pub use self::message_check::MessageCheck;
 #[doc(hidden)]
 pub use self::unary_handler::UnaryHandler;
 use crate::KeepAlive;

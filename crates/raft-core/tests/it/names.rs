@@ -5,9 +5,8 @@ use std::path::Path;
 
 use super::tidy::{root, sources};
 
-/// The crates in which every type has its own name. In raft-rpc, `client::Options` and
-/// `server::Options` are public.
-const UNIQUE: [&str; 19] = [
+/// The crates in which every type has its own name.
+const UNIQUE: [&str; 21] = [
     "chaos-client",
     "chaos-ctl",
     "chaos-intercept",
@@ -18,22 +17,25 @@ const UNIQUE: [&str; 19] = [
     "lin-check",
     "raft-api",
     "raft-bench",
+    "raft-channel",
     "raft-client",
     "raft-console",
     "raft-core",
     "raft-etcd",
     "raft-kv",
     "raft-replica",
+    "raft-rpc",
     "raft-sdk",
     "raft-server",
     "raft-sim",
 ];
 
 /// Names that were replaced, with the new name. A deprecated alias may keep an old name.
-const REPLACED: [(&str, &[(&str, &str)]); 8] = [
+const REPLACED: [(&str, &[(&str, &str)]); 9] = [
     ("chaos-net", &[("Door", "PortState"), ("Hall", "SharedPort"), ("Usher", "ConnectionRouter")]),
     ("chaos-report", &[("Reign", "LeaderTerm"), ("Stretch", "StateInterval")]),
     ("lin-check", &[("Demand", "Precondition")]),
+    ("raft-channel", &[("Pieces", "StreamDecoder")]),
     (
         "raft-core",
         &[
@@ -56,7 +58,7 @@ const REPLACED: [(&str, &[(&str, &str)]); 8] = [
             ("Trouble", "FaultInjector"),
         ],
     ),
-    ("raft-rpc", &[("Desk", "Handler"), ("Meter", "ReadLimit"), ("Pieces", "StreamDecoder")]),
+    ("raft-rpc", &[("Desk", "Handler"), ("Meter", "ReadLimit")]),
     (
         "raft-server",
         &[

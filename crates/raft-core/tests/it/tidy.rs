@@ -7,16 +7,17 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 22] = [
+const IMPORTS: [(&str, &[&str]); 23] = [
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),
-    ("raft-rpc", &[]),
+    ("raft-channel", &[]),
     ("raft-typed", &[]),
     ("lin-check", &[]),
     ("chaos-net", &[]),
     ("chaos-client", &[]),
     ("chaos-intercept", &[]),
+    ("raft-rpc", &["raft-channel"]),
     ("chaos-run", &["raft-console"]),
     ("chaos-report", &["chaos-run", "raft-console"]),
     ("raft-replica", &["raft-core", "raft-kv", "raft-typed"]),

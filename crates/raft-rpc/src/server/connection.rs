@@ -22,8 +22,9 @@ use tonic::Status;
 use tonic::service::Routes;
 
 use super::completion_queue::CompletionQueue;
+use super::encoding::Encoding;
 use super::fallback;
-use super::fallback::{Encoding, no_call, out_of_time, refuse, unknown_encoding};
+use super::fallback::{no_call, out_of_time, refuse, unknown_encoding};
 use super::frame_filter::{Cancelled, FrameFilter};
 use super::http_handler::HttpService;
 use super::read_limit::{Metered, ReadLimit, step_back};
@@ -357,14 +358,9 @@ where
         if encoding != Encoding::Other
             && let Some(handler) = self.handler.talker(request.uri().path())
         {
-            let (is_gzip, is_ours) = (encoding == Encoding::Gzip, is_ours(headers));
-            return self.stream(
-                handler,
-                request,
-                respond,
-                Caller { is_gzip, is_ours, check },
-                until,
-            );
+            let caller =
+                Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
+            return self.stream(handler, request, respond, caller, until);
         }
         if let Some(handler) = self.handler.unary_handler(request.uri().path(), headers) {
             if encoding == Encoding::Other {

@@ -14,28 +14,10 @@ use tonic::metadata::MetadataValue;
 use tonic::service::Routes;
 use tower::Service as _;
 
+use super::encoding::Encoding;
 use crate::Received;
 use crate::body::{Incoming, pump};
 use crate::response_budget::{Reservation, ResponseBudget};
-
-/// The compression of a call's messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Encoding {
-    Identity,
-    Gzip,
-    /// Another compression. tonic either supports it or refuses the call.
-    Other,
-}
-
-impl Encoding {
-    pub(super) fn of(headers: &HeaderMap) -> Self {
-        match crate::header(headers, "grpc-encoding").map(HeaderValue::as_bytes) {
-            None | Some(b"identity") => Self::Identity,
-            Some(b"gzip") => Self::Gzip,
-            Some(_) => Self::Other,
-        }
-    }
-}
 
 /// Returns the response to a request that is not a gRPC call, as defined by gRPC's protocol.
 /// Without this check, a web page could write to the store.

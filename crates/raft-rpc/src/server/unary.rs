@@ -9,7 +9,7 @@ use http::HeaderMap;
 use tonic::Status;
 
 use super::MessageCheck;
-use super::fallback::Encoding;
+use super::encoding::Encoding;
 use crate::body::{Incoming, poll_data};
 use crate::budget::Share;
 use crate::frame::{self, Assembly};
@@ -31,7 +31,7 @@ impl Unary {
         share: Share,
         check: Option<MessageCheck>,
     ) -> Self {
-        let assembly = Assembly::new(share, Encoding::of(headers) == Encoding::Gzip);
+        let assembly = Assembly::new(share, Encoding::of(headers).decompress());
         Self { body, assembly, bytes_max, is_ours: is_ours(headers), check }
     }
 

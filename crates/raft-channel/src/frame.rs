@@ -1,10 +1,7 @@
 //! The encoding of a message in the body of a call: a flag, a length of four bytes, and the
 //! message.
 
-use std::io::Read as _;
-
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
-use flate2::read::GzDecoder;
 use http::header::{HeaderMap, HeaderName, HeaderValue};
 use prost::Message;
 use tonic::{Code, Status};
@@ -12,10 +9,13 @@ use tonic::{Code, Status};
 use crate::budget::Share;
 
 /// The size of the flag and the length before a message.
-pub(crate) const PREFIX: usize = 5;
+pub const PREFIX: usize = 5;
 
 const GRPC_STATUS: HeaderName = HeaderName::from_static("grpc-status");
 const OK: HeaderValue = HeaderValue::from_static("0");
+
+/// Decompresses a message. The second argument limits the size of the result.
+pub type Decompress = fn(&[u8], usize) -> Result<Bytes, Status>;
 
 /// Appends a message with gRPC's prefix to a buffer.
 pub fn put(message: &impl Message, out: &mut BytesMut) {
@@ -35,24 +35,24 @@ pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut Byte
 
 /// Assembles a body that must consist of a single message.
 #[derive(Debug, Default)]
-pub(crate) struct Assembly {
+pub struct Assembly {
     first: Bytes,
     /// All chunks in one buffer, if there is more than one chunk.
     rest: BytesMut,
     /// The memory budget for the incomplete message.
     share: Share,
-    /// Whether the message may be compressed with gzip.
-    is_gzip: bool,
+    /// `None` if the message must not be compressed.
+    decompress: Option<Decompress>,
 }
 
 impl Assembly {
-    pub(crate) fn new(share: Share, is_gzip: bool) -> Self {
-        Self { share, is_gzip, ..Self::default() }
+    pub fn new(share: Share, decompress: Option<Decompress>) -> Self {
+        Self { share, decompress, ..Self::default() }
     }
 
     /// Adds the next chunk. Returns an error as soon as the message is known to be invalid or too
     /// large.
-    pub(crate) fn add(&mut self, piece: Bytes, max: usize) -> Result<(), Status> {
+    pub fn add(&mut self, piece: Bytes, max: usize) -> Result<(), Status> {
         if self.first.is_empty() {
             self.first = piece;
         } else {
@@ -62,7 +62,7 @@ impl Assembly {
             self.rest.extend_from_slice(&piece);
         }
         let head = if self.rest.is_empty() { &self.first[..] } else { &self.rest[..] };
-        match framed_len(head, max, self.is_gzip)? {
+        match framed_len(head, max, self.decompress.is_some())? {
             Some(length) if length < head.len() => {
                 Err(Status::unimplemented("more than one message for a unary call"))
             }
@@ -72,7 +72,7 @@ impl Assembly {
     }
 
     /// Returns the message after the last chunk, or `None` if the body was empty.
-    pub(crate) fn finish(self, max: usize) -> Result<Option<Bytes>, Status> {
+    pub fn finish(self, max: usize) -> Result<Option<Bytes>, Status> {
         let mut body = if self.rest.is_empty() { self.first } else { self.rest.freeze() };
         if body.is_empty() {
             return Ok(None);
@@ -85,30 +85,33 @@ impl Assembly {
         if body.len() != length {
             return Err(cut_short());
         }
-        if is_compressed { unzip(&body, max).map(Some) } else { Ok(Some(body)) }
+        match self.decompress {
+            Some(decompress) if is_compressed => decompress(&body, max).map(Some),
+            _ => Ok(Some(body)),
+        }
     }
 }
 
 /// Decodes a body with any number of messages. A message that arrived in one chunk is not copied.
 #[derive(Debug, Default)]
-pub(crate) struct StreamDecoder {
+pub struct StreamDecoder {
     /// The buffered data, if it arrived in one chunk.
     one: Bytes,
     /// The buffered data, if it arrived in several chunks.
     several: BytesMut,
     /// The memory budget for the incomplete message.
     share: Share,
-    /// Whether messages may be compressed with gzip.
-    is_gzip: bool,
+    /// `None` if messages must not be compressed.
+    decompress: Option<Decompress>,
 }
 
 impl StreamDecoder {
-    pub(crate) fn new(share: Share, is_gzip: bool) -> Self {
-        Self { share, is_gzip, ..Self::default() }
+    pub fn new(share: Share, decompress: Option<Decompress>) -> Self {
+        Self { share, decompress, ..Self::default() }
     }
 
     /// Adds the next chunk.
-    pub(crate) fn add(&mut self, piece: Bytes) {
+    pub fn add(&mut self, piece: Bytes) {
         if self.is_empty() {
             self.one = piece;
             return;
@@ -121,9 +124,10 @@ impl StreamDecoder {
 
     /// Returns the next message, or `None` if it is incomplete. Returns an error as soon as the
     /// message is known to be invalid or too large.
-    pub(crate) fn next(&mut self, max: usize) -> Result<Option<Bytes>, Status> {
+    pub fn next(&mut self, max: usize) -> Result<Option<Bytes>, Status> {
         let head = if self.several.is_empty() { &self.one[..] } else { &self.several[..] };
-        let length = framed_len(head, max, self.is_gzip)?.filter(|length| *length <= head.len());
+        let length = framed_len(head, max, self.decompress.is_some())?
+            .filter(|length| *length <= head.len());
         let Some(length) = length else {
             self.share.hold(head.len())?;
             return Ok(None);
@@ -135,7 +139,10 @@ impl StreamDecoder {
         let mut message = self.one.split_to(length);
         let is_compressed = message[0] == 1;
         message.advance(PREFIX);
-        if is_compressed { unzip(&message, max).map(Some) } else { Ok(Some(message)) }
+        match self.decompress {
+            Some(decompress) if is_compressed => decompress(&message, max).map(Some),
+            _ => Ok(Some(message)),
+        }
     }
 
     /// Whether the buffer is empty, so that the body does not end within a message.
@@ -158,11 +165,11 @@ fn begun(first: &[u8], more: usize) -> BytesMut {
 
 /// Returns the length of the message that begins here, including its prefix, or `None` if the
 /// prefix is incomplete.
-fn framed_len(head: &[u8], max: usize, is_gzip: bool) -> Result<Option<usize>, Status> {
+fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option<usize>, Status> {
     let Some(prefix) = head.get(..PREFIX) else { return Ok(None) };
     match prefix[0] {
         0 => (),
-        1 if is_gzip => (),
+        1 if may_be_compressed => (),
         1 => return Err(Status::internal("a compressed message in a call without grpc-encoding")),
         flag => return Err(Status::internal(format!("a message with the unknown flag {flag}"))),
     }
@@ -174,39 +181,27 @@ fn framed_len(head: &[u8], max: usize, is_gzip: bool) -> Result<Option<usize>, S
 }
 
 /// The error for a message that is too large. It has the same code as in tonic.
-fn too_large(found: &str, max: usize) -> Status {
+pub fn too_large(found: &str, max: usize) -> Status {
     Status::out_of_range(format!(
         "Error, decoded message length too large: {found}, the limit is: {max} bytes"
     ))
 }
 
 /// Replaces tonic's code for a message that is too large by the code in gRPC's documentation.
-pub(crate) fn standard(status: Status) -> Status {
+pub fn standard(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => Status::resource_exhausted(status.message()),
         _ => status,
     }
 }
 
-/// Decompresses a message of at most `max` bytes.
-fn unzip(compressed: &[u8], max: usize) -> Result<Bytes, Status> {
-    let mut message = Vec::new();
-    let limit = u64::try_from(max).unwrap_or(u64::MAX).saturating_add(1);
-    let read = GzDecoder::new(compressed).take(limit).read_to_end(&mut message);
-    match read {
-        Ok(length) if length <= max => Ok(message.into()),
-        Ok(_) => Err(too_large("more when it is decompressed", max)),
-        Err(error) => Err(Status::internal(format!("the message is no gzip: {error}"))),
-    }
-}
-
 /// The error for a body that ends too early.
-pub(crate) fn cut_short() -> Status {
+pub fn cut_short() -> Status {
     Status::internal("the body ends within a message")
 }
 
 /// Returns the trailers with the status of a call.
-pub(crate) fn end(ended: Result<(), Status>) -> HeaderMap {
+pub fn end(ended: Result<(), Status>) -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
     match ended {
         Ok(()) => drop(trailers.insert(GRPC_STATUS, OK)),
@@ -223,8 +218,6 @@ pub(crate) fn end(ended: Result<(), Status>) -> HeaderMap {
 
 #[cfg(test)]
 mod tests {
-    use std::io::Write as _;
-
     use super::*;
 
     fn assembled(pieces: &[&[u8]], max: usize) -> Result<Option<Bytes>, Code> {
@@ -279,39 +272,5 @@ mod tests {
         assert_eq!(streamed(&[&body[..18]], 3), Ok((messages[..2].to_vec(), false)));
         assert_eq!(streamed(&[&body], 2), Err(Code::OutOfRange));
         assert_eq!(streamed(&[&[1, 0, 0, 0, 0]], 9), Err(Code::Internal));
-    }
-
-    /// Compressed messages are accepted if the call announces them. The size limit applies to the
-    /// decompressed message.
-    #[test]
-    fn messages_are_decompressed() {
-        let mut zipped = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-        zipped.write_all(&vec![7; 100_000]).unwrap();
-        let zipped = zipped.finish().unwrap();
-        let mut body = BytesMut::new();
-        for message in [&zipped[..], b"no gzip"] {
-            body.put_u8(1);
-            body.put_u32(u32::try_from(message.len()).unwrap());
-            body.put_slice(message);
-        }
-        let first = |is_gzip, max| {
-            let mut pieces = StreamDecoder::new(Share::default(), is_gzip);
-            pieces.add(body.clone().freeze());
-            let first = pieces.next(max).map_err(|status| status.code());
-            (first, pieces.next(max).map_err(|status| status.code()))
-        };
-        let broken = Err(Code::Internal);
-        assert_eq!(first(true, 100_000), (Ok(Some(vec![7; 100_000].into())), broken.clone()));
-        assert_eq!(first(true, 99_999), (Err(Code::OutOfRange), broken.clone()));
-        assert_eq!(first(false, 100_000).0, broken);
-
-        let only = |is_gzip, max| {
-            let mut assembly = Assembly::new(Share::default(), is_gzip);
-            assembly.add(body.clone().split_to(PREFIX + zipped.len()).freeze(), max)?;
-            assembly.finish(max)
-        };
-        assert_eq!(only(true, 100_000).unwrap(), Some(vec![7; 100_000].into()));
-        assert_eq!(only(true, 99_999).unwrap_err().code(), Code::OutOfRange);
-        assert_eq!(only(false, 100_000).unwrap_err().code(), Code::Internal);
     }
 }

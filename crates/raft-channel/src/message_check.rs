@@ -18,8 +18,9 @@ impl MessageCheck {
         Self(Box::new(check))
     }
 
-    /// Returns the message if it passes the check, or if there is no check.
-    pub(crate) fn apply(check: Option<&Self>, message: Bytes) -> Result<Bytes, Status> {
+    /// Returns the message if it passes the check, or if there is no check. Internal.
+    #[doc(hidden)]
+    pub fn apply(check: Option<&Self>, message: Bytes) -> Result<Bytes, Status> {
         check.map_or(Ok(()), |check| (check.0)(&message)).map(|()| message)
     }
 }

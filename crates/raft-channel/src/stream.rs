@@ -15,8 +15,8 @@ use crate::ResponseBudget;
 use crate::body::{Disconnected, poll_data, poll_send};
 use crate::budget::Share;
 use crate::client::{self, Channel};
-use crate::frame::{self, StreamDecoder};
-use crate::server::MessageCheck;
+use crate::frame::{self, Decompress, StreamDecoder};
+use crate::message_check::MessageCheck;
 
 /// A bidirectional stream of messages, at either end. Messages that are added before a flush are
 /// sent together. If this value is dropped, the call ends for both ends.
@@ -43,13 +43,13 @@ pub struct BidiStream {
 
 /// Facts about the client that affect a call.
 #[derive(Debug)]
-pub(crate) struct Caller {
-    /// Whether the client may compress its messages with gzip.
-    pub(crate) is_gzip: bool,
+pub struct Caller {
+    /// `None` if the client must not compress its messages.
+    pub decompress: Option<Decompress>,
     /// Whether the client uses this crate.
-    pub(crate) is_ours: bool,
+    pub is_ours: bool,
     /// The check that the messages of the client must pass.
-    pub(crate) check: Option<MessageCheck>,
+    pub check: Option<MessageCheck>,
 }
 
 /// The state of the received part of the call.
@@ -78,7 +78,9 @@ impl StreamHandler {
         Self(Box::new(|stream| Box::pin(work(stream))))
     }
 
-    pub(crate) fn begin(self, stream: BidiStream) -> BoxFuture<'static, ()> {
+    /// At the server: runs the function. Internal.
+    #[doc(hidden)]
+    pub fn begin(self, stream: BidiStream) -> BoxFuture<'static, ()> {
         (self.0)(stream)
     }
 }
@@ -93,14 +95,16 @@ impl BidiStream {
         Self::new(Inward::Head(answer), outward, bytes_max, Some(channel))
     }
 
-    pub(crate) fn serving(
+    /// At the server: the stream of a call. Internal.
+    #[doc(hidden)]
+    pub fn serving(
         body: RecvStream,
         outward: SendStream<Bytes>,
         bytes_max: usize,
         (share, response_budget): (Share, ResponseBudget),
         caller: Caller,
     ) -> Self {
-        let pieces = StreamDecoder::new(share, caller.is_gzip);
+        let pieces = StreamDecoder::new(share, caller.decompress);
         let stream = Self::new(Inward::Body(body), outward, bytes_max, None);
         let (has_own_codes, response_budget) = (caller.is_ours, Some(response_budget));
         Self { pieces, has_own_codes, check: caller.check, response_budget, ..stream }

@@ -24,6 +24,7 @@ use crate::frame::{self, Assembly};
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
 use crate::stream::BidiStream;
+#[cfg(feature = "tls")]
 use crate::tls::TlsStream;
 
 /// A connection for calls. It is cheap to clone, and closes when the last clone is dropped.
@@ -109,6 +110,7 @@ impl Channel {
     }
 
     /// Like [`Channel::open`], on a TLS connection.
+    #[cfg(feature = "tls")]
     pub async fn open_tls<T>(
         socket: TlsStream<T>,
         authority: Authority,

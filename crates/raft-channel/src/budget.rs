@@ -11,7 +11,7 @@ use tonic::Status;
 
 /// The memory for all connections.
 #[derive(Clone, Debug)]
-pub(crate) struct Budget(Arc<Pool>);
+pub struct Budget(Arc<Pool>);
 
 #[derive(Debug)]
 struct Pool {
@@ -21,25 +21,25 @@ struct Pool {
 
 /// The part of the memory that one message uses.
 #[derive(Debug, Default)]
-pub(crate) struct Share {
+pub struct Share {
     /// `None` means that there is no limit.
     pool: Option<Arc<Pool>>,
     held: usize,
 }
 
 impl Budget {
-    pub(crate) fn new(max: usize) -> Self {
+    pub fn new(max: usize) -> Self {
         Self(Arc::new(Pool { held: AtomicUsize::new(0), max }))
     }
 
-    pub(crate) fn share(&self) -> Share {
+    pub fn share(&self) -> Share {
         Share { pool: Some(Arc::clone(&self.0)), held: 0 }
     }
 }
 
 impl Share {
     /// Changes the memory of this message to `bytes`.
-    pub(crate) fn hold(&mut self, bytes: usize) -> Result<(), Status> {
+    pub fn hold(&mut self, bytes: usize) -> Result<(), Status> {
         let Some(pool) = self.pool.as_ref().filter(|_| bytes != self.held) else { return Ok(()) };
         let change = |held: usize| held.checked_sub(self.held)?.checked_add(bytes);
         let allowed =

@@ -28,12 +28,15 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    pub(crate) fn new(stream: RecvStream) -> Self {
+    /// The body of this stream. Internal.
+    #[doc(hidden)]
+    pub fn new(stream: RecvStream) -> Self {
         Self { stream, data_is_over: false, read: None }
     }
 
-    /// The body of a stream whose only message was already read.
-    pub(crate) fn of_message(stream: RecvStream, message: &[u8]) -> Self {
+    /// The body of a stream whose only message was already read. Internal.
+    #[doc(hidden)]
+    pub fn of_message(stream: RecvStream, message: &[u8]) -> Self {
         let mut read = BytesMut::new();
         frame::put_with(message.len(), &mut read, |out| out.extend_from_slice(message));
         Self { stream, data_is_over: true, read: Some(read.freeze()) }
@@ -68,7 +71,7 @@ impl Body for Incoming {
 
 /// Returns the next chunk of a body. A caller that requests the next chunk has space for it, so the
 /// flow-control window opens at once.
-pub(crate) fn poll_data(
+pub fn poll_data(
     stream: &mut RecvStream,
     context: &mut Context<'_>,
 ) -> Poll<Option<Result<Bytes, h2::Error>>> {
@@ -82,7 +85,7 @@ pub(crate) fn poll_data(
 
 /// Sends a body as fast as the peer reads it. With `response_budget`, each chunk needs memory from there. If
 /// there is not enough, the call ends with an error.
-pub(crate) async fn pump<B>(
+pub async fn pump<B>(
     body: B,
     stream: &mut SendStream<Bytes>,
     response_budget: Option<&ResponseBudget>,
@@ -129,10 +132,7 @@ fn reserved(data: Bytes, response_budget: Option<&ResponseBudget>) -> Option<Byt
 }
 
 /// Sends a chunk of a body as fast as the other end accepts it.
-pub(crate) async fn send(
-    mut data: Bytes,
-    stream: &mut SendStream<Bytes>,
-) -> Result<(), Disconnected> {
+pub async fn send(mut data: Bytes, stream: &mut SendStream<Bytes>) -> Result<(), Disconnected> {
     poll_fn(|context| poll_send(&mut data, stream, context)).await
 }
 
