@@ -29,6 +29,10 @@ pub const UNRESTRICTED_CHECKSUM: u32 = 0x147e_9acc;
 #[doc(hidden)]
 pub const EXPIRING_FILE: &str = "raft-expiring-file";
 
+/// In the metadata of the answer to `GetIdentity`, the name of the node's state machine. Internal.
+#[doc(hidden)]
+pub const STATE_MACHINE: &str = "raft-state-machine-bin";
+
 /// In the metadata of the answer to `GetMemory`, the number of bytes of the history. Internal.
 #[doc(hidden)]
 pub const HISTORY_BYTES: &str = "raft-history-bytes";

@@ -138,6 +138,7 @@ impl Target {
 impl Raft {
     /// Finds the cluster and its leader within this time, and opens the connections.
     pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
+        self.client.set_needs_store(true);
         let leader = self.client.ready(within).await?;
         Ok(describe_cluster(&self.client, &leader).await)
     }

@@ -419,6 +419,10 @@ pub(crate) async fn ask_with_identity<T: TracedAnswer>(
     let answer = timeout(within, asking).await.unwrap_or_else(silent);
     span.end(answer.as_ref().map(|(answer, _)| answer), T::words);
     let (answer, connection) = answer?;
+    if connection.identity.cluster_id != 0 {
+        return Ok((answer, connection.identity));
+    }
+    // Meanwhile the cluster may have got an id or other members.
     let left = within.saturating_sub(began.elapsed());
     let identity = timeout(left, link.identity_since(began, &connection)).await;
     Ok((answer, identity.unwrap_or_else(silent)?))

@@ -26,6 +26,8 @@ pub enum FaultCause {
     OtherName,
     /// The node named a leader that did not serve the client.
     FailedLeader,
+    /// The request is for the key-value store, and the node runs another state machine.
+    OtherStateMachine,
 }
 
 /// A fault with its cause. Internal.
@@ -56,6 +58,13 @@ impl NodeFault {
     pub(crate) fn of_other_name(found: &str, meant: &str) -> Self {
         let detail = format!("it serves '{found}', not '{meant}'");
         Self::new(FaultKind::OtherCluster, FaultCause::OtherName, detail)
+    }
+
+    /// The node runs the state machine `found` instead of the key-value store.
+    pub(crate) fn of_other_state_machine(found: &str) -> Self {
+        let detail =
+            format!("the cluster runs the state machine `{found}`, not the key-value store");
+        Self::new(FaultKind::Rejected, FaultCause::OtherStateMachine, detail)
     }
 
     /// The node named a leader that had just failed to serve the client. `message` may be empty.

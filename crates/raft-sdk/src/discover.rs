@@ -139,6 +139,11 @@ impl Directory {
         self.binding.is_chosen()
     }
 
+    /// See [`Client::set_needs_store`](crate::Client::set_needs_store).
+    pub(crate) fn set_needs_store(&self, needs_store: bool) {
+        self.binding.needs_store.store(needs_store, Ordering::Relaxed);
+    }
+
     /// The nodes known so far.
     pub(crate) fn links(&self) -> Vec<Arc<Link>> {
         self.links.read().unwrap_or_else(PoisonError::into_inner).clone()

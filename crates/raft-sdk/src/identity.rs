@@ -7,13 +7,17 @@
 //! among its members.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_api::pb;
 
 use crate::cause::NodeFault;
 use crate::{ClientCertificate, Fault, FaultKind, Reasons};
+
+/// The names of the state machines that may understand the requests of the key-value store: the store,
+/// and a state machine without a name of its own, which may contain the store.
+const STORES: [&str; 2] = ["raft-kv", "unnamed"];
 
 /// The identity of a node: its process and its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -63,6 +67,8 @@ pub struct NodeIdentity {
     pub rules_max: u32,
     /// The name of the file with this certificate. `None` if the node does not report it.
     pub expiring_file: Option<String>,
+    /// The name of the node's state machine. `None` if the node does not report it.
+    pub state_machine: Option<String>,
 }
 
 impl NodeIdentity {
@@ -124,6 +130,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             rules: answer.rules,
             rules_max: answer.rules_max,
             expiring_file: None,
+            state_machine: None,
         }
     }
 }
@@ -277,6 +284,8 @@ pub(crate) struct ClusterBinding {
     cluster_id: AtomicU64,
     /// The members, according to the client's last leader. They identify a cluster that has no id.
     members: Mutex<BTreeMap<u64, String>>,
+    /// Whether the client's requests are for the key-value store.
+    pub(crate) needs_store: AtomicBool,
 }
 
 impl ClusterBinding {
@@ -320,6 +329,16 @@ impl ClusterBinding {
         match &self.name {
             Some(meant) if !found.is_empty() && meant != found => {
                 Err(NodeFault::of_other_name(found, meant))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether the node's state machine may understand the client's requests.
+    pub(crate) fn check_state_machine(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
+        match node.state_machine.as_deref() {
+            Some(name) if self.needs_store.load(Ordering::Relaxed) && !STORES.contains(&name) => {
+                Err(NodeFault::of_other_state_machine(name))
             }
             _ => Ok(()),
         }

@@ -222,11 +222,12 @@ impl Link {
     /// connection if there is none.
     pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, NodeFault> {
         let slot = self.choice.choose(bytes, self.slots.len());
-        let connection = self.connection_at(slot).await?;
-        if connection.trusted_for == Some(self.binding.cluster_id()) {
-            return Ok(connection);
+        let mut connection = self.connection_at(slot).await?;
+        if connection.trusted_for != Some(self.binding.cluster_id()) {
+            connection = Box::pin(self.trusted(connection)).await?;
         }
-        Box::pin(self.trusted(connection)).await
+        self.binding.check_state_machine(&connection.identity)?;
+        Ok(connection)
     }
 
     /// A connection to the node at this address, of any cluster. Opens a connection if there is
@@ -324,9 +325,13 @@ impl Link {
             Ok(answer) => {
                 let file = answer.metadata().get(raft_api::status_warnings::EXPIRING_FILE);
                 let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
+                let name = answer.metadata().get_bin(raft_api::status_warnings::STATE_MACHINE);
+                let state_machine =
+                    name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
                 let answer = answer.into_inner();
                 let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
-                Ok(NodeIdentity { clock_ahead_ms, expiring_file, ..NodeIdentity::from(answer) })
+                let identity = NodeIdentity::from(answer);
+                Ok(NodeIdentity { clock_ahead_ms, expiring_file, state_machine, ..identity })
             }
             Err(status) => Err(status),
         };
@@ -344,16 +349,14 @@ impl Link {
         answer
     }
 
-    /// The identity of the node. If the node had no cluster id, the client asks again, unless it
-    /// has asked since this time. Meanwhile the cluster may have got an id or other members.
+    /// The identity of the node. The client asks again, unless it has asked since this time.
     pub(crate) async fn identity_since(
         &self,
         since: Instant,
         connection: &Connection,
     ) -> Result<Arc<NodeIdentity>, NodeFault> {
         let identified_at = self.lock(connection.slot).identified_at;
-        let is_recent = identified_at.is_some_and(|at| since <= at);
-        if is_recent || connection.identity.cluster_id != 0 {
+        if identified_at.is_some_and(|at| since <= at) {
             return Ok(Arc::clone(&connection.identity));
         }
         self.identify_again(connection).await
@@ -409,7 +412,9 @@ impl Link {
         let connection =
             (bytes <= SHARED_BYTES_MAX && self.tracer.is_none()).then(|| self.current(0))?;
         let cluster_id = Some(self.binding.cluster_id());
-        connection.filter(|it| it.trusted_for == cluster_id && it.identity.node == node)
+        connection
+            .filter(|it| it.trusted_for == cluster_id && it.identity.node == node)
+            .filter(|it| self.binding.check_state_machine(&it.identity).is_ok())
     }
 
     fn current(&self, slot: usize) -> Option<Connection> {

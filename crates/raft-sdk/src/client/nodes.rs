@@ -79,6 +79,13 @@ impl Client {
         self.0.directory.link(addr).is_untrusted.load(Ordering::Relaxed)
     }
 
+    /// Declares whether the following requests of this client and its clones are for the key-value
+    /// store. If so, the client does not send them to a node that names another state machine. Internal.
+    #[doc(hidden)]
+    pub fn set_needs_store(&self, needs_store: bool) {
+        self.0.directory.set_needs_store(needs_store);
+    }
+
     /// The identity of the node at this address: its process and its cluster.
     pub async fn identity(&self, addr: &str) -> Result<NodeIdentity, Fault> {
         let link = self.0.directory.link(addr);

@@ -5,6 +5,7 @@ use raft_api::pb::cluster_rpc_server::ClusterRpc;
 use raft_core::Index;
 use raft_replica::Outcome;
 use tonic::codegen::BoxStream;
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 
 use super::management::Management;
@@ -62,6 +63,8 @@ impl ClusterRpc for Management {
             certificate_days_left: expiring.map(|(_, days)| days),
             unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
         });
+        let machine = MetadataValue::from_bytes(node.identity.machine.as_bytes());
+        response.metadata_mut().insert_bin(raft_api::status_warnings::STATE_MACHINE, machine);
         if let Some(file) = expiring.and_then(|(expiry, _)| expiry.file.parse().ok()) {
             response.metadata_mut().insert(raft_api::status_warnings::EXPIRING_FILE, file);
         }
