@@ -200,8 +200,15 @@ enum Command {
     ///
     /// Exits with the code of the command, or with 4 if the lock was lost.
     Lock(lock::LockCommand),
-    /// Append an entry to the log that the store does not interpret.
+    /// Append a log entry, or send a command to your own state machine.
+    ///
+    /// Without --raw, the key-value store only counts the entry. With --raw, the command exits with 4 if
+    /// the state machine refuses the data. Every result exits with 0, also one that describes an error.
     Propose(propose::Propose),
+    /// Send a query to your own state machine, and print its answer.
+    ///
+    /// Exits with 4 if the state machine refuses the query.
+    Query(propose::Query),
     /// Show the state and the problems of all nodes.
     ///
     /// Exits with 0 if the cluster is healthy, 8 if it is degraded, 3 if no node answers.
@@ -372,6 +379,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
 impl Command {
     async fn run(self, context: &Context) -> Result<Done, Failure> {
         let writes = self.writes();
+        context.client.set_needs_store(self.needs_store());
         let done = self.execute(context).await?;
         // `cas` changes nothing if the key has another value.
         let may_have_changed = done.may_have_changed || writes && done.code != Verdict::NotFound;
@@ -387,6 +395,7 @@ impl Command {
             Self::Upgrade(command) => command.run(context).await,
             Self::Backup(command) => Box::pin(command.run(context)).await,
             Self::Propose(command) => command.run(context).await,
+            Self::Query(command) => command.run(context).await,
             Self::Put(command) => command.run(context).await,
             Self::Get(command) => command.run(context).await,
             Self::Del(command) => command.run(context).await,
@@ -410,6 +419,23 @@ impl Command {
 }
 
 impl Command {
+    /// Whether the command sends requests of the key-value store. `bench` has its own client.
+    fn needs_store(&self) -> bool {
+        matches!(
+            self,
+            Self::Put(_)
+                | Self::Get(_)
+                | Self::Del(_)
+                | Self::Cas(_)
+                | Self::Range(_)
+                | Self::Txn(_)
+                | Self::Watch(_)
+                | Self::Lease(_)
+                | Self::Lock(_)
+                | Self::Propose(propose::Propose { raw: false, .. })
+        )
+    }
+
     /// Whether the command changes data, members or the leader.
     fn writes(&self) -> bool {
         match self {
@@ -429,6 +455,7 @@ impl Command {
             Self::GetLeader(_)
             | Self::GetConfig(_)
             | Self::Get(_)
+            | Self::Query(_)
             | Self::Range(_)
             | Self::Watch(_)
             | Self::Lock(_)

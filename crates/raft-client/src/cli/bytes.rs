@@ -8,7 +8,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 
-use super::failure::LIMITS;
+use super::failure::COMMAND_LIMIT;
 use super::{Context, Failure};
 
 /// Reads the value that an argument describes: `-` means all of standard input, `@FILE` means the
@@ -46,7 +46,7 @@ fn all_of(source: impl Read, name: &str) -> Result<Bytes, Failure> {
     match source.take(bound as u64 + 1).read_to_end(&mut data) {
         Ok(read) if bound < read => Err(Failure::usage(
             format!("{name} has more than {bound} bytes, the maximum of a value"),
-            Some(LIMITS),
+            Some(COMMAND_LIMIT),
         )),
         Ok(_) => Ok(data.into()),
         Err(error) => Err(Failure::usage(format!("could not read {name}: {error}"), None)),

@@ -33,8 +33,16 @@ const MORE: &str = "see `--help`";
 const HELP: &str = "For more information, try '--help'.";
 
 /// The hint about the limits of keys and values.
-pub(crate) const LIMITS: &str = "a key can have 1 to 4096 bytes, and a value up to 8 MiB. The setting \
+const LIMITS: &str = "a key can have 1 to 4096 bytes, and a value up to 8 MiB. The setting \
     `raft.command_max` of the servers limits the whole write: by default to 4 MiB";
+
+/// The hint about the limit that applies to every state machine.
+pub(crate) const COMMAND_LIMIT: &str =
+    "the setting `raft.command_max` of the servers limits a write: by default to 4 MiB";
+
+/// The hint if a command for the key-value store meets another state machine.
+const OTHER_STATE_MACHINE: &str =
+    "`raft-client propose --raw DATA` and `raft-client query DATA` work with any state machine";
 
 /// The hint if the user named no cluster and no node answered.
 pub(crate) fn assumed() -> String {
@@ -109,6 +117,20 @@ impl Failure {
         let advice = advice.map(|advice| advice.strip_prefix("tip: ").unwrap_or(advice));
         let variable = of_a_variable(error);
         Self::usage(what.join(" "), variable.as_deref().or(other_command(error)).or(advice))
+    }
+
+    /// Converts the error of a request for any state machine, to which the limits of keys do not apply.
+    pub(super) fn of_state_machine(error: ClientError) -> Self {
+        let ClientError::Failed(Failed { kind, reasons, .. }) = &error else { return error.into() };
+        let refusal = reasons.iter().find(|(_, fault)| fault.kind == FaultKind::Invalid);
+        match (kind, refusal) {
+            (FailedKind::Invalid, Some((_, fault))) => {
+                let message = format!("the state machine refused it: {}", fault.detail);
+                Self { base: exit::Failure::new(Verdict::Refused, message), ..error.into() }
+            }
+            (FailedKind::TooLarge, _) => Self::from(error).advising(COMMAND_LIMIT.to_owned()),
+            _ => error.into(),
+        }
     }
 
     /// Marks the error as one after which the change may still take effect.
@@ -190,13 +212,23 @@ impl From<exit::Failure> for Failure {
 
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
+        if let Some(failure) = other_state_machine(&error) {
+            return failure;
+        }
         let (code, hint) = match &error {
             ClientError::Failed(Failed { reasons, .. }) if reasons.conflict().is_some() => {
                 (Verdict::NotReady, SEVERAL_CLUSTERS)
             }
             ClientError::Failed(Failed { kind, after, reasons }) => match kind {
                 FailedKind::OutOfBounds => (Verdict::Usage, LIMITS),
-                FailedKind::TooLarge | FailedKind::Invalid => (Verdict::Refused, LIMITS),
+                FailedKind::TooLarge => (Verdict::Refused, LIMITS),
+                // The client has checked the limits. So the node has another version, or does not name its
+                // state machine.
+                FailedKind::Invalid => (
+                    Verdict::Refused,
+                    "check that client and server have the same version. For your own state machine, use \
+                     `raft-client propose --raw DATA` and `raft-client query DATA`",
+                ),
                 _ if meets_other_services(reasons) => (
                     Verdict::NotReady,
                     "use the client port of the node. In a local cluster, node 1 has the peer port \
@@ -288,6 +320,15 @@ impl From<StoreError> for Failure {
     }
 }
 
+/// The failure if the client has sent nothing, because the cluster does not run the key-value store.
+fn other_state_machine(error: &ClientError) -> Option<Failure> {
+    let ClientError::Failed(Failed { reasons, .. }) = error else { return None };
+    let is_other = |addr| reasons.cause(addr) == Some(FaultCause::OtherStateMachine);
+    let (_, fault) = reasons.iter().find(|(addr, _)| is_other(addr))?;
+    let failure = Failure::new(Verdict::Refused, fault.detail.clone(), Some(OTHER_STATE_MACHINE));
+    Some(Failure { kind: "other_state_machine", ..failure.because(reasons.clone()) })
+}
+
 /// Whether the client gave up before a node could have answered.
 fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
     after < ANSWER_TIME_MIN && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
@@ -339,7 +380,7 @@ const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
 /// The hint if the server refused the request.
 fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     if have_cause(reasons, FaultCause::OverQuota) {
-        "delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
+        "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
     } else if have_cause(reasons, FaultCause::Denied) {
         "the section `access` of the cluster file lists the rights of each client"
     } else if have_cause(reasons, FaultCause::PeerPort) {

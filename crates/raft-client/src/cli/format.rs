@@ -31,6 +31,7 @@ const FORMS: &[(&str, &[Format])] = &[
     ("upgrade", &[Format::Text, Format::Json]),
     ("backup", &[Format::Text, Format::Json]),
     ("propose", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
+    ("query", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("put", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("get", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("del", &[Format::Text, Format::Table, Format::Json, Format::Raw]),

@@ -16,7 +16,7 @@ use super::{Context, Done, Failure};
 /// The used part of the quota, in percent, from which on `status` mentions it.
 const NOTABLE: u64 = 90;
 
-const REMEDY: &str = "delete keys, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
+const REMEDY: &str = "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
 
 const COLUMNS: [&str; 9] =
     ["NODE", "PROCESS", "STATE", "HISTORY", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "QUOTA"];
@@ -42,7 +42,7 @@ impl Memory {
         let fullest = within.max_by_key(|it| percent(it.state, it.quota))?;
         (percent(fullest.state, fullest.quota) >= NOTABLE).then(|| {
             let used = used_quota(fullest);
-            format!("all keys and values need {used}. The cluster refuses writes that would exceed the quota: {REMEDY}\n")
+            format!("the state needs {used}. The cluster refuses writes that would exceed the quota: {REMEDY}\n")
         })
     }
 
@@ -51,7 +51,7 @@ impl Memory {
     pub(super) fn over_quota(&self, id: u64, addr: &str) -> Option<String> {
         let memory = self.0.get(addr).filter(|it| it.quota < it.state)?;
         let used = used_quota(memory);
-        Some(format!("n{id} may run out of memory: all keys and values need {used}; {REMEDY}"))
+        Some(format!("n{id} may run out of memory: the state needs {used}; {REMEDY}"))
     }
 
     /// Whether the node at this address has no space for its next snapshot.
@@ -152,7 +152,7 @@ mod tests {
         assert_eq!(note(89, 100), None);
         let message = note(94 << 20, 100 << 20).unwrap();
         assert!(
-            message.starts_with("all keys and values need 94.0 MiB, 94 % of the quota of 100 MiB."),
+            message.starts_with("the state needs 94.0 MiB, 94 % of the quota of 100 MiB."),
             "{message}"
         );
         assert_eq!(Memory::default().note(), None);

@@ -1,24 +1,39 @@
-//! The command `propose`.
+//! The commands `propose` and `query`, which also reach a state machine other than the store.
 
 use std::ffi::OsString;
 
+use bytes::Bytes;
+use raft_console::table::table;
+use raft_sdk::{ClientError, Consistency, Receipt};
 use serde_json::json;
 
-use super::format::written;
-use super::{Context, Done, Failure, value_of};
+use super::format::{Format, bytes_json, cell, line, object, receipt_json, written};
+use super::{Context, Done, Failure, value_alone, value_of};
 
 #[derive(Debug, clap::Args)]
+#[command(after_help = r#"Examples:
+  raft-client propose --raw 'add 5'
+  raft-client propose --raw '{"Deposit":{"account":"a","amount":5}}'"#)]
 pub(crate) struct Propose {
-    /// The data. `-` reads it from standard input, `@FILE` from a file; `@@` stands for a single @
-    /// at its beginning. Write `--` before data that begin with a dash.
+    /// The data. `-` reads it from standard input, `@FILE` from a file.
+    ///
+    /// `@@` stands for a single @ at its beginning. Write `--` before data that begin with a dash.
     data: OsString,
+    /// Send DATA unchanged to any state machine, and print its result.
+    #[arg(long)]
+    pub(super) raw: bool,
 }
 
 impl Propose {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let data = value_of(self.data, context)?;
+        if self.raw {
+            let done = context.client.propose(data).await.map_err(failed("command"))?;
+            return Ok(result("raft-propose-raw/1", &done.result, &done.receipt, context));
+        }
         let done = context
             .client
-            .propose_data(value_of(self.data, context)?)
+            .propose_data(data)
             .await
             .map_err(|error| Failure::from(error).during("could not append the entry"))?;
         let at = done.receipt;
@@ -26,4 +41,41 @@ impl Propose {
         let fields = json!({ "count": done.value });
         Ok(Done::with(written(context.format, "propose", &at, text, fields)))
     }
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Query {
+    /// The query. `-` reads it from standard input, `@FILE` from a file.
+    ///
+    /// `@@` stands for a single @ at its beginning. Write `--` before a query that begins with a dash.
+    data: OsString,
+    /// Read the state of any node, without asking the leader. It may be out of date.
+    #[arg(long)]
+    stale: bool,
+}
+
+impl Query {
+    pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
+        let query = value_of(self.data, context)?;
+        let consistency = if self.stale { Consistency::Stale } else { Consistency::Linearizable };
+        let found = context.client.query(query, consistency).await.map_err(failed("query"))?;
+        Ok(result("raft-query/1", &found.value, &found.receipt, context))
+    }
+}
+
+/// Converts the error of a command or of a query.
+fn failed(what: &str) -> impl Fn(ClientError) -> Failure {
+    move |error| Failure::of_state_machine(error).during(&format!("could not run the {what}"))
+}
+
+/// The state machine's result in the requested format.
+fn result(schema: &str, result: &Bytes, at: &Receipt, context: &Context) -> Done {
+    Done::with(match context.format {
+        Format::Text => value_alone(result, context),
+        Format::Raw => result.to_vec(),
+        Format::Table => table(["RESULT", "INDEX"], [[cell(result), at.index.to_string()]]).into(),
+        Format::Json => {
+            line(&object(schema, json!({ "result": bytes_json(result) }), receipt_json(at)))
+        }
+    })
 }

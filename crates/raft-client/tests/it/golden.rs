@@ -81,6 +81,9 @@ impl goldenscript::Runner for Script {
             }
             "level" => self.fakes().world().level = first.parse()?,
             "supports" => drop(self.fakes().world().level_max.insert(id()?, positions[1].parse()?)),
+            "rules" => self.fakes().world().rules = [first.parse()?, positions[1].parse()?],
+            "machine" => self.fakes().world().state_machine = Some(first),
+            "echo" => self.fakes().world().echoes = true,
             "digest" => drop(self.fakes().world().digests.insert(id()?, positions[1].parse()?)),
             "rights" => drop(self.fakes().world().rights.insert(id()?, positions[1].parse()?)),
             "updated" => self.fakes().world().obstacle = "",

@@ -64,6 +64,8 @@ mod shell;
 #[cfg(test)]
 mod stages;
 #[cfg(test)]
+mod state_machine;
+#[cfg(test)]
 mod status;
 #[cfg(test)]
 mod store;

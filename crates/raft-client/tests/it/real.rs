@@ -5,6 +5,7 @@ pub(crate) mod servers;
 
 use std::fs::File;
 use std::net::TcpListener;
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
@@ -44,6 +45,19 @@ impl Real {
         let log = File::options().create(true).append(true).open(log).unwrap();
         let mut server = server(&self.dir.path().join("cluster.yaml"), id as u64);
         self.nodes[id - 1] = Some(Node(server.stderr(log).spawn().unwrap()));
+    }
+
+    /// Starts a cluster of another server program.
+    pub(crate) fn of_program(program: &Path) -> Self {
+        let mut real = Self::prepared();
+        for (id, node) in (1..).zip(&mut real.nodes) {
+            let mut server = Command::new(program);
+            server.current_dir(real.dir.path()).env_remove("RUST_LOG").stdin(Stdio::null());
+            server.args(["--id", &format!("{id}"), "--config", "cluster.yaml"]);
+            let log = File::create(real.dir.path().join(format!("n{id}.log"))).unwrap();
+            *node = Some(Node(server.stdout(Stdio::null()).stderr(log).spawn().unwrap()));
+        }
+        real
     }
 
     /// Kills a node with SIGKILL.

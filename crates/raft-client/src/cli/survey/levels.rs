@@ -20,14 +20,14 @@ pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
     if level < leader.level_max || rules < leader.rules_max {
         return None;
     }
-    let (what, used, supported) = if leader.level < level {
-        ("level", leader.level, level)
+    let (used, supported, what) = if leader.level < level {
+        (leader.level, level, format!("level {}", leader.level))
     } else {
-        ("the rules of version", leader.rules, rules)
+        (leader.rules, rules, format!("version {} of its state machine's rules", leader.rules))
     };
     (used < supported).then(|| {
         format!(
-            "the cluster uses {what} {used}, and all nodes support {supported}: run `raft-client upgrade` when you \
+            "the cluster uses {what}, and all nodes support {supported}: run `raft-client upgrade` when you \
              no longer need to return to the old program\n"
         )
     })

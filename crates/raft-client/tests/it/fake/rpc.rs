@@ -9,6 +9,7 @@ use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpc;
 use raft_api::pb::management_rpc_server::ManagementRpc;
 use raft_kv::{Command, Store};
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::world::{Act, World};
@@ -91,7 +92,7 @@ impl ClusterRpc for Node {
         if world.is_old {
             return Err(Status::unimplemented(""));
         }
-        Ok(Response::new(pb::GetIdentityResponse {
+        let mut response = Response::new(pb::GetIdentityResponse {
             cluster: world.cluster.clone(),
             cluster_id: world.cluster_id,
             node_id: self.id,
@@ -105,8 +106,15 @@ impl ClusterRpc for Node {
             certificate_days_left: world.certificate_days_left.get(&self.id).copied(),
             level: world.level,
             level_max: world.level_max.get(&self.id).copied().unwrap_or(world.level),
+            rules: world.rules[0],
+            rules_max: world.rules[1],
             ..pb::GetIdentityResponse::default()
-        }))
+        });
+        if let Some(name) = &world.state_machine {
+            let name = MetadataValue::from_bytes(name.as_bytes());
+            response.metadata_mut().insert_bin(raft_api::status_warnings::STATE_MACHINE, name);
+        }
+        Ok(response)
     }
 
     async fn get_digest(
@@ -274,7 +282,7 @@ impl ManagementRpc for Node {
         let request = request.into_inner();
         let is_request = raft_kv::request::Request::has_tag(&request.data);
         let is_command = is_request || Command::decode(&request.data).is_ok();
-        assert!(is_command, "the client sends commands of the store");
+        assert!(is_command || self.world().echoes, "the client sends commands of the store");
         let session = request.session.expect("writes come under a session");
         match server.write(session, &request.data) {
             Some(answer) => Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..answer })),
@@ -312,10 +320,12 @@ impl ManagementRpc for Node {
         let mut world = self.world();
         world.reads += 1;
         let stale = request.consistency() == pb::Consistency::Stale || world.followers_serve;
-        let (refusal, result) = if world.leader == self.id || stale {
-            (pb::Refusal::None, world.store.query_bytes(&request.data).unwrap())
-        } else {
+        let (refusal, result) = if world.leader != self.id && !stale {
             (pb::Refusal::NotLeader, Bytes::new())
+        } else if world.echoes {
+            (pb::Refusal::None, request.data)
+        } else {
+            (pb::Refusal::None, world.store.query_bytes(&request.data).unwrap())
         };
         let header = Some(world.header(self.id, refusal));
         Ok(Response::new(pb::QueryResponse { header, result }))

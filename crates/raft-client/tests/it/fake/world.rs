@@ -53,6 +53,13 @@ pub(crate) struct World {
     /// The level that the nodes report, and the highest level that each of them supports.
     pub(crate) level: u32,
     pub(crate) level_max: BTreeMap<u64, u32>,
+    /// The version of the rules that the cluster uses, and the newest version that the nodes know.
+    pub(crate) rules: [u32; 2],
+    /// The name of the state machine, if the nodes report it. The store serves the requests unless
+    /// `echoes` is set.
+    pub(crate) state_machine: Option<String>,
+    /// Whether the state machine accepts every command and query, and returns it as its result.
+    pub(crate) echoes: bool,
     /// The digests of the nodes whose state machine has one.
     pub(crate) digests: BTreeMap<u64, u64>,
     /// What the nodes send for the next backups.
@@ -248,7 +255,7 @@ impl World {
         if let Some(result) = self.results.get(&key) {
             return (result.clone(), true);
         }
-        let result = self.store.apply_bytes(command);
+        let result = if self.echoes { command.clone() } else { self.store.apply_bytes(command) };
         self.applied += 1;
         self.results.insert(key, result.clone());
         (result, false)

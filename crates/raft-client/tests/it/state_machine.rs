@@ -1,0 +1,85 @@
+//! Runs the commands against real nodes with another state machine: the example `counter` of
+//! `raft-server`.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::real::{Real, built};
+
+/// The path of the example. Cargo has built it, unless only the tests of this crate were requested.
+fn counter() -> PathBuf {
+    let program = built("raft-server").with_file_name("examples").join("counter");
+    if !program.is_file() {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["build", "--quiet", "--locked", "-p", "raft-server", "--example", "counter"]);
+        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
+        assert!(cargo.status().unwrap().success(), "the example compiles");
+    }
+    program
+}
+
+/// The exit code, standard output and standard error.
+fn run(real: &Real, arguments: &[&str]) -> (i32, String, String) {
+    let output = real.client(&["--timeout", "30s"]).args(arguments).output().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
+}
+
+#[test]
+fn the_counter_returns_its_results_and_its_reasons() {
+    let real = Real::of_program(&counter());
+    let printed = |result: &str| (0, result.to_owned(), String::new());
+    assert_eq!(run(&real, &["propose", "--raw", "add 5"]), printed("5"));
+    assert_eq!(run(&real, &["propose", "--raw", "add -2"]), printed("3"));
+
+    let refused = |what, why| {
+        let error = format!("could not run the {what}: the state machine refused it: {why}");
+        (4, String::new(), format!("error: {error}\n"))
+    };
+    let why = "a command is `add`, a blank and a number";
+    assert_eq!(run(&real, &["propose", "--raw", "multiply 5"]), refused("command", why));
+    let why = "a query is `value` or `largest`";
+    assert_eq!(run(&real, &["query", "smallest"]), refused("query", why));
+    assert_eq!(run(&real, &["query", "smallest", "--stale"]), refused("query", why));
+
+    std::fs::write(real.dir.path().join("large"), vec![b'1'; 5 << 20]).unwrap();
+    let (code, _, error) = run(&real, &["propose", "--raw", "@large"]);
+    assert_eq!(code, 4, "{error}");
+    assert!(error.contains("`raft.command_max`") && !error.contains("key"), "{error}");
+    assert_eq!(run(&real, &["query", "value"]), printed("3"));
+}
+
+#[test]
+fn each_command_of_the_store_names_the_other_state_machine() {
+    let real = Real::of_program(&counter());
+    let commands = [
+        "put k v",
+        "put k v --lease 1",
+        "get k",
+        "get k --stale",
+        "get --prefix k",
+        "del k",
+        "del --prefix k",
+        "cas k old new",
+        "range",
+        "txn --then=get\tk",
+        "watch k",
+        "lease grant 10s",
+        "lease list",
+        "lock name -- true",
+        "lock name --holder",
+        "propose data",
+        "bench -n 1",
+    ];
+    for command in commands {
+        let words: Vec<&str> = ["--json"].into_iter().chain(command.split(' ')).collect();
+        let (code, _, error) = run(&real, &words);
+        assert_eq!(code, 4, "{command}: {error}");
+        let error: Value = serde_json::from_str(&error).expect(&error);
+        assert_eq!(error["kind"], "other_state_machine", "{command}: {error}");
+        assert_eq!(error["may_be_done"], false, "{command}: {error}");
+        assert!(error["message"].as_str().unwrap().contains("`counter`"), "{command}: {error}");
+    }
+}
