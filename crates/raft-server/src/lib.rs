@@ -31,6 +31,8 @@
 mod admin;
 mod cli;
 mod compat;
+pub mod config;
+pub mod data;
 mod driver;
 mod error;
 mod handle;
@@ -47,10 +49,14 @@ mod storage;
 mod transport;
 
 pub use admin::recover::{Recovered, recover};
+pub use bytes::Bytes;
 pub use cli::main;
 #[expect(deprecated, reason = "the former interface")]
 pub use compat::{Options, RescueError, Rescued, StartError, rescue, run};
 pub use error::{RecoveryError, ServerError};
 pub use process::fatal::abort_on_panic;
+pub use raft_core::NodeId;
 pub use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};
+pub use raft_sdk as client;
 pub use start::ServerBuilder;
+pub use tokio_util::sync::CancellationToken;

@@ -10,8 +10,9 @@ use super::tidy::{root, sources};
 const LAYERS: [(&str, &str); 3] = [
     (
         "raft-server",
-        "error, allocator < latency < logging < process < memory < identity < security < admin < transport \
-         < handle < storage < driver < service < monitor < start < compat < cli",
+        "allocator, config, data, error, program < latency < logging < process < memory < identity < security \
+         < admin < transport < handle < storage < driver < service < monitor < start < compat < cli \
+         < entry",
     ),
     ("raft-bench", "load < measure < target < check < report < run"),
     (

@@ -29,6 +29,8 @@ mod etcd_watch;
 #[cfg(test)]
 mod exits;
 #[cfg(test)]
+mod exports;
+#[cfg(test)]
 mod fault_injection;
 #[cfg(test)]
 mod followers;

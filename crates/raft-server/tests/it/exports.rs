@@ -1,0 +1,88 @@
+//! An application names all types of the library's interface through `raft_server` alone.
+
+use std::fs;
+use std::time::Duration;
+
+use raft_server::client::{Client, Options};
+use raft_server::config::{
+    AccessRules, ClientRights, ClusterId, ClusterSpec, ConfigError, DurationRange, EtcdConfig,
+    HistoryLimits, MemoryLimits, NodeAddresses, NodeConfig, RaftConfig, Retention, RunnerConfig,
+    StorageConfig, TlsFiles, TlsMode,
+};
+use raft_server::data::{
+    Damage, DiskError, ForceNewClusterError, ForcedNewCluster, Index, LockError, LogId, Member,
+    MemberId, Membership, OpenError, RestoreError, StorageError, Term,
+};
+use raft_server::{
+    Bytes, CancellationToken, KvStore, NodeId, RecoveryError, ServerBuilder, ServerError,
+};
+
+use crate::support::{Cluster, until};
+
+const ID: NodeId = NodeId(1);
+
+fn spec(cluster: &Cluster, name: &str) -> ClusterSpec {
+    let nodes = [(ID, &*cluster.peer_address(1))];
+    let mut spec = ClusterSpec::new(name, &nodes, cluster.dir.path()).unwrap();
+    let node: &mut NodeConfig = &mut spec.nodes[0];
+    (node.client, node.http) = (cluster.client_address(1), cluster.http_address(1));
+    node.data_dir = cluster.data_dir(1);
+    let (min, max) = (Duration::from_millis(400), Duration::from_millis(800));
+    spec.raft.election_timeout = DurationRange::new(min, max).unwrap();
+    spec
+}
+
+#[tokio::test]
+async fn an_application_embeds_and_recovers_a_node() {
+    let cluster = Cluster::new(1);
+    let stop = CancellationToken::new();
+    let run = |name| ServerBuilder::new(spec(&cluster, name), ID).run::<KvStore>(stop.clone());
+    let application = async {
+        until("a leader", async || cluster.status(1).await.leader_id == 1).await;
+        let client = Client::new(Options::new([cluster.client_address(1)]));
+        client.put(Bytes::from("key"), Bytes::from("value")).await.unwrap();
+        let in_use = raft_server::recover::<KvStore>(&cluster.data_dir(1), &spec(&cluster, "new"));
+        let Err(ServerError::Recovery(RecoveryError::Lock(LockError::Held { .. }))) = in_use else {
+            panic!("{in_use:?}");
+        };
+        stop.cancel();
+    };
+    let (ended, ()) = tokio::join!(run("old"), application);
+    ended.unwrap();
+
+    let recover =
+        |name| raft_server::recover::<KvStore>(&cluster.data_dir(1), &spec(&cluster, name));
+    let ForcedNewCluster { last, items, membership, .. } = recover("new").unwrap().state;
+    assert_eq!(items, 1);
+    assert!(last > LogId { term: Term(1), index: Index(1) });
+    assert_eq!(membership.voters, [ID].into());
+
+    fs::write(cluster.data_dir(1).join("IDENTITY"), "damaged").unwrap();
+    let Err(ServerError::Recovery(RecoveryError::Refound(ForceNewClusterError::Storage(
+        StorageError::Damaged(damage),
+    )))) = recover("newer")
+    else {
+        panic!("the recovery must find the damage");
+    };
+    let Damage { path, .. } = *damage;
+    assert!(path.ends_with("IDENTITY"), "{}", path.display());
+}
+
+/// The remaining types. This function only has to compile.
+const _: fn(ClusterSpec, ServerError, Membership) = |spec, error, membership| {
+    let _: (ClusterId, &NodeAddresses) = (spec.cluster_id(), &spec.nodes[0].contact());
+    let _: (&RaftConfig, &StorageConfig, &RunnerConfig) = (&spec.raft, &spec.storage, &spec.runner);
+    let _: (MemoryLimits, HistoryLimits) = (spec.memory_limits, spec.history);
+    let _: (&EtcdConfig, Option<Retention>) = (&spec.etcd, spec.etcd.retention);
+    let _: Option<&ClientRights> = spec.access.as_ref().and_then(|it: &AccessRules| it.get("web"));
+    let _: bool = spec.tls == TlsMode::On(TlsFiles::new("certs", "test"));
+    let _: (Option<MemberId>, &Member) = (membership.member_id(ID), &membership.seats[&ID]);
+    match error {
+        ServerError::Newcomer { error, .. } => drop::<ConfigError>(*error),
+        ServerError::Open(OpenError::Lock(LockError::Disk(error))) => drop::<DiskError>(error),
+        ServerError::Open(OpenError::Inconsistent { error, .. }) => {
+            let _: &RestoreError = &error;
+        }
+        _ => (),
+    }
+};
