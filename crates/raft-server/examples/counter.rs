@@ -7,11 +7,11 @@
 //! Commands are the texts `add 5` and `add -2`, with any number. The result is the new value.
 //! Queries are `value` and `largest`.
 
-use std::io::{self, Read, Write};
-use std::process::ExitCode;
+#![forbid(unsafe_code)]
 
-use bytes::Bytes;
-use raft_server::{Image, Invalid, StateMachine};
+use std::io::{self, Read, Write};
+
+use raft_server::{Bytes, Image, Invalid, StateMachine};
 
 /// The state. Its frozen copy has the same type.
 #[derive(Clone, Debug, Default)]
@@ -75,6 +75,4 @@ fn parse(command: &[u8]) -> Result<i64, Invalid> {
     amount.ok_or_else(|| Invalid::new("a command is `add`, a blank and a number"))
 }
 
-fn main() -> ExitCode {
-    raft_server::main::<Counter>()
-}
+raft_server::main!(Counter);

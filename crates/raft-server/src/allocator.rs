@@ -23,11 +23,9 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use mimalloc::MiMalloc;
 use rustix::mm::{Advice, madvise};
 
-#[global_allocator]
-static ALLOCATOR: Allocator = Allocator;
-
 /// Uses mimalloc for small blocks and the system's allocator for large blocks.
-struct Allocator;
+#[derive(Debug)]
+pub struct Allocator;
 
 /// Blocks with more bytes than this are large.
 const SMALL_MAX: usize = 32 << 10;
@@ -36,11 +34,13 @@ const SMALL_MAX: usize = 32 << 10;
 // SAFETY: each block goes back to the allocator that it came from, because the layout of a block does
 // not change.
 unsafe impl GlobalAlloc for Allocator {
+    #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         // SAFETY: the caller fulfils the same conditions.
         unsafe { if is_small(layout) { MiMalloc.alloc(layout) } else { System.alloc(layout) } }
     }
 
+    #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         // SAFETY: the caller fulfils the same conditions.
         unsafe {
@@ -52,6 +52,7 @@ unsafe impl GlobalAlloc for Allocator {
         }
     }
 
+    #[inline]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         // SAFETY: `alloc` made the same choice for this layout.
         unsafe {
@@ -63,6 +64,7 @@ unsafe impl GlobalAlloc for Allocator {
         }
     }
 
+    #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         // SAFETY: the caller guarantees that the new size is valid for this alignment.
         let new = unsafe { Layout::from_size_align_unchecked(size, layout.align()) };
@@ -84,6 +86,7 @@ unsafe impl GlobalAlloc for Allocator {
     }
 }
 
+#[inline]
 fn is_small(layout: Layout) -> bool {
     layout.size() <= SMALL_MAX
 }
@@ -106,9 +109,15 @@ const HUGE_PAGE: usize = 2 << 20;
 /// which memory it can return on request.
 const KEPT_MS: libc::c_long = i32::MAX as libc::c_long;
 
+/// Applies the settings. [`Allocator`] must be the global allocator, and no other thread may run yet.
+pub(crate) fn configure() {
+    keep();
+    begin_small();
+}
+
 /// Keeps freed memory for later allocations. All threads share the large blocks.
 #[expect(unsafe_code, reason = "the options of allocators have no safe interface")]
-pub(crate) fn keep() {
+fn keep() {
     // SAFETY: the function accepts any number and only stores it, and no other thread runs yet.
     unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, KEPT_MS) };
     #[cfg(target_env = "gnu")]
@@ -123,7 +132,7 @@ pub(crate) fn keep() {
 /// Uses small pages for the first part of the memory. This only affects speed, so an error is
 /// ignored.
 #[expect(unsafe_code, reason = "what is said of pages has no safe interface")]
-pub(crate) fn begin_small() {
+fn begin_small() {
     // The allocator has already reserved its first gigabyte, and fills it from the start.
     let first = Box::new(0_u8);
     let first = std::ptr::from_ref(first.as_ref());

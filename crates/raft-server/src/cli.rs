@@ -3,6 +3,7 @@
 mod certs;
 mod dev;
 mod etcd;
+mod help;
 mod inspect;
 mod probe;
 mod recover;
@@ -17,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::thread;
 
-use clap::CommandFactory as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 use nix::sys::signal::{SigSet, Signal};
 use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_console::command_line::{self, Heading};
@@ -38,6 +39,8 @@ use self::restore::Restore;
 use crate::error::ServerError;
 use crate::logging::{self, Lines, LogFormat, LogLevel};
 use crate::process::fatal;
+use crate::program;
+use crate::service::Services;
 use crate::start::{self, ServerBuilder};
 
 const HEADINGS: [Heading; 3] = [
@@ -88,7 +91,6 @@ Exit code: 0 stopped by a signal, 1 stopped because of an error, 2 not started, 
 /// The node logs to standard error. It serves clients as soon as it has logged `ready`.
 #[derive(Debug, clap::Parser)]
 #[command(
-    version,
     after_long_help = AFTER_HELP,
     args_conflicts_with_subcommands = true,
     max_term_width = command_line::COLUMNS_MAX
@@ -184,21 +186,37 @@ const DEV: &str = "`raft-server --dev` runs a single node without a cluster file
 /// The complete program around a state machine. It reads the command line, runs a node until it
 /// exits, or runs one of the other commands of `raft-server`, and returns the exit code. A panic
 /// ends the process.
+///
+/// Most programs use the macro [`main!`](crate::main!) instead. This function leaves the allocator and its settings
+/// to the caller, and the program reports the name and the version of `raft-server`.
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
-    let done = etcd::run::<S>().unwrap_or_else(|| command_line::parse::<Cli>(&HEADINGS).run::<S>());
+    let done = etcd::run::<S>().unwrap_or_else(|| Cli::of_process::<S>().run::<S>());
     done.unwrap_or_else(|Failure { code, error, hint }| {
         fatal::report_exit(fatal::Cause::Other, &error);
         report("error", error);
         if let Some(hint) = hint {
-            report("hint", hint);
+            report("hint", program::named(&hint));
         }
         code.into()
     })
 }
 
 impl Cli {
+    /// The command line of the program with this state machine.
+    fn described<S: StateMachine>() -> clap::Command {
+        help::adapt(Self::command(), Services::of::<S>())
+    }
+
+    /// Parses the arguments of this process, or prints a help page or an error and exits.
+    fn of_process<S: StateMachine>() -> Self {
+        let words: Vec<_> = std::env::args_os().collect();
+        let matches = command_line::matches(Self::described::<S>, &HEADINGS, &words);
+        let parsed = matches.and_then(|matches| Self::from_arg_matches(&matches));
+        parsed.unwrap_or_else(|error| error.exit())
+    }
+
     fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         match self.command {
             Some(Command::Certs(certs)) => certs.run(),
@@ -208,11 +226,12 @@ impl Cli {
             Some(Command::Restore(restore)) => restore.run::<S>(),
             Some(Command::Probe(probe)) => probe.run(),
             Some(Command::Completions(completions)) => {
-                emit(&completions.run(Self::command())).map(|()| ExitCode::SUCCESS)
+                emit(&completions.run(Self::described::<S>())).map(|()| ExitCode::SUCCESS)
             }
-            Some(Command::Man(pages)) => {
-                pages.run(Self::command()).and_then(|page| emit(&page)).map(|()| ExitCode::SUCCESS)
-            }
+            Some(Command::Man(pages)) => pages
+                .run(Self::described::<S>())
+                .and_then(|page| emit(&page))
+                .map(|()| ExitCode::SUCCESS),
             None => self.serve.run::<S>(),
         }
     }
@@ -271,7 +290,6 @@ impl NodeProcess {
         options: ServerBuilder,
         failure: fn(ServerError) -> Failure,
     ) -> Result<ExitCode, Failure> {
-        raise_file_limit();
         // One thread runs both the network and the replica. On a small machine, passing a request
         // to another core and back costs more than all the work for a small request.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -400,18 +418,6 @@ async fn survive_hangups() -> io::Result<()> {
         tracing::info!("SIGHUP: the node reads its certificates again within a few seconds");
     }
     Ok(())
-}
-
-/// Raises the limit of open files to the maximum that the system allows for this process. Each
-/// client connection is an open file, and the usual limit of 1024 exists for programs that use
-/// `select`.
-fn raise_file_limit() {
-    use nix::sys::resource::{Resource, getrlimit, setrlimit};
-    let raised = getrlimit(Resource::RLIMIT_NOFILE)
-        .and_then(|(_, hard)| setrlimit(Resource::RLIMIT_NOFILE, hard, hard));
-    if let Err(error) = raised {
-        tracing::debug!(%error, "could not raise the limit of open files");
-    }
 }
 
 /// Writes the result of a command to standard output.

@@ -29,11 +29,16 @@
 //! program. A program that already has a command line and a tokio runtime uses a [`ServerBuilder`] instead.
 
 mod admin;
+#[cfg(feature = "mimalloc")]
+mod allocator;
 mod cli;
 mod compat;
 pub mod config;
 pub mod data;
 mod driver;
+/// Internal: only the macro `main!` uses this module.
+#[doc(hidden)]
+pub mod entry;
 mod error;
 mod handle;
 mod identity;
@@ -42,6 +47,7 @@ pub mod logging;
 mod memory;
 mod monitor;
 mod process;
+mod program;
 mod security;
 mod service;
 mod start;

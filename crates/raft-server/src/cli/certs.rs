@@ -13,6 +13,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig, TlsFiles, TlsMode};
 use raft_core::NodeId;
 
 use super::{Failure, emit};
+use crate::program;
 use crate::security::certificates::{CertificatePlan, Change, IssueReport, issue};
 
 const AFTER_HELP: &str = "\
@@ -171,17 +172,15 @@ fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> Str
     }
     line("Give each client its .pem file. Never copy ca.key.".to_owned());
     if done.waits {
-        line(
+        line(program::named(
             "The new authority issues no certificates yet. When all nodes and clients have their new files, run \
-             `raft-server certs` again."
-                .to_owned(),
-        );
+             `raft-server certs` again.",
+        ));
     } else if change == Change::Renew && done.authorities > 1 {
-        line(
+        line(program::named(
             "The old authority is still trusted. When all nodes and clients have their new files, run \
-             `raft-server certs --remove-old-authority`."
-                .to_owned(),
-        );
+             `raft-server certs --remove-old-authority`.",
+        ));
     }
     out
 }

@@ -43,6 +43,15 @@ pub(super) struct Inspect {
     entries: bool,
 }
 
+/// Removes etcd from the help, for a program that cannot read its snapshots.
+pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
+    command.mut_arg("data_dir", |argument| {
+        argument.help(
+            "The data directory of a node, or a backup. `-` reads a file from standard input, and needs its size in TMPDIR",
+        )
+    })
+}
+
 /// The content of a data directory, as far as it could be read.
 struct Report {
     data_dir: PathBuf,

@@ -12,6 +12,7 @@ use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
 use crate::admin::recover::{Recovered, recover};
+use crate::program;
 
 const AFTER_HELP: &str = "\
 Without a majority of its nodes, a cluster cannot accept writes or elect a leader. This command \
@@ -155,7 +156,7 @@ pub(super) fn id_and_upgrade<S: StateMachine + Default>(data_dir: &Path) -> (Str
 
 /// Describes how to start a new cluster whose only member is `node`.
 pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
-    let (id, file) = (node.0, config.path.display());
+    let (program, id, file) = (program::name(), node.0, config.path.display());
     let security = if config.tls == TlsMode::Unset {
         "The new cluster file has no `tls`. If the old cluster used TLS, first copy `tls` and `access` from its \
          file, and add `name: OLD_CLUSTER` to `tls`.\n"
@@ -164,9 +165,9 @@ pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
     };
     format!(
         "{security}Next, start this node:\n  \
-         raft-server --id {id} --config {file}\n\
+         {program} --id {id} --config {file}\n\
          Then add each other node with an empty data directory:\n  \
-         raft-server --id N --config {file} --join --addr HOST:PORT\n  \
+         {program} --id N --config {file} --join --addr HOST:PORT\n  \
          raft-client set-config --config {file} --add N=HOST:PORT\n"
     )
 }

@@ -9,6 +9,7 @@ use raft_core::record::{Moment, Player, ReplayError, Summary};
 use raft_core::{Effects, Instant, Node};
 
 use super::Failure;
+use crate::program;
 
 /// Replay a recording of `raft-server --record`, and compare the results
 ///
@@ -89,7 +90,7 @@ fn print_error(file: &Path, error: &ReplayError) {
     } else {
         "use an unchanged file that `raft-server --record` has written"
     };
-    super::report("hint", hint);
+    super::report("hint", program::named(hint));
 }
 
 /// Prints the steps of a replay.

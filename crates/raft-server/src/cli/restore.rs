@@ -29,8 +29,9 @@ Steps:
        raft-server --id 1 --config new.yaml
   3. Add the other nodes, each with an empty data directory:
        raft-server --id 2 --config new.yaml --join --addr 127.0.0.1:7002
-       raft-client set-config --config new.yaml --add 2=127.0.0.1:7002
+       raft-client set-config --config new.yaml --add 2=127.0.0.1:7002";
 
+const EXAMPLE_WITH_FLAGS: &str = "\
 With etcd's flags:
   raft-server restore etcd.db --name a --data-dir a.data \\
     --initial-advertise-peer-urls http://10.0.0.1:2380";
@@ -49,7 +50,7 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 /// another failure, the node does not start until the command has succeeded.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
-#[command(after_long_help = AFTER_HELP)]
+#[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
     /// The backup or snapshot, or `-` for standard input
     ///
@@ -106,6 +107,23 @@ impl Restore {
         print(&describe::<S>(&restored, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
+}
+
+/// Removes etcd from the help, for a program that has neither its flags nor its snapshots.
+pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
+    let about = "Make a new cluster from a backup";
+    let long_about = format!(
+        "{about}\n\n\
+         `raft-client backup` makes this file. This command does not change it. The data directory of the new node \
+         must be missing or empty.\n\n\
+         Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start until the \
+         command has succeeded."
+    );
+    let command = command.about(about).long_about(long_about).after_long_help(AFTER_HELP);
+    command.mut_args(|argument| match argument.get_id().as_str() {
+        "file" | "id" | "config" => argument,
+        _ => argument.hide(true).hide_short_help(true).hide_long_help(true),
+    })
 }
 
 /// Describes the new cluster and the next steps.

@@ -49,6 +49,7 @@ impl Release {
     }
 }
 
+/// A program may have another global allocator. Both calls then have little or nothing to return.
 #[cfg(feature = "mimalloc")]
 #[expect(unsafe_code, reason = "the allocators have no safe interface for this")]
 fn release() {

@@ -23,6 +23,7 @@ pub(crate) use self::file_system::{DiskSize, FileSystem};
 use self::text::{Labels, MetricsText};
 use crate::driver::NodeHealth;
 use crate::latency::{BucketCounts, LIMITS};
+use crate::program;
 use crate::security::access;
 use crate::service::ServiceContext;
 use crate::transport::PeerLink;
@@ -73,7 +74,7 @@ impl Instruments {
 
     fn write_identity(&self, text: &mut MetricsText) {
         let node = &self.context.node;
-        let build = Labels::new("version", env!("CARGO_PKG_VERSION"));
+        let build = Labels::new("version", program::version());
         let build = build.and("level", node.identity.used().level);
         let help = "The program's version and the cluster's level. Always 1.";
         text.gauges("raft_build_info", help, [(build, 1)]);

@@ -13,6 +13,7 @@ use super::{
     ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
 };
 use crate::handle::Rejection;
+use crate::program;
 use crate::storage::writer::Space;
 
 /// `raft.v1.ManagementRpc`.
@@ -203,7 +204,7 @@ impl Management {
             duplicates: status.duplicates,
             pid: u64::from(std::process::id()),
             uptime_ms: u64::try_from(node.started.elapsed().as_millis()).unwrap_or(u64::MAX),
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: program::version().to_owned(),
             debug_build: cfg!(debug_assertions),
             incarnation: node.incarnation.0,
             data_dir: node.data_dir.display().to_string(),

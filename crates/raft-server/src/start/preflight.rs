@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::addresses;
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
+use crate::program;
 use crate::transport::security::Security;
 use crate::transport::{LocalNode, copies};
 
@@ -83,7 +84,7 @@ pub(super) async fn check_alone(
     Err(ServerError::Preflight {
         address: node.peer.clone(),
         reason: copies::runs_elsewhere(me, address),
-        hint: copies::duplicate_hint().to_owned(),
+        hint: copies::duplicate_hint(),
     })
 }
 
@@ -122,7 +123,8 @@ pub(super) async fn warn_of_ports(
     identity.note_open();
     tracing::warn!(
         node = %node.id, %address,
-        "other machines can connect without a certificate, and change all data: {advice}"
+        "other machines can connect without a certificate, and change all data: {}",
+        program::named(advice)
     );
 }
 

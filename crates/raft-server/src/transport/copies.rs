@@ -22,6 +22,7 @@ use super::LocalNode;
 use super::address_book::SharedAddressBook;
 use super::greeting::ask;
 use crate::process::fatal;
+use crate::program;
 
 /// The first and the longest interval between checks, as long as the log contains another address
 /// than this node's.
@@ -95,6 +96,6 @@ pub(crate) fn runs_elsewhere(me: &LocalNode, address: SocketAddr) -> String {
 }
 
 /// Describes what the operator can do about it.
-pub(crate) fn duplicate_hint() -> &'static str {
-    "to use the copy, make a new cluster from it: see `raft-server recover --help`"
+pub(crate) fn duplicate_hint() -> String {
+    program::named("to use the copy, make a new cluster from it: see `raft-server recover --help`")
 }

@@ -26,6 +26,7 @@ use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
 use crate::identity::Supported;
 use crate::logging::throttle::LogThrottle;
+use crate::program;
 
 /// The time limit for a peer's first frame.
 const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(10);
@@ -349,7 +350,8 @@ fn speaker(frame: &pb::PeerFrame, process: &pb::PeerProcess) -> Speaker {
 fn in_use(node: NodeId, address: String) -> Refusal {
     let why = format!(
         "another process runs as {node} at {address}, and one of the two has a copy of the data directory. To \
-         use a copy, make a new cluster from it with `raft-server recover`"
+         use a copy, make a new cluster from it with `{} recover`",
+        program::name()
     );
     Refusal { why, in_use_at: address }
 }
@@ -358,7 +360,8 @@ fn misplaced(node: NodeId, expected: &str, announced: &str) -> Refusal {
     let why = format!(
         "{node} is expected at {expected}, but this process has the address {announced}. If {node} has moved, \
          run `raft-client set-config --file FILE`. If this process has a copy of its data directory, make a new \
-         cluster from it with `raft-server recover`"
+         cluster from it with `{} recover`",
+        program::name()
     );
     why.into()
 }

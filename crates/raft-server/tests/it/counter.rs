@@ -1,6 +1,7 @@
 //! Runs `examples/counter.rs`, a program with its own state machine, as a cluster of three
 //! processes.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -8,7 +9,10 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use tonic::Code;
 
+use crate::scrape::Scrape;
 use crate::support::{Cluster, server, until};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Returns the path of the example. Cargo has built it, unless only this test binary was requested.
 fn program() -> PathBuf {
@@ -115,4 +119,63 @@ async fn the_store_cannot_join_the_counter() {
     let refusal = "n3 runs the state machine `raft-kv`";
     until(refusal, async || [1, 2].iter().all(|&id| cluster.log(id).contains(refusal))).await;
     assert_eq!(cluster.status(3).await.last_index, 0);
+}
+
+/// Runs the counter in this directory, and returns all its output.
+fn output(dir: &Path, arguments: &[&str]) -> String {
+    let mut command = Command::new(program());
+    // Only the key-value store takes etcd's variables as its command line.
+    command.env_clear().env("ETCD_NAME", "a");
+    let output = command.args(arguments).current_dir(dir).output().unwrap();
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+#[test]
+fn the_documentation_names_the_program() {
+    let dir = tempfile::tempdir().unwrap();
+    let output = |arguments: &[&str]| output(dir.path(), arguments);
+    let own = format!("raft-server {VERSION}");
+    assert_eq!(output(&["--version"]), format!("counter {VERSION} ({own})\n"));
+    let store = Command::new(env!("CARGO_BIN_EXE_raft-server")).arg("--version").output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&store.stdout), format!("{own}\n"));
+
+    let mut pages = vec![output(&["--help"]), output(&["completions", "zsh"])];
+    for command in ["certs", "disk-probe", "inspect", "replay", "recover", "restore"] {
+        pages.push(output(&[command, "--help"]));
+        assert!(!pages.last().unwrap().contains("etcd"), "{:?}", pages.last());
+    }
+    assert_eq!(output(&["man", "."]), "");
+    pages.push(fs::read_to_string(dir.path().join("counter-recover.1")).unwrap());
+    for page in pages {
+        let page = page.replace("\\-", "-").replace(&own, "");
+        assert!(page.contains("counter") && !page.contains("raft-server"), "{page}");
+    }
+    assert!(output(&[]).contains("`counter --dev` runs"));
+    assert!(output(&["--name", "a"]).contains("unexpected argument '--name'"));
+}
+
+#[tokio::test]
+async fn status_and_advice_name_the_program() {
+    let mut cluster = Cluster::new(1);
+    cluster.run(1, node(&cluster, 1));
+    propose(&cluster, "add 5").await;
+    let version = format!("{VERSION} (raft-server {VERSION})");
+    assert_eq!(cluster.status(1).await.version, version);
+    let metrics = Scrape::of(&cluster, 1).await.text;
+    assert!(metrics.contains(&format!("raft_build_info{{version=\"{version}\"")), "{metrics}");
+    cluster.kill(1);
+
+    // The paths contain the name of the library, and must not change.
+    let dir = cluster.dir.path();
+    fs::rename(cluster.data_dir(1), dir.join("raft-server data")).unwrap();
+    fs::write(dir.join("raft-server new.yaml"), cluster.yaml("new", "")).unwrap();
+    let inspected = output(dir, &["inspect", "raft-server data"]);
+    assert!(inspected.contains("with `counter recover`"), "{inspected}");
+    let refused = output(dir, &["recover", ".", "-f", "raft-server new.yaml"]);
+    assert!(refused.contains("hint: `counter inspect DATA_DIR`"), "{refused}");
+    let recover =
+        ["recover", "raft-server data", "-f", "raft-server new.yaml", "--accept-data-loss"];
+    let steps = output(dir, &recover);
+    let start = format!("  counter --id 1 --config {}/raft-server new.yaml\n", dir.display());
+    assert!(steps.contains(&start), "{steps}");
 }

@@ -9,6 +9,7 @@ use serde_json::json;
 use super::text::Members;
 use super::{Failure, JsonFlag, json};
 use crate::admin::recover::{BackupSource, hint_for, open_etcd_snapshot};
+use crate::program;
 
 pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<ExitCode, Failure> {
     let source = BackupSource::new(path, &std::env::temp_dir());
@@ -44,8 +45,9 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
          level       {level}\n\
          rules       version {rules}\n\
          \n\
-         intact: `raft-server restore` makes a new cluster from it\n",
+         intact: `{program} restore` makes a new cluster from it\n",
         path = path.display(),
+        program = program::name(),
         index = meta.last.index,
         term = meta.last.term,
         size = meta.size,

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::{Failure, JsonFlag};
 use crate::admin::recover::{importer, read_etcd_snapshot};
 use crate::memory::available::available;
+use crate::program::named;
 
 /// `path` is the argument of the command, and `name` its form for people.
 pub(super) fn run(
@@ -45,10 +46,10 @@ pub(super) fn run(
         format!("{json:#}\n")
     } else {
         let content = found.as_ref().map(|it| text(name, it, quota(it))).unwrap_or_default();
-        let intact = "intact: `raft-server restore` makes a new cluster from it";
+        let intact = named("intact: `raft-server restore` makes a new cluster from it");
         let hint = problem.as_ref().and_then(SnapshotError::hint);
         let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
-        format!("{content}{}\n{hint}", message.as_deref().unwrap_or(intact))
+        format!("{content}{}\n{hint}", message.as_deref().unwrap_or(&intact))
     };
     super::super::emit(&shown)?;
     Ok(if problem.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
@@ -67,7 +68,10 @@ fn text(name: &Path, Imported { store, has_auth }: &Imported, quota: u64) -> Str
         bytes = store.bytes(),
         leases = store.lease_count(),
         mib = quota.div_ceil(1 << 20),
-        auth =
-            if *has_auth { "enabled: `raft-server restore` needs --without-auth" } else { "off" },
+        auth = named(if *has_auth {
+            "enabled: `raft-server restore` needs --without-auth"
+        } else {
+            "off"
+        }),
     )
 }

@@ -114,7 +114,7 @@ pub(super) fn problem(error: &StorageError) -> Value {
         "offset": offset,
         "whole_up_to": safe.map(id),
         "error": error.to_string(),
-        "hint": error.hint(),
+        "hint": error.hint().map(crate::program::named),
     })
 }
 

@@ -8,6 +8,7 @@ use raft_replica::disk::DirUser;
 use raft_replica::{Identity, Inspection, LogInspection, SegmentInspection, SnapshotInspection};
 
 use super::Report;
+use crate::program::named;
 
 /// When a node can start from a directory without damage. The files of a copy do not differ from those
 /// of the original, so the text names both cases.
@@ -161,12 +162,12 @@ fn write_snapshots(out: &mut String, inspection: &Inspection) -> fmt::Result {
 
 fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
     if inspection.problems.is_empty() && inspection.flaws.is_empty() {
-        return writeln!(out, "\nintact: {WHO_CAN_START}");
+        return writeln!(out, "\nintact: {}", named(WHO_CAN_START));
     }
     writeln!(out)?;
     for problem in &inspection.problems {
         writeln!(out, "error: {problem}")?;
-        if let Some(hint) = problem.hint() {
+        if let Some(hint) = problem.hint().map(named) {
             writeln!(out, "hint: {hint}")?;
         }
     }
@@ -174,7 +175,7 @@ fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
         writeln!(out, "warning: {flaw}")?;
     }
     if inspection.problems.is_empty() {
-        return writeln!(out, "the damaged files are not needed: {WHO_CAN_START}");
+        return writeln!(out, "the damaged files are not needed: {}", named(WHO_CAN_START));
     }
     match inspection.safe_up_to() {
         Some(last) => writeln!(

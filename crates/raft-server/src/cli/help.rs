@@ -1,0 +1,34 @@
+//! Adapts the help, which describes `raft-server`, to the program and its state machine.
+
+use clap::builder::{Resettable, StyledStr};
+use clap::{Arg, Command};
+
+use super::{inspect, restore};
+use crate::program;
+use crate::service::Services;
+
+pub(super) fn adapt(command: Command, services: Services) -> Command {
+    let command = command.mut_subcommands(|command| match command.get_name() {
+        _ if services == Services::WithKv => command,
+        "inspect" => inspect::without_etcd(command),
+        "restore" => restore::without_etcd(command),
+        _ => command,
+    });
+    rename(command).name(program::name()).version(program::version())
+}
+
+fn rename(command: Command) -> Command {
+    let texts = [command.get_about(), command.get_long_about(), command.get_after_long_help()];
+    let [about, long_about, after] = texts.map(renamed);
+    let command = command.about(about).long_about(long_about).after_long_help(after);
+    command.mut_args(rename_argument).mut_subcommands(rename)
+}
+
+fn rename_argument(argument: Arg) -> Arg {
+    let [help, long_help] = [argument.get_help(), argument.get_long_help()].map(renamed);
+    argument.help(help).long_help(long_help)
+}
+
+fn renamed(text: Option<&StyledStr>) -> Resettable<StyledStr> {
+    text.map(|text| text.to_string().replace(program::OWN_NAME, program::name()).into()).into()
+}
