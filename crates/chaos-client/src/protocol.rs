@@ -151,6 +151,13 @@ impl Call {
             let hint = "answer each request once, and repeat its `id` as a number";
             return Err(wrong(&format!("whose `id` is not {}", self.id), hint.to_owned()));
         }
+        // With this internal result, the laboratory's own client reports an error in a system file.
+        if fields.get("result").is_some_and(|result| result == "abort")
+            && let Some(error) = fields.remove("error").and_then(text)
+        {
+            let hint = fields.remove("hint").and_then(text);
+            return Err(ClientError { error: error.replace(char::is_control, " "), hint });
+        }
         self.answer(&mut fields).map_err(|WrongField { name, wanted, is_missing }| {
             let problem = if is_missing {
                 format!("which has no `{name}`")

@@ -29,6 +29,7 @@ use raft_console::{exit, pages};
 
 use crate::exit::{Failure, Verdict};
 use crate::output;
+use crate::system::template_client;
 
 /// Runs a cluster on this machine, injects faults, and checks the result.
 #[derive(Debug, Parser)]
@@ -94,7 +95,7 @@ enum Command {
 
 /// Runs the program, and returns its exit code.
 pub fn main() -> ExitCode {
-    if let Some(code) = chaos_intercept::run_if_launcher() {
+    if let Some(code) = chaos_intercept::run_if_launcher().or_else(template_client::run_if_client) {
         return code;
     }
     let cli: Cli = command_line::parse(&HEADINGS);

@@ -4,6 +4,7 @@
 mod limits;
 pub(crate) mod raft;
 mod scripts;
+pub(crate) mod template_client;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -78,9 +79,7 @@ impl System {
         }
         let mut system = Self { file, places, builtin: None };
         if let ClientKind::Builtin(builtin) = system.file.client {
-            let port = system.file.ports.iter().position(|name| name == CLIENT_PORT);
-            let port = port.expect("a file with a built-in client has this port");
-            system.builtin = BuiltinClient::new(builtin, &system.addresses(port));
+            system.builtin = BuiltinClient::new(builtin, &system.client_addresses());
         }
         Ok(system)
     }
@@ -90,9 +89,10 @@ impl System {
         is_managed(&self.file)
     }
 
-    /// Whether the client is a script of the user. Its answers may be wrong.
+    /// Whether the client is a script of the user, or follows the user's templates. Its answers may be
+    /// wrong.
     pub(crate) fn has_client_script(&self) -> bool {
-        matches!(self.file.client, ClientKind::Script(_))
+        self.file.client.is_script()
     }
 
     /// Whether the client offers this operation.
@@ -124,6 +124,12 @@ impl System {
     pub(crate) fn addresses(&self, port: usize) -> BTreeMap<u64, SocketAddr> {
         let address = |place: &Place| SocketAddr::new(self.file.host, place.ports[port]);
         self.places.iter().map(|(id, place)| (*id, address(place))).collect()
+    }
+
+    /// The address of each node for a client that is no script of the user.
+    fn client_addresses(&self) -> BTreeMap<u64, SocketAddr> {
+        let port = self.file.ports.iter().position(|name| name == CLIENT_PORT);
+        self.addresses(port.expect("a file with such a client has this port"))
     }
 
     /// Describes a file that a node has written since this time, in its own directory but outside its

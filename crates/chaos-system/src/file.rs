@@ -3,6 +3,7 @@
 mod check;
 #[cfg(test)]
 mod schema;
+mod templates;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,14 +12,19 @@ use std::time::Duration;
 
 use raft_console::units::HumanDuration;
 use serde::de::value::MapAccessDeserializer;
-use serde::de::{MapAccess, Visitor};
+use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 pub use self::check::check_name;
+pub use self::templates::Templates;
 
 /// How chaos-ctl starts the nodes of a system, and how it talks to them.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(title = "System"))]
+#[cfg_attr(test, schemars(extend("anyOf" = [
+    {"required": ["ports", "start"]},
+    {"patternProperties": {"^client$": {"type": "object", "required": ["append"]}}},
+])))]
 #[serde(deny_unknown_fields, expecting = "a mapping with version, name, ports, start and client")]
 pub(crate) struct Document {
     /// The version of the format: 1.
@@ -37,7 +43,8 @@ pub(crate) struct Document {
     #[serde(default = "minute")]
     pub(crate) timeout: HumanDuration,
     /// A name for each TCP port of a node. With the name PEER, the variable PEER has the node's own
-    /// port, and `PEER_2` has that of node 2.
+    /// port, and `PEER_2` has that of node 2. With templates, the default is CLIENT, PEER and HTTP.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(length(min = 1, max = 6)))]
     pub(crate) ports: Vec<String>,
     /// Variables that `--set NAME=VALUE` can change. PROGRAM is the server program, which `--bin`
@@ -50,11 +57,12 @@ pub(crate) struct Document {
     pub(crate) lists: BTreeMap<String, List>,
     /// A script for `sh -eu` that runs one node in the foreground. It also gets the variables ID,
     /// DIR (its working directory), DATA (which a power loss affects) and HERE (the directory of
-    /// this file).
+    /// this file). With templates, the default starts PROGRAM, or else the program `name`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) start: String,
     /// A script for `sh -eu` that answers requests with lines of JSON. It gets the variables of one
-    /// node.
-    #[cfg_attr(test, schemars(with = "schema::ScriptOrBuiltin"))]
+    /// node. A server on this project's library needs only the templates `append` and `list`.
+    #[cfg_attr(test, schemars(with = "schema::Client"))]
     pub(crate) client: ClientKind,
     /// The requests that the script answers: put and get, optionally with cas, or append and list.
     /// Both sets may have status. The default is put and get.
@@ -103,6 +111,15 @@ pub enum ClientKind {
     Script(String),
     /// A client that is compiled in. It connects to the port `CLIENT`.
     Builtin(Builtin),
+    /// Templates, with which chaos-ctl itself acts as the script. It connects to the port `CLIENT`.
+    Templates(Templates),
+}
+
+impl ClientKind {
+    /// Whether processes that speak the client protocol reach the nodes.
+    pub fn is_script(&self) -> bool {
+        !matches!(self, Self::Builtin(_))
+    }
 }
 
 /// A client that is compiled in.
@@ -117,10 +134,11 @@ pub enum Builtin {
 }
 
 #[derive(Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 #[serde(deny_unknown_fields)]
-struct BuiltinChoice {
-    builtin: Builtin,
+struct ClientKeys {
+    builtin: Option<Builtin>,
+    append: Option<String>,
+    list: Option<String>,
 }
 
 // An untagged enum would lose the position and the cause of an error.
@@ -136,7 +154,7 @@ impl<'de> Visitor<'de> for ClientVisitor {
     type Value = ClientKind;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a script, or a mapping such as {builtin: etcd}")
+        f.write_str("a script, or a mapping with `builtin`, or with `append` and `list`")
     }
 
     fn visit_str<E: serde::de::Error>(self, script: &str) -> Result<ClientKind, E> {
@@ -144,8 +162,14 @@ impl<'de> Visitor<'de> for ClientVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<ClientKind, A::Error> {
-        let client = BuiltinChoice::deserialize(MapAccessDeserializer::new(map))?;
-        Ok(ClientKind::Builtin(client.builtin))
+        let keys = ClientKeys::deserialize(MapAccessDeserializer::new(map))?;
+        match (keys.builtin, keys.append, keys.list) {
+            (Some(builtin), None, None) => Ok(ClientKind::Builtin(builtin)),
+            (None, Some(append), Some(list)) => {
+                Ok(ClientKind::Templates(Templates { append, list }))
+            }
+            _ => Err(A::Error::custom("a client has either `builtin`, or `append` and `list`")),
+        }
     }
 }
 

@@ -11,6 +11,6 @@ mod system;
 mod variables;
 
 pub use etcd::BuiltinClient;
-pub use file::{Builtin, ClientKind, Operation, Promise, check_name};
+pub use file::{Builtin, ClientKind, Operation, Promise, Templates, check_name};
 pub use system::{BUILTIN, SystemFile};
 pub use variables::Place;

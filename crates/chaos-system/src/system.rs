@@ -79,11 +79,12 @@ impl SystemFile {
     }
 
     fn of(document: Document, path: Option<PathBuf>) -> Self {
-        use Operation::{Cas, Get, Put, Status};
+        use Operation::{Append, Cas, Get, Put, Status};
         let Document { name, nodes, host, ports, settings, lists, start, client, .. } = document;
         let operations = document.operations.unwrap_or_else(|| match client {
             ClientKind::Script(_) => [Put, Get].into(),
             ClientKind::Builtin(_) => [Put, Get, Cas, Status].into(),
+            ClientKind::Templates(_) => [Append, Operation::List, Status].into(),
         });
         let promises =
             document.promises.unwrap_or([Promise::Durable, Promise::Linearizable].into());

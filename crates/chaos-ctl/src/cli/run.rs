@@ -302,9 +302,11 @@ impl RunArgs {
             let what = format!("--env cannot change {name}, which is a setting of the system file");
             return Err(Failure::usage(what).hint("use --set"));
         }
-        if self.which.consistency.is_some() && matches!(system.client, ClientKind::Script(_)) {
-            return Err(Failure::usage("--consistency works only with a built-in client")
-                .hint("give the client a setting, and change it with --set"));
+        if self.which.consistency.is_some() && system.client.is_script() {
+            let hint = matches!(system.client, ClientKind::Script(_))
+                .then(|| "give the client a setting, and change it with --set".to_owned());
+            let what = "--consistency works only with `client: {builtin: ...}`";
+            return Err(Failure::usage(what).maybe_hint(hint));
         }
         Ok(system)
     }

@@ -24,6 +24,9 @@ pub(super) struct CheckSystemArgs {
     /// Change a setting of the file; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
+    /// The server program
+    #[arg(long, value_name = "PATH")]
+    bin: Option<PathBuf>,
     /// The directory for logs and data [default: .raft/run-check-NAME]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -40,7 +43,7 @@ impl CheckSystemArgs {
             config: None,
             system,
             tls: false,
-            bin: None,
+            bin: self.bin.clone(),
             env: Vec::new(),
             against_calm: false,
             output: Format::Silent,
@@ -50,7 +53,8 @@ impl CheckSystemArgs {
         };
         let verdict = Box::pin(run.check_system()).await?;
         let scenario = if nodes < 3 { "power-loss" } else { "isolate-leader" };
-        let options = options(&self.system, &self.set).into_iter();
+        let bin = self.bin.map(|path| ("--bin", path.display().to_string()));
+        let options = options(&self.system, &self.set).into_iter().chain(bin);
         let options = options.map(|(option, value)| format!(" {option} {}", quoted(&value)));
         let options = options.collect::<Vec<_>>().concat();
         Output::stdout().line(&format!("\nnext     {} run {scenario}{options}", own_name()));

@@ -88,7 +88,7 @@ impl ClientSetup {
             ClientKind::Builtin(it) => {
                 Some(StoreLoad::start(it, config, &members, self.seed, run_dir)?)
             }
-            ClientKind::Script(_) => None,
+            ClientKind::Script(_) | ClientKind::Templates(_) => None,
         };
         let mut target: Vec<OsString> = Vec::new();
         target.extend(system.builtin.iter().flat_map(BuiltinClient::bench_args).map(Into::into));

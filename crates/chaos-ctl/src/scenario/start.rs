@@ -21,6 +21,7 @@ use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{ReadyNodes, Supervisor};
+use crate::system::raft::contents;
 use crate::system::{self, System};
 use crate::verdict::results::write;
 
@@ -85,6 +86,13 @@ impl Run {
         }
         let cpu = CpuTime::now();
         let took = faults.supervisor.start(Some(self.seed), ReadyNodes::All).await?;
+        if let Some((leader, _)) = faults.supervisor.leader().filter(|_| is_managed)
+            && let Err(failure) =
+                contents::check_is_store(faults.supervisor.cluster().config(), leader).await
+        {
+            faults.supervisor.stop("the load does not fit the server").await?;
+            return Err(failure);
+        }
         if let Some(disks) = &faults.capabilities.disks
             && let Err(failure) =
                 setup.system.check_data_is_reached().and_then(|()| disks.keep_all())

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use chaos_system::{ClientKind, Operation, SystemFile};
+use chaos_system::{Operation, SystemFile};
 use raft_console::units::Count;
 
 use super::{System, is_managed};
@@ -20,7 +20,7 @@ const WITHOUT_CONDITION: Duration = Duration::from_secs(5);
 
 /// Adapts the load of a scenario to a system.
 pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
-    let is_script = matches!(file.client, ClientKind::Script(_));
+    let is_script = file.client.is_script();
     let has_slow_syncs = !is_managed(file) && scenario.needs(Requirement::Disk);
     let load = &mut scenario.load;
     if is_script || has_slow_syncs {

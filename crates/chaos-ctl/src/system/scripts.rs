@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use chaos_intercept::Launcher;
-use chaos_system::{ClientKind, Place};
+use chaos_system::{ClientKind, Place, Templates};
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 
-use super::{PROGRAM, System, ports_of};
+use super::{PROGRAM, System, ports_of, template_client};
 use crate::exit::Failure;
 
 const SHELL: &str = "/bin/sh";
@@ -30,11 +30,20 @@ impl System {
             };
             fs::create_dir_all(&place.data).map_err(failed)?;
             let variables = self.file.variables(id, &self.places);
-            let write =
-                |name, body| fs::write(place.dir.join(name), script(&variables, &place.dir, body));
+            let write = |name, body: &str| {
+                fs::write(place.dir.join(name), script(&variables, &place.dir, body))
+            };
             write(START, &self.file.start).map_err(failed)?;
-            if let ClientKind::Script(body) = &self.file.client {
-                write(CLIENT, body).map_err(failed)?;
+            match &self.file.client {
+                ClientKind::Script(body) => write(CLIENT, body).map_err(failed)?,
+                ClientKind::Templates(Templates { append, list }) => {
+                    let program = own_program()?.display().to_string();
+                    let node = self.client_addresses()[&id].to_string();
+                    let words = [&program, template_client::ARGUMENT, &node, append, list];
+                    let body = format!("exec {}", words.map(quoted).join(" "));
+                    write(CLIENT, &body).map_err(failed)?;
+                }
+                ClientKind::Builtin(_) => (),
             }
         }
         Ok(())

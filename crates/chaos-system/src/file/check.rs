@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_console::yaml::Part::{Item, Key};
-use raft_console::yaml::{ConfigError, Part, Source};
+use raft_console::yaml::{ConfigError, Part, Source, Step};
 
-use super::{Builtin, ClientKind, Document, List, Operation};
+use super::{Builtin, ClientKind, Document, List, Operation, Templates};
 use crate::variables::{self, FIXED};
 
 const NAME_LENGTH_MAX: usize = 40;
@@ -15,7 +15,7 @@ const PORTS_MAX: usize = 6;
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
 /// The ports that the cluster file gives to a node of this project's server.
-const RAFT_PORTS: [&str; 3] = ["CLIENT", "PEER", "HTTP"];
+pub(super) const RAFT_PORTS: [&str; 3] = ["CLIENT", "PEER", "HTTP"];
 
 /// Variables that a shell sets itself, or that decide how it finds and runs programs.
 const OF_THE_SHELL: [&str; 16] = [
@@ -39,7 +39,17 @@ pub fn check_name(name: &str) -> Result<(), String> {
 impl Document {
     /// Parses and checks a file.
     pub(crate) fn read(source: &Source) -> Result<Self, ConfigError> {
-        let document: Self = source.parse()?;
+        let mut document: Self = source.parse()?;
+        if let ClientKind::Templates(templates) = &document.client {
+            templates.check(source)?;
+            document.add_server_defaults(source)?;
+        }
+        let empty = [("ports", document.ports.is_empty()), ("start", document.start.is_empty())];
+        for (key, is_empty) in empty {
+            if is_empty && source.line(&[Step::Key(key)]).is_none() {
+                return Err(source.error_at(&[], format!("missing key `{key}`")));
+            }
+        }
         document.check_values(source)?;
         document.check_names(source)?;
         document.check_texts(source)?;
@@ -48,7 +58,7 @@ impl Document {
         }
         match document.client {
             ClientKind::Script(_) => document.check_operations(source)?,
-            ClientKind::Builtin(builtin) => document.check_builtin(source, builtin)?,
+            ClientKind::Builtin(_) | ClientKind::Templates(_) => document.check_builtin(source)?,
         }
         Ok(document)
     }
@@ -122,6 +132,9 @@ impl Document {
         if let Some((at, _)) = texts.iter().find(|(_, script)| script.trim().is_empty()) {
             return Err(source.error_at(at, "the script is empty"));
         }
+        if let ClientKind::Templates(Templates { append, list }) = &self.client {
+            texts.extend([append, list].map(|text| (vec![Key("client")], text)));
+        }
         for (name, value) in &self.settings {
             texts.push((vec![Key("settings"), Key(name)], value));
         }
@@ -169,12 +182,13 @@ impl Document {
         ))
     }
 
-    fn check_builtin(&self, source: &Source, builtin: Builtin) -> Result<(), ConfigError> {
+    fn check_builtin(&self, source: &Source) -> Result<(), ConfigError> {
+        let is_raft = self.client == ClientKind::Builtin(Builtin::Raft);
         let error = |key, what: &str| Err(source.error_at(&[Key(key)], what));
         if self.operations.is_some() {
             return error("operations", "a built-in client has fixed operations: remove this key");
         }
-        if builtin == Builtin::Raft && self.ports != RAFT_PORTS {
+        if is_raft && self.ports != RAFT_PORTS {
             return error("ports", "with `builtin: raft`, the ports are [CLIENT, PEER, HTTP]");
         }
         if !self.ports.iter().any(|port| port == "CLIENT") {
@@ -182,7 +196,7 @@ impl Document {
         }
         // Faults reach this server through its flags, and signals through the id of the process.
         let has_exec = self.start.split_whitespace().any(|word| word == "exec");
-        if builtin == Builtin::Raft && !(has_exec && self.start.contains("\"$@\"")) {
+        if is_raft && !(has_exec && self.start.contains("\"$@\"")) {
             let what = "with `builtin: raft`, the script must `exec` the server with \"$@\"";
             return error("start", what);
         }

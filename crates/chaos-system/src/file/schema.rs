@@ -4,7 +4,7 @@ use raft_console::schema::assert_published;
 use schemars::JsonSchema;
 use schemars::generate::Contract;
 
-use super::{BuiltinChoice, Document};
+use super::{Builtin, Document, Templates};
 
 #[derive(JsonSchema)]
 #[schemars(untagged, inline)]
@@ -18,9 +18,10 @@ pub(super) enum Scalar {
 #[derive(JsonSchema)]
 #[schemars(untagged, inline)]
 #[expect(dead_code, reason = "only its schema is used")]
-pub(super) enum ScriptOrBuiltin {
+pub(super) enum Client {
     Script(String),
-    Builtin(BuiltinChoice),
+    Builtin { builtin: Builtin },
+    Templates(Templates),
 }
 
 #[test]

@@ -139,6 +139,8 @@ fn wrong_value_is_refused_with_its_line() {
         ("exec client", "{builtin: redis}", 9, "unknown value `redis`"),
         ("exec client", "{built-in: etcd}", 9, "did you mean `builtin`?"),
         ("client: exec client", "", 1, "missing key `client`"),
+        ("start: exec server", "", 1, "missing key `start`"),
+        ("ports: [CLIENT, PEER]", "", 1, "missing key `ports`"),
     ];
     for (old, new, line, part) in table {
         assert!(FILE.contains(old), "{old}");
@@ -176,6 +178,45 @@ fn builtin_client_needs_its_ports_and_flags() {
     let raft = raft.replace("PEER]", "PEER, HTTP]");
     assert_refused(&raft, 8, "must `exec` the server with \"$@\"");
     assert_refused(&raft.replace("exec server", "server \"$@\""), 8, "must `exec`");
+}
+
+const BANK: &str = r#"version: 1
+name: bank
+client:
+  append: '{"Note": "$VALUE", "in": "$$"}'
+  list: '"Notes"'
+"#;
+
+#[test]
+fn templates_bring_the_defaults_of_the_server() {
+    let system = parse(&format!("{BANK}host: '::1'")).unwrap();
+    let ClientKind::Templates(templates) = &system.client else { panic!("{system:?}") };
+    assert_eq!(templates.command("3-1").unwrap(), r#"{"Note": "3-1", "in": "$"}"#);
+    assert_eq!(system.operations, [Operation::Append, Operation::List, Operation::Status].into());
+    assert_eq!(system.settings["PROGRAM"], "bank");
+    let place = Place { dir: "/n1".into(), data: "/n1/data".into(), ports: vec![1, 2, 3] };
+    let (_, nodes) = system.variables(1, &[(1, place)].into()).pop().unwrap();
+    assert_eq!(nodes, "{id: 1, peer: '[::1]:2', client: '[::1]:1', http: '[::1]:3'}");
+    let own = parse(&format!("{BANK}start: exec mine\nports: [CLIENT]")).unwrap();
+    assert_eq!((own.start.as_str(), own.ports.len(), own.settings.len()), ("exec mine", 1, 0));
+}
+
+#[test]
+fn wrong_template_is_refused_with_its_line() {
+    let table = [
+        ("$VALUE", "a", 4, "does not contain $VALUE"),
+        ("$VALUE", "$VALEU", 4, "`$VALEU` is no variable that `append` can use"),
+        ("Notes", "$VALUE", 5, "`$VALUE` is no variable that `list` can use"),
+        (r#"'"Notes"'"#, "{Notes: lab}", 5, "expected text"),
+        ("list:", "lst:", 5, "did you mean `list`?"),
+        ("  list:", "#", 4, "either `builtin`, or `append` and `list`"),
+        ("client:", "ports: [CLIENT]\nclient:", 3, "without `start`, the ports are"),
+        ("client:", "ports: [API]\nstart: a\nclient:", 3, "a port with the name CLIENT"),
+        ("client:", "operations: [put, get]\nclient:", 3, "fixed operations"),
+    ];
+    for (old, new, line, part) in table {
+        assert_refused(&BANK.replacen(old, new, 1), line, part);
+    }
 }
 
 #[test]

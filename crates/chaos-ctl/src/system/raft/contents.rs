@@ -10,9 +10,11 @@ use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::{Consistency, RangeRequest};
 use raft_sdk::ClientCertificate;
 use tokio::time::timeout;
-use tonic::transport::Endpoint;
+use tonic::Code;
+use tonic::transport::{Channel, Endpoint};
 
 use crate::NodeId;
+use crate::exit::Failure;
 use crate::system::node_of;
 
 /// The content of a node: the number of keys, and a hash of all keys and values in their order.
@@ -36,6 +38,14 @@ const LOOKS: usize = 4;
 /// The time between two attempts.
 const LATER: Duration = Duration::from_millis(300);
 
+const TEMPLATES_HINT: &str = "\
+add `--system FILE`, with a file that names your command and query (see docs/systems.md):
+  version: 1
+  name: mine
+  client:
+    append: 'a command that records $VALUE'
+    list: 'a query that returns these values as a JSON array'";
+
 /// Reads the content of every member, until all are equal or all attempts are used. A member that
 /// could not be read counts as different.
 pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
@@ -48,6 +58,21 @@ pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
         contents = read_once(config, members).await;
     }
     contents
+}
+
+/// Refuses a server with another state machine, which would reject the whole load.
+pub(crate) async fn check_is_store(config: &ClusterSpec, node: NodeId) -> Result<(), Failure> {
+    let certificate = channel::certificate(config)?;
+    let client = connect(&node_of(config, node)?.client, certificate.as_ref());
+    let request = RangeRequest { limit: 1, ..RangeRequest::default() };
+    match timeout(ANSWER_MAX, client.map_err(Failure::usage)?.range(request)).await {
+        Ok(Err(status)) if status.code() == Code::Unimplemented => {
+            let what =
+                "the server has its own state machine, but the load is for the key-value store";
+            Err(Failure::usage(what).hint(TEMPLATES_HINT))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Whether every member could be read, and all are equal.
@@ -72,14 +97,20 @@ async fn read_once(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     contents
 }
 
+fn connect(
+    address: &str,
+    certificate: Option<&ClientCertificate>,
+) -> Result<KvClient<Channel>, String> {
+    let endpoint = Endpoint::from_shared(format!("http://{address}"));
+    let endpoint = endpoint.map_err(|error| error.to_string())?;
+    Ok(KvClient::new(channel::lazy(&endpoint, certificate)).max_decoding_message_size(64 << 20))
+}
+
 async fn read_one(
     address: &str,
     certificate: Option<&ClientCertificate>,
 ) -> Result<Content, String> {
-    let endpoint = Endpoint::from_shared(format!("http://{address}"));
-    let endpoint = endpoint.map_err(|error| error.to_string())?;
-    let mut client =
-        KvClient::new(channel::lazy(&endpoint, certificate)).max_decoding_message_size(64 << 20);
+    let mut client = connect(address, certificate)?;
     let (mut keys, mut hasher, mut start) = (0, DefaultHasher::new(), Vec::new());
     loop {
         let request = RangeRequest {

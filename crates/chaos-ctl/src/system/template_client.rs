@@ -1,0 +1,289 @@
+//! The client process for a system file with templates. It is this program with a hidden first
+//! argument, and speaks the same protocol as a client script.
+//!
+//! Like a script, it sends each command once. It ends the run if the templates do not fit the state
+//! machine, because the checks would otherwise blame the nodes for the missing values.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write as _};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use chaos_system::Templates;
+use lin_check::list::PROBE_PREFIX;
+use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_api::pb::{self, Consistency, Refusal, Role};
+use serde_json::{Value, json};
+use tokio::time::timeout;
+use tonic::transport::{Channel, Endpoint};
+
+use super::TRIAL_PREFIX;
+
+/// The first argument. The address of the node and the two templates follow.
+pub(super) const ARGUMENT: &str = "__client";
+
+/// How long a node may take for a command or its status, and for a query.
+const CALL_MAX: Duration = Duration::from_secs(1);
+const QUERY_MAX: Duration = Duration::from_secs(10);
+
+const ANSWER_BYTES_MAX: usize = 128 << 20;
+
+/// The number of characters that a message quotes from a text.
+const QUOTE_CHARS_MAX: usize = 120;
+
+const APPEND_HINT: &str = "`append` must be a command that always succeeds, and records $VALUE";
+const LIST_HINT: &str =
+    "`list` must be a query whose answer is a JSON array of all recorded values, oldest first";
+
+/// Why a request has no result.
+#[derive(Debug, PartialEq, Eq)]
+enum NoResult {
+    /// The request never takes effect.
+    Fail(String),
+    /// The request may take effect.
+    Unknown(String),
+    /// The templates do not fit the state machine. The second text is the hint.
+    Misfit(String, String),
+}
+
+/// Runs the client if the arguments of this process ask for it.
+pub(crate) fn run_if_client() -> Option<ExitCode> {
+    let args = std::env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned());
+    let [first, node, append, list] = args.collect::<Vec<_>>().try_into().ok()?;
+    if first != ARGUMENT {
+        return None;
+    }
+    let templates = Templates { append, list };
+    let served = TemplateClient { node, templates, channels: BTreeMap::new() }.serve();
+    Some(served.map_or_else(
+        |error| {
+            crate::output::complain(&format!("error: {error}\n"));
+            ExitCode::FAILURE
+        },
+        |()| ExitCode::SUCCESS,
+    ))
+}
+
+struct TemplateClient {
+    /// The address of the client's own node.
+    node: String,
+    templates: Templates,
+    channels: BTreeMap<String, Channel>,
+}
+
+impl TemplateClient {
+    /// Answers each line of standard input with a line on standard output.
+    fn serve(mut self) -> io::Result<()> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        for line in io::stdin().lines() {
+            let request: Value = serde_json::from_str(&line?)?;
+            let mut answer = match runtime.block_on(self.execute(&request)) {
+                Ok(answer) => answer,
+                Err(NoResult::Fail(error)) => json!({"result": "fail", "error": error}),
+                Err(NoResult::Unknown(error)) => json!({"result": "unknown", "error": error}),
+                Err(NoResult::Misfit(error, hint)) => {
+                    json!({"result": "abort", "error": error, "hint": hint})
+                }
+            };
+            answer["id"] = request["id"].clone();
+            writeln!(io::stdout(), "{answer}")?;
+        }
+        Ok(())
+    }
+
+    async fn execute(&mut self, request: &Value) -> Result<Value, NoResult> {
+        match (request["op"].as_str(), request["value"].as_str()) {
+            (Some("append"), Some(value)) if value.starts_with(TRIAL_PREFIX) => {
+                let before = self.list(Consistency::Linearizable).await?;
+                let reply = self.append(value).await?;
+                let after = self.list(Consistency::Linearizable).await?;
+                check_recorded(value, &reply, &before, &after).map(|()| json!({"result": "ok"}))
+            }
+            (Some("append"), Some(value)) => {
+                self.append(value).await.map(|_| json!({"result": "ok"}))
+            }
+            (Some("list"), _) => {
+                Ok(json!({"result": "ok", "values": self.list(Consistency::Stale).await?}))
+            }
+            (Some("status"), _) => {
+                let mut node = self.connect(None)?;
+                let status = call(CALL_MAX, node.status(pb::StatusRequest::default())).await?;
+                Ok(json!({
+                    "result": "ok",
+                    "leader": status.role() == Role::Leader,
+                    "term": status.term,
+                    "applied": status.applied_index,
+                    "hash": status.state_hash,
+                }))
+            }
+            _ => Err(NoResult::Fail("the operations are append, list and status".to_owned())),
+        }
+    }
+
+    /// Returns the reply of the state machine. The command goes to the own node first, so that a
+    /// leader which is cut off gets commands, and a success shows that the own node runs.
+    async fn append(&mut self, value: &str) -> Result<String, NoResult> {
+        let command = self.templates.command(value).expect("the file was checked");
+        let request = pb::ProposeRequest { data: command.clone().into(), session: None };
+        let mut answer = call(CALL_MAX, self.connect(None)?.propose(request.clone())).await?;
+        if answer.refusal() == Refusal::NotLeader && !answer.leader_addr.is_empty() {
+            let mut leader = self.connect(Some(&answer.leader_addr))?;
+            answer = call(CALL_MAX, leader.propose(request)).await?;
+        }
+        let misfit = |what: String| {
+            NoResult::Misfit(what, format!("{APPEND_HINT}; the command was {}", quote(&command)))
+        };
+        let reply = String::from_utf8_lossy(&answer.result).into_owned();
+        match answer.refusal() {
+            _ if answer.success && content(&reply) == Content::Error => {
+                Err(misfit(format!("the command of `append` got the reply {}", quote(&reply))))
+            }
+            _ if answer.success => Ok(reply),
+            Refusal::Invalid | Refusal::TooLarge => Err(misfit(format!(
+                "the server refused the command of `append`: {}",
+                answer.message
+            ))),
+            Refusal::NotLeader => Err(NoResult::Fail(answer.message)),
+            _ => Err(NoResult::Unknown(answer.message)),
+        }
+    }
+
+    async fn list(&mut self, consistency: Consistency) -> Result<Vec<String>, NoResult> {
+        let query = self.templates.query().expect("the file was checked");
+        let misfit = |what: String| {
+            NoResult::Misfit(what, format!("{LIST_HINT}; the query was {}", quote(&query)))
+        };
+        let request =
+            pb::QueryRequest { data: query.clone().into(), consistency: consistency.into() };
+        let answer = call(QUERY_MAX, self.connect(None)?.query(request)).await?;
+        let (header, text) =
+            (answer.header.unwrap_or_default(), String::from_utf8_lossy(&answer.result));
+        match (header.refusal(), content(&text)) {
+            (_, Content::Values(values)) if header.success => Ok(values),
+            _ if header.success => Err(misfit(format!(
+                "the query of `list` got the answer {}, which is no array of strings",
+                quote(&text)
+            ))),
+            (Refusal::Invalid | Refusal::TooLarge, _) => {
+                Err(misfit(format!("the server refused the query of `list`: {}", header.message)))
+            }
+            _ => Err(NoResult::Fail(header.message)),
+        }
+    }
+
+    /// A client for the node at this address, or else for the own node.
+    fn connect(&mut self, address: Option<&str>) -> Result<ManagementRpcClient<Channel>, NoResult> {
+        let address = address.unwrap_or(&self.node);
+        let endpoint = Endpoint::from_shared(format!("http://{address}"))
+            .map_err(|error| NoResult::Fail(format!("{address}: {error}")))?
+            .connect_timeout(CALL_MAX);
+        let channel =
+            self.channels.entry(address.to_owned()).or_insert_with(|| endpoint.connect_lazy());
+        Ok(ManagementRpcClient::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX))
+    }
+}
+
+async fn call<T>(
+    within: Duration,
+    call: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
+) -> Result<T, NoResult> {
+    match timeout(within, call).await {
+        Ok(Ok(response)) => Ok(response.into_inner()),
+        Ok(Err(status)) => Err(NoResult::Unknown(status.message().to_owned())),
+        Err(_elapsed) => Err(NoResult::Unknown(format!("no answer within {within:?}"))),
+    }
+}
+
+/// What a reply or an answer of the state machine contains.
+#[derive(Debug, PartialEq, Eq)]
+enum Content {
+    Values(Vec<String>),
+    /// The `Err` of a `Result`.
+    Error,
+    Other,
+}
+
+/// Looks inside the variants of enums, which serde writes as objects with one key.
+fn content(text: &str) -> Content {
+    let mut json = serde_json::from_str(text).unwrap_or(Value::Null);
+    while let Some(object) = json.as_object_mut().filter(|object| object.len() == 1) {
+        if object.contains_key("Err") {
+            return Content::Error;
+        }
+        json = object.values_mut().next().expect("it has one key").take();
+    }
+    serde_json::from_value(json).map_or(Content::Other, Content::Values)
+}
+
+/// Checks that a command has added its value to the end of the list, once, and nothing else. At the
+/// same time, only the probes of the supervisor append values.
+fn check_recorded(
+    value: &str,
+    reply: &str,
+    before: &[String],
+    after: &[String],
+) -> Result<(), NoResult> {
+    let is_right = after.strip_prefix(before).is_some_and(|added| {
+        added.iter().filter(|it| it.contains(value)).eq([value])
+            && added.iter().all(|it| it.starts_with(PROBE_PREFIX))
+    });
+    if is_right {
+        return Ok(());
+    }
+    let end = json!(after[after.len().saturating_sub(3)..]).to_string();
+    let what = format!(
+        "`append` did not add just \"{value}\" to the end of the list: the reply was {}, and the \
+         list ends with {}",
+        quote(reply),
+        quote(&end)
+    );
+    Err(NoResult::Misfit(what, format!("{APPEND_HINT}; {LIST_HINT}")))
+}
+
+fn quote(text: &str) -> String {
+    match text.char_indices().nth(QUOTE_CHARS_MAX) {
+        Some((end, _)) => format!("`{}...`", &text[..end]),
+        None => format!("`{text}`"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_and_errors_are_found_inside_variants() {
+        let values = || Content::Values(vec!["a".to_owned()]);
+        for (text, expected) in [
+            (r#"["a"]"#, values()),
+            (r#"{"Ok":{"Notes":["a"]}}"#, values()),
+            (r#"{"Err":["a"]}"#, Content::Error),
+            (r#"{"Deposit":{"Err":"Overdrawn"}}"#, Content::Error),
+            (r#"{"new":["a"],"old":[]}"#, Content::Other),
+            (r#"["a",1]"#, Content::Other),
+            ("null", Content::Other),
+            ("a\n", Content::Other),
+        ] {
+            assert_eq!(content(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn command_must_add_only_its_value_to_the_end() {
+        let list = |text: &str| text.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
+        let before = list("opening probe-1");
+        let check = |after| check_recorded("probe-v", "false", &before, &list(after));
+        assert_eq!(check("opening probe-1 probe-2 probe-v probe-3"), Ok(()));
+        for after in [
+            "opening probe-1",
+            "opening probe-1 probe-v probe-v",
+            "opening probe-1 probe-v!",
+            "opening probe-1 probe-v #3",
+            "probe-v opening probe-1",
+            "probe-1 probe-v",
+        ] {
+            let Err(NoResult::Misfit(what, _)) = check(after) else { panic!("{after}") };
+            assert!(what.contains("the reply was `false`"), "{what}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The client for a server on this project's library, and the defaults that come with it.
+
+use raft_console::yaml::Part::Key;
+use raft_console::yaml::{ConfigError, Source};
+
+use super::check::RAFT_PORTS;
+use super::{Document, List};
+use crate::variables::expand;
+
+/// The variable for the value in a command.
+const VALUE: &str = "VALUE";
+
+/// Snapshots are frequent and little log stays behind them, so that nodes restore snapshots.
+const START: &str = r#"cat > cluster.yaml <<END
+version: 1
+nodes: [$NODES]
+raft: {snapshot: {entries: 200, trailing: 20}}
+storage: {dir: "../n{id}/data", segment: 2MiB}
+END
+exec "$PROGRAM" --id "$ID" --config cluster.yaml
+"#;
+
+/// The texts that chaos-ctl sends to a server on this project's library. `$$` is a dollar sign.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
+pub struct Templates {
+    /// The command that records the value `$VALUE`. It must always succeed.
+    pub append: String,
+    /// The query whose answer is a JSON array of all recorded values, oldest first.
+    pub list: String,
+}
+
+impl Templates {
+    /// The command for a value. The error is a reference to an unknown variable.
+    pub fn command(&self, value: &str) -> Result<String, &str> {
+        expand(&self.append, |name| (name == VALUE).then_some(value))
+    }
+
+    /// The query. The error is a reference to a variable.
+    pub fn query(&self) -> Result<String, &str> {
+        expand(&self.list, |_| None)
+    }
+
+    pub(super) fn check(&self, source: &Source) -> Result<(), ConfigError> {
+        let error = |key, what: String| source.error_at(&[Key("client"), Key(key)], what);
+        for (key, text) in [("append", self.command("")), ("list", self.query())] {
+            text.map_err(|name| {
+                error(key, format!("`{name}` is no variable that `{key}` can use"))
+                    .with_hint("the only variable is $VALUE in `append`; `$$` is a dollar sign")
+            })?;
+        }
+        if self.command("a") == self.command("b") {
+            return Err(error("append", "the command does not contain $VALUE".to_owned())
+                .with_hint("the command must record this value, and `list` must return it"));
+        }
+        Ok(())
+    }
+}
+
+impl Document {
+    /// Adds the ports and the script of this project's server, unless the file has its own.
+    pub(super) fn add_server_defaults(&mut self, source: &Source) -> Result<(), ConfigError> {
+        if self.ports.is_empty() {
+            self.ports = RAFT_PORTS.map(str::to_owned).into();
+        }
+        if !self.start.is_empty() {
+            return Ok(());
+        }
+        if self.ports != RAFT_PORTS {
+            let what = "without `start`, the ports are [CLIENT, PEER, HTTP]";
+            return Err(source.error_at(&[Key("ports")], what));
+        }
+        let host = if self.host.is_ipv6() { "[$HOST]" } else { "$HOST" };
+        let node = format!(
+            "{{id: $ID, peer: '{host}:$PEER', client: '{host}:$CLIENT', http: '{host}:$HTTP'}}"
+        );
+        let nodes = List { all: Some(node), others: None, join: ", ".to_owned() };
+        self.lists.entry("NODES".to_owned()).or_insert(nodes);
+        self.settings.entry("PROGRAM".to_owned()).or_insert_with(|| self.name.clone());
+        START.clone_into(&mut self.start);
+        Ok(())
+    }
+}
