@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::task::JoinSet;
-use tokio::time::timeout_at;
+use tokio::time::{Instant, timeout_at};
 
 pub use self::backup::BackupStream;
 use self::first_attempt::Handover;
@@ -37,10 +37,22 @@ use crate::{ClientCertificate, ClientError, FailedKind, Options};
 /// members too. They may reach a leader that this client cannot reach.
 const LEADER_ALONE: Duration = Duration::from_secs(1);
 
+/// The longest time limit of a call. A longer limit could overflow the clock.
+const LIMIT_MAX: Duration = Duration::from_hours(365 * 24);
+
 /// Minimum time limit for an attempt to find the cluster, even if the limit for writes is shorter.
 const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
-/// A handle on a cluster. Clones share the connections, the session and the known leader.
+/// Connects to a cluster without TLS. Some of its addresses for clients are enough, each as `host:port`. See
+/// [`Client::connect`].
+pub async fn connect(
+    endpoints: impl IntoIterator<Item = impl Into<String>>,
+) -> Result<Client, ClientError> {
+    Client::new(Options::new(endpoints)).connect().await
+}
+
+/// A handle on a cluster. Clones share the connections, the session and the known leader. [`Client::kv`] has the
+/// operations of the key-value store in their simplest form.
 ///
 /// The client sends its requests to the leader. If it cannot connect to the leader's address, any other
 /// node that it reaches forwards its writes and serves its reads, with the same guarantees.
@@ -48,19 +60,16 @@ const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 /// ```no_run
 /// use std::time::Duration;
 ///
-/// use raft_sdk::{Client, ClientError, Consistency, Options};
+/// use raft_sdk::{Client, ClientError, Options};
 ///
 /// # async fn example() -> Result<(), ClientError> {
-/// // Some of the nodes are enough; the others are learnt.
-/// let client = Client::new(Options {
+/// let options = Options {
 ///     operation_timeout: Duration::from_secs(2),
 ///     ..Options::new(["127.0.0.1:7101", "127.0.0.1:7102"])
-/// });
+/// };
+/// let client = Client::new(options).connect().await?;
 /// let written = client.put("greeting".into(), "hello".into()).await?;
 /// println!("at index {} in term {}", written.receipt.index, written.receipt.term);
-///
-/// let found = client.get("greeting".into(), Consistency::Linearizable).await?;
-/// assert_eq!(found.value.as_deref(), Some(&b"hello"[..]));
 /// # Ok(())
 /// # }
 /// ```
@@ -85,7 +94,11 @@ const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 /// # }
 /// ```
 #[derive(Clone, Debug)]
-pub struct Client(Arc<Shared>);
+pub struct Client(
+    Arc<Shared>,
+    /// The deadline of the [`Call`](crate::Call) that uses this clone.
+    Option<Instant>,
+);
 
 #[derive(Debug)]
 struct Shared {
@@ -114,15 +127,48 @@ impl Client {
     }
 
     fn with(directory: Directory, options: Options) -> Self {
-        Self(Arc::new(Shared {
-            directory,
-            session: Mutex::new(None),
-            opening: tokio::sync::Mutex::new(()),
-            probe: Mutex::default(),
-            releases: Mutex::default(),
-            tally: Tally::default(),
-            options,
-        }))
+        Self(
+            Arc::new(Shared {
+                directory,
+                session: Mutex::new(None),
+                opening: tokio::sync::Mutex::new(()),
+                probe: Mutex::default(),
+                releases: Mutex::default(),
+                tally: Tally::default(),
+                options,
+            }),
+            None,
+        )
+    }
+
+    /// Checks the addresses, and waits until the client has found the leader. An invalid address fails at once.
+    pub async fn connect(self) -> Result<Self, ClientError> {
+        let endpoints = &self.0.options.endpoints;
+        if endpoints.is_empty() {
+            return Err(ClientError::out_of_bounds("the list of addresses is empty".to_owned()));
+        }
+        for endpoint in endpoints {
+            raft_api::address::check(endpoint).map_err(ClientError::out_of_bounds)?;
+        }
+        self.get_leader().await?;
+        Ok(self)
+    }
+
+    /// A clone whose reads and writes all end after this time from now, or after the usual time.
+    pub(crate) fn ending_after(&self, limit: Option<Duration>) -> Self {
+        let limit = limit.unwrap_or(self.0.options.operation_timeout).min(LIMIT_MAX);
+        Self(Arc::clone(&self.0), Some(Instant::now() + limit))
+    }
+
+    /// A clone for work that continues after the call.
+    pub(crate) fn without_deadline(&self) -> Self {
+        Self(Arc::clone(&self.0), None)
+    }
+
+    /// The time limit of a read or a write that begins now.
+    pub(crate) fn time_limit(&self) -> Duration {
+        let left = |deadline: Instant| deadline.saturating_duration_since(Instant::now());
+        self.1.map_or(self.0.options.operation_timeout, left)
     }
 
     /// The options of this client.
@@ -188,7 +234,7 @@ impl Client {
 
     /// Appends a command to the log, once, and waits until it has been applied.
     pub async fn propose(&self, command: Bytes) -> Result<Applied, ClientError> {
-        self.propose_within(command, self.0.options.operation_timeout).await
+        self.propose_within(command, self.time_limit()).await
     }
 
     /// Like [`Client::propose`], with another time limit.
@@ -214,6 +260,10 @@ impl Client {
             return Err(ClientError::out_of_bounds(why));
         }
         let mut tries = RetryState::new(&self.0.options, within);
+        // An attempt without any time would have an unknown outcome.
+        if within.is_zero() {
+            return Err(tries.end(FailedKind::Unserved));
+        }
         let proposing = async {
             match self.propose_at_once(&command, &mut tries).await {
                 Ok(applied) => Ok(applied),
@@ -267,7 +317,7 @@ impl Client {
             Consistency::Linearizable => ReadFrom::Leader,
             Consistency::Stale => ReadFrom::Any,
         };
-        self.query_from(query, consistency, from, self.0.options.operation_timeout).await
+        self.query_from(query, consistency, from, self.time_limit()).await
     }
 
     /// Reads the state machine from the selected nodes, with another time limit.

@@ -10,8 +10,29 @@ use raft_api::reason::Reason;
 
 use crate::cause::{FaultCause, NodeFault};
 
+/// Rust prints an error that `main` returns, or that `unwrap` meets, with `Debug`. So `Debug` shows the message.
+macro_rules! debug_as_display {
+    ($($error:ty),+) => {$(
+        impl std::fmt::Debug for $error {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                std::fmt::Display::fmt(self, f)
+            }
+        }
+    )+};
+}
+
+debug_as_display!(
+    ClientError,
+    Failed,
+    Unknown,
+    crate::StoreError,
+    crate::UpgradeError,
+    crate::TransferError
+);
+debug_as_display!(crate::ChangeError, crate::PlanError, crate::Lagging);
+
 /// An operation that failed, or whose outcome is unknown.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
     /// The operation was not done, and no attempt can still take effect.
     #[error(transparent)]
@@ -31,7 +52,7 @@ impl ClientError {
 }
 
 /// An operation that was not done.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Failed {
     /// Why the operation failed.
     pub kind: FailedKind,
@@ -59,7 +80,7 @@ impl fmt::Display for Failed {
                 write!(f, "the leader did not serve the request within {}", Seconds(*after))?;
             }
             FailedKind::TooLarge => write!(f, "the command is too large")?,
-            FailedKind::Invalid => write!(f, "the store does not understand the command")?,
+            FailedKind::Invalid => write!(f, "the state machine refused the request")?,
             FailedKind::Rejected if reasons.are_untrusted_nodes() => {
                 write!(f, "the client trusts no node")?;
             }
@@ -116,7 +137,7 @@ impl FailedKind {
 }
 
 /// A write that may have been done.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Unknown {
     /// How long the client tried.
     pub after: Duration,
@@ -133,6 +154,10 @@ impl fmt::Display for Unknown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let why = if self.session_lost { "the session was lost" } else { "no answer in time" };
         let Self { after, reasons, .. } = self;
+        // An answer has arrived, but the client cannot decode it.
+        if after.is_zero() {
+            return write!(f, "the write may or may not be done: {}", reasons.details());
+        }
         write!(f, "the write may or may not be done: {why} after {}{reasons}", Seconds(*after))
     }
 }

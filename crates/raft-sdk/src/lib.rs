@@ -1,24 +1,39 @@
-//! Client library of the replicated store. It finds the leader, keeps a session, and retries
-//! operations.
+//! The client library of the replicated store.
 //!
-//! A [`Client`] needs some of the cluster's addresses and learns the others. Each operation has one
-//! of three outcomes, and the types distinguish them:
+//! ```no_run
+//! use std::time::Duration;
 //!
-//! * The operation is done: `Ok`, with a [`Receipt`] that names the term, the index and the node.
-//! * The operation is **not** done and cannot take effect later: [`ClientError::Failed`].
-//! * The operation may have been done, or may still take effect: [`ClientError::Unknown`]. Only
-//!   writes have this outcome.
+//! use raft_sdk::{Op, StoreError, Txn};
 //!
-//! The client repeats a write only within a replicated session. By the session, the cluster
-//! recognises a repeated write and applies it only once (Raft dissertation §6.3). Every request has a
-//! time limit.
+//! #[tokio::main]
+//! async fn main() -> Result<(), StoreError> {
+//!     let kv = raft_sdk::connect(["127.0.0.1:7101"]).await?.kv();
+//!     kv.put("greeting", "hello").await?;
+//!     println!("{:?}", kv.get("greeting").await?);
 //!
-//! Besides single keys, the store has transactions ([`Client::txn`]), reads at a revision
-//! ([`Client::read`]), watches ([`Client::watch`]), leases ([`Client::grant_lease`]), locks
-//! ([`Client::lock`]) and elections ([`Client::campaign`]). Their error is a [`StoreError`].
+//!     let lock = kv.lock("report", Duration::from_secs(10)).await?;
+//!     kv.txn(Txn::new().when(lock.held()).then(Op::put("latest-report", "fine"))).await?;
+//!     lock.unlock().await
+//! }
+//! ```
+//!
+//! [`connect()`] needs some of the cluster's addresses, and returns a [`Client`], which learns the others, finds the
+//! leader and retries operations. [`Kv`] has the operations of the key-value store: reads, writes, transactions,
+//! watches, leases and locks. With the feature `typed`, `Client::typed` is the client of your own state machine.
+//!
+//! Every request has a time limit, and each operation has one of three outcomes:
+//!
+//! * The operation is done: `Ok`.
+//! * The operation may have been done, or may still take effect: [`StoreError::Unknown`] or [`ClientError::Unknown`].
+//!   Only writes have this outcome.
+//! * The operation is **not** done and cannot take effect later: any other error.
+//!
+//! The client repeats a write only within a replicated session. By the session, the cluster recognises a repeated
+//! write and applies it only once (Raft dissertation §6.3).
 
 mod attempt;
 mod backoff;
+mod call;
 mod cause;
 mod certificate;
 mod choice;
@@ -31,6 +46,7 @@ mod discover;
 mod error;
 pub mod health;
 mod identity;
+mod kv;
 mod link;
 mod membership;
 mod observer;
@@ -42,22 +58,31 @@ mod store;
 pub mod survey;
 mod trace;
 mod transfer;
+#[cfg(feature = "typed")]
+mod typed;
 
+pub use bytes::Bytes;
+pub use call::{Call, ReadCall};
 pub use cause::FaultCause;
 pub use certificate::{CertificateError, ClientCertificate};
 pub use client::{
     Applied, BackupStream, Client, Consistency, Found, LeaderInfo, NodeMemory, NodeStatus,
-    ReadFrom, Receipt, UpgradeError, Upgraded,
+    ReadFrom, Receipt, UpgradeError, Upgraded, connect,
 };
 pub use counters::Counters;
 pub use error::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
 pub use identity::{NodeIdentity, by_cluster};
+pub use kv::{Kv, Mirror, Scan};
 pub use membership::{
     ChangeError, Changed, Configuration, Difference, Edit, Lagging, Member, MemberRole,
     MembershipChange, PlanError, Refused, Safeguards, differences, edited,
 };
 pub use observer::{Attempt, Observer};
 pub use options::Options;
+/// The messages of the API, which some results contain.
+pub use raft_api::pb;
+#[cfg(feature = "typed")]
+pub use raft_typed::Typed;
 pub use session::SessionState;
 pub use store::{
     CasOutcome, Condition, Event, KeepAlive, KeyValue, Keys, Lease, LeaseId, LeaseStatus, Listing,
@@ -65,10 +90,15 @@ pub use store::{
 };
 pub use trace::{Outcome, Step, Tracer};
 pub use transfer::{TransferError, Transferred};
+#[cfg(feature = "typed")]
+pub use typed::TypedClient;
 
-/// The parts of the client with which the load generator also speaks to other systems. Internal.
+/// The parts of the client that the other crates of this workspace use. Internal.
 #[doc(hidden)]
 pub mod internal {
+    #[cfg(feature = "typed")]
+    pub use raft_typed::message::encode as encode_message;
+
     pub use crate::attempt::fault_of;
     pub use crate::cause::NodeFault;
     pub use crate::choice::ConnectionChoice;

@@ -160,26 +160,30 @@ impl Client {
     }
 }
 
+pub(crate) fn copy(bytes: impl AsRef<[u8]>) -> Bytes {
+    Bytes::copy_from_slice(bytes.as_ref())
+}
+
 fn revision_of(header: Option<ResponseHeader>) -> i64 {
     header.map_or(0, |header| header.revision)
 }
 
 /// The client cannot decode the answer, so the server has a different state machine.
-fn undecodable_answer(why: &dyn std::fmt::Display) -> ClientError {
+pub(crate) fn undecodable_answer(why: &dyn std::fmt::Display) -> ClientError {
     refused(FailedKind::Rejected, FaultKind::Rejected, format!("invalid answer: {why}"))
 }
 
 /// The state machine applied the command, but the client cannot decode the result.
-fn undecodable_result(why: &dyn std::fmt::Display) -> ClientError {
+pub(crate) fn undecodable_result(why: &dyn std::fmt::Display) -> ClientError {
     let mut reasons = Reasons::default();
     let detail = format!("invalid result: {why}");
-    reasons.add(&"the store".into(), Fault::new(FaultKind::OutcomeUnknown, detail));
+    reasons.add(&"the state machine".into(), Fault::new(FaultKind::OutcomeUnknown, detail));
     let after = std::time::Duration::ZERO;
     ClientError::Unknown(Unknown { after, session_lost: false, reasons })
 }
 
 fn refused(kind: FailedKind, fault: FaultKind, detail: String) -> ClientError {
     let mut reasons = Reasons::default();
-    reasons.add(&"the store".into(), Fault::new(fault, detail));
+    reasons.add(&"the state machine".into(), Fault::new(fault, detail));
     ClientError::Failed(Failed { kind, after: std::time::Duration::ZERO, reasons })
 }

@@ -35,7 +35,7 @@ impl Transferred {
 }
 
 /// Why leadership was not transferred.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
     /// The leader refused and still leads.
     #[error("{message}")]

@@ -88,9 +88,10 @@ pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static
         Ok(())
     }
 
-    /// The memory that the state needs, for the quota and the limits on memory. The node calls this method often, so
-    /// keep a running sum. Without it, the state counts as empty.
-    fn bytes(&self) -> u64 {
-        0
+    /// A hash of the state, for the divergence check. Without it, the nodes compare only commands and replies. The
+    /// node calls this method often, so keep a running hash. All programs must return the same number for the same
+    /// state.
+    fn digest(&self) -> Option<u64> {
+        None
     }
 }

@@ -3,6 +3,10 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+/// The result of a command whose reply has no encoding. It is not JSON, so no client takes it for a reply.
+pub const UNENCODABLE_REPLY: &[u8] =
+    b"the command was applied, but JSON cannot represent its reply";
+
 /// Encodes a message.
 pub fn encode(message: &impl Serialize) -> Result<Vec<u8>, String> {
     serde_json::to_vec(message).map_err(|error| error.to_string())

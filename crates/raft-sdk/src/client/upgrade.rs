@@ -23,7 +23,7 @@ pub struct Upgraded {
 }
 
 /// Why a cluster was not upgraded.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum UpgradeError {
     /// A member may not run the new program.

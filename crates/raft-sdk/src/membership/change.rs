@@ -68,7 +68,7 @@ pub enum Refused {
 }
 
 /// A change that was not made or not completed.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// The leader refused the change.
     #[error("{message}")]

@@ -20,7 +20,7 @@ pub enum Edit {
 }
 
 /// Why edits are invalid.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PlanError {
     /// The id is 0. Ids begin at 1.
     #[error("0 is not a node id")]

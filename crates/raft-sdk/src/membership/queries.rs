@@ -14,7 +14,7 @@ use crate::retry::RetryState;
 use crate::{Client, ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
 
 /// Members that have not applied all entries in time.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not all members have applied the log up to index {goal}{reasons}")]
 pub struct Lagging {
     /// The index that the members should have reached.

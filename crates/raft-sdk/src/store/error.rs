@@ -1,12 +1,12 @@
-//! The errors of transactions, reads with revisions, watches, leases and locks.
+//! The errors of the key-value store.
 
 use raft_kv::request::StoreError as Refusal;
 
 use crate::{ClientError, Failed, Unknown};
 
-/// Why a transaction, a read with revisions, a watch, a lease or a lock failed. Only after
+/// Why an operation of the key-value store failed. Only after
 /// [`StoreError::Unknown`] may a write have been done.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
     /// The cluster did not serve the operation, and no attempt can still take effect.
@@ -37,6 +37,9 @@ pub enum StoreError {
     /// The client lost its lease while it waited for a lock. See [`KeepAlive`](crate::KeepAlive).
     #[error("the lease was revoked, or the cluster did not renew it in time")]
     LeaseLost,
+    /// The wait for a lock has reached its time limit. The client leaves the queue of the lock.
+    #[error("the client did not get the lock in time")]
+    LockTimeout,
     /// The store does not accept the operation. The text says why.
     #[error("{0}")]
     Invalid(String),
@@ -56,11 +59,11 @@ impl From<ClientError> for StoreError {
 }
 
 impl StoreError {
-    /// Whether the same operation may succeed later, because only the cluster was unavailable.
+    /// Whether the same operation may succeed later, because only the cluster or the lock was unavailable.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Failed(failed) => !failed.kind.is_refusal(),
-            other => matches!(other, Self::Unknown(_)),
+            other => matches!(other, Self::Unknown(_) | Self::LockTimeout),
         }
     }
 

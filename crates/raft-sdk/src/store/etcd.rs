@@ -168,7 +168,7 @@ impl Client {
     }
 
     pub(super) fn tries(&self) -> RetryState {
-        RetryState::new(self.options(), self.options().operation_timeout)
+        RetryState::new(self.options(), self.time_limit())
     }
 
     /// Sends watches and stale reads to any member, and other requests to the leader.

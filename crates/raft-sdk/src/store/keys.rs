@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use raft_kv::{KeyRange, messages, prefix_end};
 
-use super::LeaseId;
+use super::{LeaseId, copy};
 
 /// The keys that an operation reads, deletes or watches.
 ///
@@ -17,19 +17,19 @@ pub struct Keys {
 
 impl Keys {
     /// A single key.
-    pub fn one(key: impl Into<Bytes>) -> Self {
-        Self { key: key.into(), range_end: Bytes::new() }
+    pub fn one(key: impl AsRef<[u8]>) -> Self {
+        Self { key: copy(key), range_end: Bytes::new() }
     }
 
     /// All keys that begin with the prefix.
-    pub fn prefix(prefix: impl Into<Bytes>) -> Self {
-        let key = prefix.into();
+    pub fn prefix(prefix: impl AsRef<[u8]>) -> Self {
+        let key = copy(prefix);
         Self { range_end: prefix_end(&key), key }
     }
 
     /// The keys from `start` up to `end`, without `end` itself. An empty `end` means the end of the store.
-    pub fn range(start: impl Into<Bytes>, end: impl Into<Bytes>) -> Self {
-        let (key, end) = (start.into(), end.into());
+    pub fn range(start: impl AsRef<[u8]>, end: impl AsRef<[u8]>) -> Self {
+        let (key, end) = (copy(start), copy(end));
         match *end {
             [] => Self { key, ..Self::all() },
             // No key lies before this end, which has the opposite meaning in a request.

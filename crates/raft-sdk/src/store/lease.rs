@@ -144,10 +144,7 @@ impl Client {
 
     /// Renews a lease now, and then in the background until the result is dropped.
     pub async fn keep_alive(&self, id: LeaseId) -> Result<KeepAlive, StoreError> {
-        let lease = watch::Sender::new(self.renew_lease(id).await?);
-        let mut tasks = JoinSet::new();
-        tasks.spawn(renew_until_lost(self.clone(), lease.clone()));
-        Ok(KeepAlive { lease, tasks })
+        Ok(KeepAlive::start(self, self.renew_lease(id).await?))
     }
 }
 
@@ -167,6 +164,12 @@ pub struct KeepAlive {
 }
 
 impl KeepAlive {
+    pub(crate) fn start(client: &Client, lease: Lease) -> Self {
+        let (lease, mut tasks) = (watch::Sender::new(lease), JoinSet::new());
+        tasks.spawn(renew_until_lost(client.without_deadline(), lease.clone()));
+        Self { lease, tasks }
+    }
+
     /// The id of the lease.
     pub fn id(&self) -> LeaseId {
         self.lease.borrow().id

@@ -25,14 +25,14 @@ use crate::Client;
 /// ```no_run
 /// use std::time::Duration;
 ///
-/// use raft_sdk::{Client, Op, StoreError, Txn};
+/// use raft_sdk::{Kv, Op, StoreError, Txn};
 ///
 /// # async fn report() -> String { String::new() }
-/// # async fn example(client: &Client) -> Result<(), StoreError> {
-/// let lock = client.lock("locks/report", Duration::from_secs(10)).await?;
+/// # async fn example(kv: &Kv) -> Result<(), StoreError> {
+/// let lock = kv.lock("locks/report", Duration::from_secs(10)).await?;
 /// tokio::select! {
 ///     text = report() => {
-///         client.txn(Txn::new().when(lock.held()).then(Op::put("report", text))).await?;
+///         kv.txn(Txn::new().when(lock.held()).then(Op::put("report", text))).await?;
 ///     }
 ///     () = lock.lost() => println!("another client may hold the lock soon"),
 /// }

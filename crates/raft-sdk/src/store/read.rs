@@ -1,5 +1,7 @@
 //! Reads of many keys at one revision.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use raft_kv::messages::{RangeRequest, RangeResponse};
 use raft_kv::request::{StoreError as Refusal, check_range};
@@ -19,7 +21,7 @@ const PAGE_BYTES: usize = 4 << 20;
 /// The bytes that a key needs in a page besides its name and value.
 const KEY_OVERHEAD: usize = 64;
 
-/// A read for [`Client::read`]. By default, it is linearizable and returns all its keys with their values.
+/// A read for [`Kv::read`](crate::Kv::read). By default, it is linearizable and returns all its keys with their values.
 #[derive(Clone, Debug, PartialEq)]
 #[must_use]
 pub struct Read {
@@ -87,6 +89,15 @@ pub struct Pages {
 }
 
 impl Pages {
+    pub(crate) fn stale(self) -> Self {
+        Self { rest: self.rest.map(Read::stale), ..self }
+    }
+
+    /// Sets the deadline of the next page.
+    pub(crate) fn ending_after(self, limit: Option<Duration>) -> Self {
+        Self { client: self.client.ending_after(limit), ..self }
+    }
+
     /// Reads the next page. The first page exists even without keys. Returns `None` after the last page.
     pub async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
         let Some(Read { range, limit }) = &mut self.rest else { return Ok(None) };

@@ -7,21 +7,21 @@ use raft_kv::messages::{
 };
 use raft_kv::request::{OPERATIONS_MAX, Request, Response};
 
-use super::{KeyValue, Keys, LeaseId, StoreError, revision_of, undecodable_result};
+use super::{KeyValue, Keys, LeaseId, StoreError, copy, revision_of, undecodable_result};
 use crate::{Applied, Client, ClientError, FailedKind, Found};
 
 /// Conditions, and the operations that the store runs as one step if all of them hold, or otherwise.
 ///
 /// ```no_run
-/// use raft_sdk::{Client, Condition, Keys, Op, StoreError, Txn};
+/// use raft_sdk::{Condition, Keys, Kv, Op, StoreError, Txn};
 ///
-/// # async fn example(client: &Client) -> Result<(), StoreError> {
+/// # async fn example(kv: &Kv) -> Result<(), StoreError> {
 /// let txn = Txn::new()
 ///     .when(Condition::missing("owner"))
 ///     .then(Op::put("owner", "me"))
 ///     .then(Op::delete(Keys::prefix("claims/")))
 ///     .otherwise(Op::get(Keys::one("owner")));
-/// let result = client.txn(txn).await?.value;
+/// let result = kv.txn(txn).await?;
 /// if !result.succeeded {
 ///     println!("another client was first: {:?}", result.results);
 /// }
@@ -77,38 +77,33 @@ pub struct Condition(Compare);
 
 impl Condition {
     /// The key is set.
-    pub fn exists(key: impl Into<Bytes>) -> Self {
+    pub fn exists(key: impl AsRef<[u8]>) -> Self {
         Self::version(key, Relation::Greater, 0)
     }
 
     /// The key is not set.
-    pub fn missing(key: impl Into<Bytes>) -> Self {
+    pub fn missing(key: impl AsRef<[u8]>) -> Self {
         Self::version(key, Relation::Equal, 0)
     }
 
     /// Compares the value, byte by byte. For a missing key, no relation holds.
-    pub fn value(key: impl Into<Bytes>, relation: Relation, value: impl Into<Bytes>) -> Self {
-        Self::new(key.into(), CompareTarget::Value, relation, TargetUnion::Value(value.into()))
+    pub fn value(key: impl AsRef<[u8]>, relation: Relation, value: impl AsRef<[u8]>) -> Self {
+        Self::new(copy(key), CompareTarget::Value, relation, TargetUnion::Value(copy(value)))
     }
 
     /// Compares [`KeyValue::version`].
-    pub fn version(key: impl Into<Bytes>, relation: Relation, version: i64) -> Self {
-        Self::new(key.into(), CompareTarget::Version, relation, TargetUnion::Version(version))
+    pub fn version(key: impl AsRef<[u8]>, relation: Relation, version: i64) -> Self {
+        Self::new(copy(key), CompareTarget::Version, relation, TargetUnion::Version(version))
     }
 
     /// Compares [`KeyValue::create_revision`].
-    pub fn create_revision(key: impl Into<Bytes>, relation: Relation, revision: i64) -> Self {
-        Self::new(
-            key.into(),
-            CompareTarget::Create,
-            relation,
-            TargetUnion::CreateRevision(revision),
-        )
+    pub fn create_revision(key: impl AsRef<[u8]>, relation: Relation, revision: i64) -> Self {
+        Self::new(copy(key), CompareTarget::Create, relation, TargetUnion::CreateRevision(revision))
     }
 
     /// Compares [`KeyValue::mod_revision`].
-    pub fn mod_revision(key: impl Into<Bytes>, relation: Relation, revision: i64) -> Self {
-        Self::new(key.into(), CompareTarget::Mod, relation, TargetUnion::ModRevision(revision))
+    pub fn mod_revision(key: impl AsRef<[u8]>, relation: Relation, revision: i64) -> Self {
+        Self::new(copy(key), CompareTarget::Mod, relation, TargetUnion::ModRevision(revision))
     }
 
     fn new(key: Bytes, target: CompareTarget, relation: Relation, operand: TargetUnion) -> Self {
@@ -130,13 +125,13 @@ pub struct Op(request_op::Request);
 
 impl Op {
     /// Sets a key, and detaches it from its lease.
-    pub fn put(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
-        Self::put_with(key.into(), value.into(), 0)
+    pub fn put(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
+        Self::put_with(copy(key), copy(value), 0)
     }
 
     /// Sets a key, which the store deletes when the lease ends.
-    pub fn put_with_lease(key: impl Into<Bytes>, value: impl Into<Bytes>, lease: LeaseId) -> Self {
-        Self::put_with(key.into(), value.into(), lease.0.get())
+    pub fn put_with_lease(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>, lease: LeaseId) -> Self {
+        Self::put_with(copy(key), copy(value), lease.0.get())
     }
 
     fn put_with(key: Bytes, value: Bytes, lease: i64) -> Self {
@@ -233,8 +228,8 @@ impl Client {
     /// Sets a key, which the store deletes when the lease ends. Returns the revision of the write.
     pub async fn put_with_lease(
         &self,
-        key: impl Into<Bytes>,
-        value: impl Into<Bytes>,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
         lease: LeaseId,
     ) -> Result<Found<i64>, StoreError> {
         let done = self.txn(Txn::new().then(Op::put_with_lease(key, value, lease))).await?;

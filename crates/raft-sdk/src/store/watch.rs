@@ -82,16 +82,37 @@ pub struct Watch {
     /// The watch has returned all events up to this revision.
     revision: i64,
     stream: Option<Box<WatchStream>>,
+    /// Whether the watch hides transient errors.
+    is_patient: bool,
 }
 
 impl Watch {
     /// Waits for events. The result is not empty, and has all events of its revisions. No event is lost if
     /// the caller drops the future.
     ///
-    /// If no node serves the watch within the time limit of an operation, the error is
-    /// [transient](StoreError::is_transient), and the next call continues where the watch was. After
-    /// [`StoreError::Compacted`], events are lost: read the keys again, and start a new watch.
+    /// After [`StoreError::Compacted`], events are lost: read the keys again, and start a new watch. A
+    /// [`Mirror`](crate::Mirror) does this by itself.
+    ///
+    /// A watch of [`Kv`](crate::Kv) waits through outages. A watch of [`Client`] returns a
+    /// [transient](StoreError::is_transient) error if no node serves it within the time limit of an
+    /// operation, and the next call continues where the watch was.
     pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
+        loop {
+            match self.next_events().await {
+                Err(error) if self.is_patient && error.is_transient() => {
+                    tracing::debug!(%error, "the watch waits for the cluster");
+                    sleep(self.client.options().backoff_max).await;
+                }
+                ended => return ended,
+            }
+        }
+    }
+
+    pub(crate) fn through_outages(self) -> Self {
+        Self { client: self.client.without_deadline(), is_patient: true, ..self }
+    }
+
+    async fn next_events(&mut self) -> Result<Vec<Event>, StoreError> {
         loop {
             let Some(stream) = &mut self.stream else {
                 sleep(self.client.options().backoff_min).await;
@@ -156,8 +177,9 @@ impl Client {
         self.watch_after(keys, revision.max(1) - 1).await
     }
 
-    pub(super) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
-        let mut watch = Watch { client: self.clone(), keys, revision, stream: None };
+    pub(crate) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
+        let mut watch =
+            Watch { client: self.clone(), keys, revision, stream: None, is_patient: false };
         watch.open().await?;
         Ok(watch)
     }

@@ -1,0 +1,34 @@
+//! A worker that turns each key `jobs/NAME` into a key `done/NAME`. Only the holder of a lock works.
+
+use std::io::{Write as _, stdout};
+use std::time::Duration;
+
+use raft_sdk::{Condition, Keys, Kv, Lock, Op, Relation, StoreError, Txn};
+
+#[tokio::main]
+async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let kv = raft_sdk::connect(std::env::args().skip(1)).await?.kv();
+    let lock = kv.lock("worker", Duration::from_secs(3)).await?;
+    writeln!(stdout(), "working with the fencing token {}", lock.token())?;
+    tokio::select! {
+        failed = work(&kv, &lock) => Ok(failed?),
+        () = lock.lost() => Err("the lock is lost".into()),
+    }
+}
+
+async fn work(kv: &Kv, lock: &Lock) -> Result<(), StoreError> {
+    let mut jobs = kv.mirror(Keys::prefix("jobs/")).await?;
+    loop {
+        for (key, text) in jobs.iter() {
+            let done = [b"done/", &key[b"jobs/".len()..]].concat();
+            // The transaction does nothing if another worker has the lock, or if the job has changed.
+            let finish = Txn::new()
+                .when(lock.held())
+                .when(Condition::value(key, Relation::Equal, text))
+                .then(Op::delete(Keys::one(key)))
+                .then(Op::put(done, text.to_ascii_uppercase()));
+            kv.txn(finish).await?;
+        }
+        jobs.changed().await?;
+    }
+}

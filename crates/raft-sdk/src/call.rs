@@ -1,0 +1,107 @@
+//! Calls that take their time limit and their consistency before they are awaited.
+
+use std::fmt;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+
+use crate::{Client, Consistency, StoreError};
+
+/// An operation that begins when it is awaited.
+///
+/// If a write is dropped before it ends, it may still take effect. So prefer [`Call::within`] to a timeout around
+/// the call: its error says whether the write may have been done.
+#[must_use = "a call does nothing unless it is awaited"]
+pub struct Call<'a, T, E = StoreError> {
+    limit: Option<Duration>,
+    consistency: Consistency,
+    start: Option<Start<'a, T, E>>,
+    running: Option<BoxFuture<'a, Result<T, E>>>,
+}
+
+type Start<'a, T, E> =
+    Box<dyn FnOnce(Option<Duration>, Consistency) -> BoxFuture<'a, Result<T, E>> + Send + 'a>;
+
+impl<'a, T, E> Call<'a, T, E> {
+    /// All requests that `run` makes with its client share one deadline.
+    pub(crate) fn new<F>(client: &Client, run: impl FnOnce(Client) -> F + Send + 'a) -> Self
+    where
+        F: Future<Output = Result<T, E>> + Send + 'a,
+    {
+        ReadCall::new(client, |client, _| run(client)).0
+    }
+
+    /// `run` gets the time limit that the caller has set.
+    pub(crate) fn with_limit<F>(
+        run: impl FnOnce(Option<Duration>, Consistency) -> F + Send + 'a,
+    ) -> Self
+    where
+        F: Future<Output = Result<T, E>> + Send + 'a,
+    {
+        let start: Start<'a, T, E> =
+            Box::new(|limit, consistency| Box::pin(run(limit, consistency)));
+        Self { limit: None, consistency: Consistency::default(), start: Some(start), running: None }
+    }
+
+    /// Sets the time limit for the whole call, with all its attempts. The default is
+    /// [`Options::operation_timeout`](crate::Options::operation_timeout).
+    pub fn within(self, limit: Duration) -> Self {
+        Self { limit: Some(limit), ..self }
+    }
+}
+
+impl<T, E> Future for Call<'_, T, E> {
+    type Output = Result<T, E>;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let Self { limit, consistency, start, running } = self.get_mut();
+        let begin = || start.take().expect("the call begins once")(*limit, *consistency);
+        running.get_or_insert_with(begin).as_mut().poll(context)
+    }
+}
+
+impl<T, E> fmt::Debug for Call<'_, T, E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Call").field("limit", &self.limit).finish_non_exhaustive()
+    }
+}
+
+/// A read that begins when it is awaited. By default, it sees every write that was acknowledged before.
+#[derive(Debug)]
+#[must_use = "a call does nothing unless it is awaited"]
+pub struct ReadCall<'a, T, E = StoreError>(Call<'a, T, E>);
+
+impl<'a, T, E> ReadCall<'a, T, E> {
+    pub(crate) fn new<F>(
+        client: &Client,
+        run: impl FnOnce(Client, Consistency) -> F + Send + 'a,
+    ) -> Self
+    where
+        F: Future<Output = Result<T, E>> + Send + 'a,
+    {
+        let client = client.clone();
+        Self(Call::with_limit(move |limit, consistency| {
+            run(client.ending_after(limit), consistency)
+        }))
+    }
+
+    /// See [`Call::within`].
+    pub fn within(self, limit: Duration) -> Self {
+        Self(self.0.within(limit))
+    }
+
+    /// Reads the state of any node, which may be out of date. This also works without a leader.
+    pub fn stale(self) -> Self {
+        Self(Call { consistency: Consistency::Stale, ..self.0 })
+    }
+}
+
+impl<T, E> Future for ReadCall<'_, T, E> {
+    type Output = Result<T, E>;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        Pin::new(&mut self.get_mut().0).poll(context)
+    }
+}

@@ -1,0 +1,201 @@
+//! The handle for applications that use the key-value store.
+
+mod mirror;
+mod scan;
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::time::timeout;
+
+pub use self::mirror::Mirror;
+pub use self::scan::Scan;
+use crate::store::copy;
+use crate::{
+    Call, CasOutcome, Client, Consistency, KeepAlive, KeyValue, Keys, LeaseId, Listing, Lock, Read,
+    ReadCall, StoreError, Txn, TxnResult, Watch,
+};
+
+/// The key-value store of a cluster. Clones share their connections.
+///
+/// Keys and values are strings or bytes. Each call can have its own time limit, and each read its own consistency:
+///
+/// ```no_run
+/// # use std::time::Duration;
+/// # async fn example() -> Result<(), raft_sdk::StoreError> {
+/// let kv = raft_sdk::connect(["127.0.0.1:7101"]).await?.kv();
+/// kv.put("greeting", "hello").await?;
+/// assert_eq!(kv.get("greeting").await?.unwrap(), "hello");
+/// let cached = kv.get("greeting").stale().within(Duration::from_millis(100)).await?;
+/// # Ok(())
+/// # }
+/// ```
+///
+/// The cluster applies each write once, however often the client has to send it. Only after [`StoreError::Unknown`]
+/// may a failed write have been done.
+#[derive(Clone, Debug)]
+pub struct Kv(Client);
+
+impl Client {
+    /// The handle for the key-value store.
+    pub fn kv(&self) -> Kv {
+        Kv(self.clone())
+    }
+}
+
+impl Kv {
+    /// The client below this handle. Its methods also return the term and the index of each operation.
+    pub fn client(&self) -> &Client {
+        &self.0
+    }
+
+    /// Reads the value of a key.
+    pub fn get(&self, key: impl AsRef<[u8]>) -> ReadCall<'static, Option<Bytes>> {
+        let key = copy(key);
+        ReadCall::new(&self.0, |client, consistency| async move {
+            Ok(client.get(key, consistency).await?.value)
+        })
+    }
+
+    /// Reads keys with their revisions, all at one revision.
+    pub fn read(&self, read: impl Into<Read>) -> ReadCall<'static, Listing> {
+        let read = read.into();
+        ReadCall::new(&self.0, |client, consistency| async move {
+            client.read(if consistency == Consistency::Stale { read.stale() } else { read }).await
+        })
+    }
+
+    /// Streams the keys that begin with the prefix, which must not be empty.
+    pub fn scan(&self, prefix: impl AsRef<[u8]>) -> Scan {
+        Scan::new(&self.0, Keys::prefix(prefix))
+    }
+
+    /// Sets a key, and detaches it from its lease.
+    pub fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Call<'static, ()> {
+        let (key, value) = (copy(key), copy(value));
+        Call::new(&self.0, |client| async move { Ok(client.put(key, value).await.map(drop)?) })
+    }
+
+    /// Removes a key. Returns whether the key existed.
+    pub fn delete(&self, key: impl AsRef<[u8]>) -> Call<'static, bool> {
+        let key = copy(key);
+        Call::new(&self.0, |client| async move { Ok(client.delete(key).await?.value) })
+    }
+
+    /// Replaces the value of a key by the result of `change`, as one step, and returns the new value. `None` means
+    /// no value. If another client changes the key meanwhile, `change` runs again with the newer value. If it returns
+    /// the old value, nothing is written.
+    ///
+    /// ```no_run
+    /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
+    /// let number = |text: &[u8]| str::from_utf8(text).ok()?.parse::<u64>().ok();
+    /// kv.update("visits", |old| Some((old.and_then(number).unwrap_or(0) + 1).to_string())).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn update<'a, V: AsRef<[u8]>>(
+        &self,
+        key: impl AsRef<[u8]>,
+        mut change: impl FnMut(Option<&[u8]>) -> Option<V> + Send + 'a,
+    ) -> Call<'a, Option<Bytes>> {
+        let key = copy(key);
+        Call::new(&self.0, |client| async move {
+            let mut old = client.get(key.clone(), Consistency::Linearizable).await?.value;
+            loop {
+                let new = change(old.as_deref()).map(copy);
+                if new == old {
+                    return Ok(new);
+                }
+                match client.cas(key.clone(), old, new.clone()).await?.value {
+                    CasOutcome::Swapped => return Ok(new),
+                    CasOutcome::Mismatch(actual) => old = actual,
+                }
+            }
+        })
+    }
+
+    /// Runs a transaction.
+    pub fn txn(&self, txn: Txn) -> Call<'static, TxnResult> {
+        Call::new(&self.0, |client| async move { Ok(client.txn(txn).await?.value) })
+    }
+
+    /// Watches the changes after this call. The watch waits through every outage of the cluster. The time limit
+    /// applies only to its start.
+    pub fn watch(&self, keys: Keys) -> Call<'static, Watch> {
+        Call::new(&self.0, |client| async move { Ok(client.watch(keys).await?.through_outages()) })
+    }
+
+    /// Like [`Kv::watch`], from this revision on, which may lie in the past.
+    pub fn watch_from(&self, keys: Keys, revision: i64) -> Call<'static, Watch> {
+        Call::new(&self.0, move |client| async move {
+            Ok(client.watch_from(keys, revision).await?.through_outages())
+        })
+    }
+
+    /// Reads keys into a copy that follows their changes.
+    pub fn mirror(&self, keys: Keys) -> Call<'static, Mirror> {
+        Call::new(&self.0, |client| async move { Mirror::read(&client, keys).await })
+    }
+
+    /// Creates a lease that renews itself until it is dropped. The client rounds the time to live up to whole
+    /// seconds, and the cluster raises it to at least 1.5 election timeouts.
+    pub fn lease(&self, ttl: Duration) -> Call<'static, KeepAlive> {
+        Call::new(&self.0, move |client| async move {
+            Ok(KeepAlive::start(&client, client.grant_lease(ttl).await?))
+        })
+    }
+
+    /// Sets a key, which the store deletes when the lease ends.
+    pub fn put_with_lease(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        lease: LeaseId,
+    ) -> Call<'static, ()> {
+        let (key, value) = (copy(key), copy(value));
+        Call::new(&self.0, move |client| async move {
+            client.put_with_lease(key, value, lease).await.map(drop)
+        })
+    }
+
+    /// Ends a lease now, and deletes its keys.
+    pub fn revoke(&self, lease: LeaseId) -> Call<'static, ()> {
+        Call::new(&self.0, move |client| async move { client.revoke_lease(lease).await })
+    }
+
+    /// Waits until this client holds the lock. Clients get it in the order in which they asked. If a holder dies, the
+    /// lock is free after about `ttl`. The keys of the lock begin with `name` and a slash, and no other key may.
+    ///
+    /// The wait has no time limit, unless [`Call::within`] sets one. Then it can end with [`StoreError::LockTimeout`].
+    pub fn lock(&self, name: impl AsRef<[u8]>, ttl: Duration) -> Call<'static, Lock> {
+        let (client, name) = (self.0.clone(), copy(name));
+        waiting(async move { client.lock(name, ttl).await })
+    }
+
+    /// Waits until this client wins an election. An election is a [lock](Kv::lock) whose holder publishes a value,
+    /// such as its address.
+    pub fn campaign(
+        &self,
+        name: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        ttl: Duration,
+    ) -> Call<'static, Lock> {
+        let (client, name, value) = (self.0.clone(), copy(name), copy(value));
+        waiting(async move { client.campaign(name, value, ttl).await })
+    }
+
+    /// The key and the value of the client that has won an election, if there is a candidate.
+    pub fn elected(&self, name: impl AsRef<[u8]>) -> Call<'static, Option<KeyValue>> {
+        let name = copy(name);
+        Call::new(&self.0, |client| async move { client.elected(name).await })
+    }
+}
+
+/// A dropped wait leaves the queue of the lock, so a timeout can end it at any point.
+fn waiting(
+    lock: impl Future<Output = Result<Lock, StoreError>> + Send + 'static,
+) -> Call<'static, Lock> {
+    Call::with_limit(|limit, _| async move {
+        timeout(limit.unwrap_or(Duration::MAX), lock).await.unwrap_or(Err(StoreError::LockTimeout))
+    })
+}

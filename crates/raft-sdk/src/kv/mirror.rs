@@ -1,0 +1,79 @@
+//! A copy of some keys that follows their changes.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use tokio::time::sleep;
+
+use crate::{Client, Event, Keys, StoreError, Watch};
+
+/// A copy of some keys in the application's memory. It always shows the keys of one revision, and changes only in
+/// [`Mirror::changed`].
+///
+/// ```no_run
+/// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
+/// let mut config = kv.mirror(raft_sdk::Keys::prefix("config/")).await?;
+/// loop {
+///     println!("the mode is {:?}", config.get("config/mode"));
+///     config.changed().await?;
+/// }
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct Mirror {
+    client: Client,
+    keys: Keys,
+    values: BTreeMap<Bytes, Bytes>,
+    watch: Watch,
+}
+
+impl Mirror {
+    pub(super) async fn read(client: &Client, keys: Keys) -> Result<Self, StoreError> {
+        let found = client.read(keys.clone()).await?;
+        let watch = client.watch_after(keys.clone(), found.revision).await?.through_outages();
+        let values = found.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
+        Ok(Self { client: client.without_deadline(), keys, values, watch })
+    }
+
+    /// The value of a key.
+    pub fn get(&self, key: impl AsRef<[u8]>) -> Option<&Bytes> {
+        self.values.get(key.as_ref())
+    }
+
+    /// All keys with their values, in ascending order.
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Bytes, &Bytes)> {
+        self.values.iter()
+    }
+
+    /// Waits for a write to the keys, also through outages, and applies it to the copy. If the nodes no longer have the
+    /// history, the mirror reads the keys again, and skips the states in between. No change is lost if the caller drops
+    /// the future.
+    pub async fn changed(&mut self) -> Result<(), StoreError> {
+        let events = loop {
+            match self.watch.next().await {
+                Err(StoreError::Compacted { .. }) => (),
+                events => break events?,
+            }
+            match Self::read(&self.client, self.keys.clone()).await {
+                Ok(newer) => {
+                    if std::mem::replace(self, newer).values != self.values {
+                        return Ok(());
+                    }
+                }
+                Err(error)
+                    if error.is_transient() || matches!(error, StoreError::Compacted { .. }) =>
+                {
+                    sleep(self.client.options().backoff_max).await;
+                }
+                Err(error) => return Err(error),
+            }
+        };
+        for event in events {
+            match event {
+                Event::Put(pair) => self.values.insert(pair.key, pair.value),
+                Event::Delete { key, .. } => self.values.remove(&key),
+            };
+        }
+        Ok(())
+    }
+}
