@@ -47,6 +47,8 @@ mod snapshot_schedule;
 mod state;
 mod state_machine;
 mod status;
+#[cfg(feature = "typed")]
+mod typed;
 mod wal;
 
 pub use applying::take_unfinished_entry;

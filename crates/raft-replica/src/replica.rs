@@ -240,6 +240,12 @@ impl<S: StateMachine> Replica<S> {
         self.refuse_new_writes(now, clock_ms, refused);
     }
 
+    /// Checks a command by the rules that are in use. Internal.
+    #[doc(hidden)]
+    pub fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
+        self.state.machine.validate_by_rules(command, self.state.rules)
+    }
+
     /// The reason why a request must not enter the log, unless it repeats a write.
     fn objection(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
         let RequestKind::Command { command, .. } = kind else { return None };
@@ -247,7 +253,7 @@ impl<S: StateMachine> Replica<S> {
         if !self.is_leader() {
             return None;
         }
-        if let Err(Invalid(text)) = self.state.machine.validate(command) {
+        if let Err(Invalid(text)) = self.validate(command) {
             return Some(if self.awaits_rules() {
                 Refused::Overloaded
             } else {

@@ -140,7 +140,7 @@ impl<S: StateMachine> State<S> {
                 Outcome::SessionOpened { id, session }
             }
             Content::Command { session: None, command, .. } => {
-                let result = self.machine.apply(command);
+                let result = self.machine.apply_by_rules(command, self.rules);
                 Outcome::Applied { id, result, duplicate: false }
             }
             Content::Command { session: Some(header), client, command } => {
@@ -202,7 +202,7 @@ impl<S: StateMachine> State<S> {
     ) -> Outcome {
         match self.sessions.look_up(client, header, id.index.0) {
             Verdict::New => {
-                let result = self.machine.apply(command);
+                let result = self.machine.apply_by_rules(command, self.rules);
                 self.sessions.remember(header, id, result.clone());
                 Outcome::Applied { id, result, duplicate: false }
             }

@@ -8,9 +8,9 @@ use bytes::Bytes;
 /// the same results on every replica. So an implementation must not read a clock, use random
 /// numbers or iterate over unordered collections.
 ///
-/// Commands, queries and results are byte strings that only the state machine can decode. The state
-/// machine need not handle retries: if a client sends a command twice within a session, the replica
-/// applies it once.
+/// Commands, queries and results are byte strings that only the state machine can decode. For serde
+/// types, implement `Typed` instead. The state machine need not handle retries: if a client sends a
+/// command twice within a session, the replica applies it once.
 ///
 /// # Changing the rules
 ///
@@ -120,6 +120,20 @@ pub trait StateMachine: Sized + Send + 'static {
     fn growth(&self, command: &[u8]) -> u64 {
         let _ = command;
         0
+    }
+
+    /// [`StateMachine::apply`] for a state machine that does not store the `version` of its rules. Internal.
+    #[doc(hidden)]
+    fn apply_by_rules(&mut self, command: &Bytes, version: u32) -> Bytes {
+        let _ = version;
+        self.apply(command)
+    }
+
+    /// The same for [`StateMachine::validate`]. Internal.
+    #[doc(hidden)]
+    fn validate_by_rules(&self, command: &[u8], version: u32) -> Result<(), Invalid> {
+        let _ = version;
+        self.validate(command)
     }
 
     /// Does a short part of the work for the command that the replica will apply next, without any visible change.

@@ -1,0 +1,127 @@
+//! Makes each [`Typed`] a [`StateMachine`].
+
+use std::io::{self, BufReader, BufWriter, Read, Write};
+
+use bytes::Bytes;
+use raft_typed::{Typed, message};
+
+use crate::state_machine::{Image, Invalid, StateMachine};
+
+/// A clone of a typed state.
+#[derive(Debug)]
+pub struct TypedImage<T>(T);
+
+impl<T: Typed> Image for TypedImage<T> {
+    fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
+        let mut sink = BufWriter::new(KeepsError { inner: sink, error: None });
+        // Inside flattened and tagged types, serde can read only the form for people.
+        let mut encoder =
+            rmp_serde::Serializer::new(&mut sink).with_struct_map().with_human_readable();
+        match self.0.serialize(&mut encoder) {
+            Ok(()) => sink.flush(),
+            Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error)),
+        }
+        .map_err(|error| sink.into_parts().0.error.unwrap_or(error))
+    }
+}
+
+/// Keeps the error of a reader or writer, which serde may turn into a text. A full disk must stay
+/// recognisable.
+struct KeepsError<T> {
+    inner: T,
+    error: Option<io::Error>,
+}
+
+impl<T> KeepsError<T> {
+    fn keep<R>(&mut self, call: impl FnOnce(&mut T) -> io::Result<R>) -> io::Result<R> {
+        call(&mut self.inner).map_err(|error| {
+            let kind = error.kind();
+            if kind != io::ErrorKind::Interrupted {
+                self.error = Some(error);
+            }
+            kind.into()
+        })
+    }
+}
+
+impl<W: Write> Write for KeepsError<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.keep(|sink| sink.write(bytes))
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.keep(Write::flush)
+    }
+}
+
+impl<R: Read> Read for KeepsError<R> {
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        self.keep(|source| source.read(bytes))
+    }
+}
+
+/// The replica passes the version of the rules with each command. A direct call of `apply` or `validate` uses
+/// the newest rules.
+impl<T: Typed> StateMachine for T {
+    type Image = TypedImage<T>;
+
+    const NAME: &'static str = <T as Typed>::NAME;
+
+    fn apply(&mut self, command: &Bytes) -> Bytes {
+        self.apply_by_rules(command, T::VERSION)
+    }
+
+    fn apply_by_rules(&mut self, command: &Bytes, version: u32) -> Bytes {
+        // The leader has decoded the command, so its program differs. A node that skipped the command would
+        // continue with another state.
+        let command = message::decode(command).unwrap_or_else(|why| {
+            panic!("this program cannot decode a command that another program has accepted: {why}")
+        });
+        let reply = message::encode(&Typed::apply(self, command, version));
+        // A panic would stop all nodes. The text of the error could differ between their programs.
+        reply.map_or(Bytes::from_static(message::UNENCODABLE_REPLY), Bytes::from)
+    }
+
+    fn version(&self) -> u32 {
+        const { assert!(T::VERSION >= 1, "the first version of the rules is 1") };
+        T::VERSION
+    }
+
+    fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
+        self.validate_by_rules(command, T::VERSION)
+    }
+
+    fn validate_by_rules(&self, command: &[u8], version: u32) -> Result<(), Invalid> {
+        let command = message::decode_request(command).map_err(Invalid)?;
+        <T as Typed>::validate(&command, version).map_err(Invalid)
+    }
+
+    fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
+        let answer = Typed::query(self, message::decode_request(query).map_err(Invalid)?);
+        let answer = message::encode(&answer);
+        answer.map(Bytes::from).map_err(|why| Invalid(format!("cannot encode the answer: {why}")))
+    }
+
+    fn image(&self) -> TypedImage<T> {
+        TypedImage(self.clone())
+    }
+
+    fn restore(source: &mut dyn Read) -> io::Result<Self> {
+        // The state is the last part of a snapshot, so the buffer takes nothing from other parts.
+        let mut source = BufReader::new(KeepsError { inner: source, error: None });
+        let state =
+            T::deserialize(&mut rmp_serde::Deserializer::new(&mut source).with_human_readable());
+        state.map_err(|error| {
+            let kept = source.into_inner().error;
+            kept.unwrap_or_else(|| io::Error::new(io::ErrorKind::InvalidData, error))
+        })
+    }
+
+    fn digest(&self) -> Option<u64> {
+        Typed::digest(self)
+    }
+
+    fn len(&self) -> u64 {
+        0
+    }
+}
