@@ -40,7 +40,7 @@ use self::inspections::StoreGauges;
 use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
 use self::watchdog::{STALL_MAX, Watchdog};
-use crate::handle::{DriverChannels, NodeView, Rejection, StatusQuery};
+use crate::handle::{DriverChannels, Inquiry, NodeView, Rejection};
 use crate::identity::{ClusterIdentity, used};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
@@ -84,7 +84,7 @@ pub(crate) struct Driver<S: StateMachine> {
     unwritten: Vec<(Persist, Origin)>,
     sends: bool,
     /// Requests for the node's status, which are answered after this turn.
-    inquirers: Vec<StatusQuery>,
+    inquirers: Vec<Inquiry>,
     watchdog: Watchdog,
     /// Information from leaders about the end of the log.
     leader_commit: LeaderCommit,
@@ -351,7 +351,13 @@ impl<S: StateMachine> Driver<S> {
             self.outputs.identity.note_unmet(self.replica.node().unmet_founders());
         }
         for inquiry in self.inquirers.drain(..) {
-            send_reply(inquiry, (self.replica.status(now), self.replica.digest()));
+            match inquiry {
+                Inquiry::Status(reply) => {
+                    send_reply(reply, (self.replica.status(now), self.replica.digest()));
+                }
+                Inquiry::Machine(_) if self.replica.is_loading() => (),
+                Inquiry::Machine(read) => read(self.replica.applied(), self.replica.machine()),
+            }
         }
     }
 

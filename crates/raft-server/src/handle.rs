@@ -5,6 +5,7 @@ mod batch;
 mod inspections;
 mod request;
 
+use std::any::Any;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -29,7 +30,7 @@ use crate::latency::WriteLatency;
 #[derive(Clone, Debug)]
 pub(crate) struct Handle {
     requests: mpsc::Sender<ClientRequest>,
-    inquiries: mpsc::Sender<StatusQuery>,
+    inquiries: mpsc::Sender<Inquiry>,
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
     /// The memory for commands and queries, from their arrival to their answer.
@@ -56,8 +57,16 @@ pub(crate) struct Pending {
     _permit: OwnedSemaphorePermit,
 }
 
-/// A request for the node's status, and for the digest of its state machine at the same entry.
-pub(crate) type StatusQuery = oneshot::Sender<(Status, Option<u64>)>;
+/// A question that the driver answers at the end of a turn, whatever the role of the node.
+pub(crate) enum Inquiry {
+    /// Asks for the node's status, and for the digest of its state machine at the same entry.
+    Status(oneshot::Sender<(Status, Option<u64>)>),
+    /// The driver drops the function while a snapshot replaces the state.
+    Machine(MachineReader),
+}
+
+/// Gets the index of the last applied entry, and the state machine.
+type MachineReader = Box<dyn FnOnce(Index, &dyn Any) + Send>;
 
 /// The leader and the members, as far as this node knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +88,7 @@ pub(crate) struct NodeView {
 #[derive(Debug)]
 pub(crate) struct DriverChannels {
     pub(crate) requests: mpsc::Receiver<ClientRequest>,
-    pub(crate) inquiries: mpsc::Receiver<StatusQuery>,
+    pub(crate) inquiries: mpsc::Receiver<Inquiry>,
     pub(crate) view: watch::Sender<NodeView>,
     pub(crate) signals: Arc<StoreSignals>,
 }
@@ -285,8 +294,23 @@ impl Handle {
     /// Like [`Handle::status`], with the digest of the state machine, if it has one.
     pub(crate) async fn status_and_digest(&self) -> Option<(Status, Option<u64>)> {
         let (answer, status) = oneshot::channel();
-        self.inquiries.send(answer).await.ok()?;
+        self.inquiries.send(Inquiry::Status(answer)).await.ok()?;
         status.await.ok()
+    }
+
+    /// Reads the state machine, whose type must be `S`. Also returns the index of the last applied entry.
+    /// `None` if the node is stopping or loads a snapshot.
+    pub(crate) async fn read_machine<S: 'static, T: Send + 'static>(
+        &self,
+        read: fn(&S) -> T,
+    ) -> Option<(Index, T)> {
+        let (answer, result) = oneshot::channel();
+        let reader = move |applied, machine: &dyn Any| {
+            let machine = machine.downcast_ref().expect("the caller has started the node");
+            drop(answer.send((applied, read(machine))));
+        };
+        self.inquiries.send(Inquiry::Machine(Box::new(reader))).await.ok()?;
+        result.await.ok()
     }
 
     /// The numbers of answers to clients since the start.

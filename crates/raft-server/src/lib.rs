@@ -52,6 +52,7 @@ mod security;
 mod service;
 mod start;
 mod storage;
+pub mod testing;
 mod transport;
 
 pub use admin::recover::{Recovered, recover};
@@ -64,5 +65,6 @@ pub use process::fatal::abort_on_panic;
 pub use raft_core::NodeId;
 pub use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};
 pub use raft_sdk as client;
+pub use raft_sdk::Typed;
 pub use start::ServerBuilder;
 pub use tokio_util::sync::CancellationToken;

@@ -3,17 +3,18 @@
 mod addresses;
 mod announced;
 mod builder;
+mod disk_threads;
 mod founder;
 mod joining;
 mod origin;
 mod preflight;
 
+use std::any::Any;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
-use std::thread;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -22,16 +23,18 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership, NodeId};
 use raft_replica::disk::{DirLock, UNFINISHED_RECOVERY};
 use raft_replica::{
-    Cut, Disk, OpenError, OpenReport, Opened, ReadOnlyDisk, RecordSink, Replica, SnapshotStore,
-    StateMachine, StorageError, Wal, inspect, take_unfinished_entry,
+    Cut, Disk, OpenError, OpenReport, Opened, ReadOnlyDisk, RecordSink, Replica, StateMachine,
+    StorageError, inspect, take_unfinished_entry,
 };
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 
 use self::addresses::describe;
 pub use self::builder::ServerBuilder;
+use self::disk_threads::{DiskThreads, Queues};
 pub(crate) use self::joining::first_start;
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
@@ -50,12 +53,8 @@ use crate::service::lifecycle::Lifecycle;
 use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
 use crate::service::{NodeFacts, ServiceContext, Services};
-use crate::storage::Completion;
 use crate::storage::disk::NodeDisk;
-use crate::storage::queue::Queue;
-use crate::storage::writer;
-use crate::storage::writer::Writer;
-use crate::storage::{fault_injection, snapshots};
+use crate::storage::fault_injection;
 use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::connection_limit::ConnectionLimit;
@@ -68,10 +67,6 @@ const PEER_BATCHES_MAX: usize = 1024;
 /// The size of the channel for peers whose processes have exited. If it is full, the report is
 /// dropped.
 const GONE_MAX: usize = 64;
-
-/// The size of the channel for finished jobs of the disk's threads. If it is full, the thread
-/// waits.
-const COMPLETIONS_MAX: usize = 1024;
 
 /// The time limits after the end of the driver: for closing the connections, and for writing the
 /// log.
@@ -94,8 +89,15 @@ pub(crate) async fn run<S: StateMachine + Default>(
             tracing::info!(node = %node.id, "stopped");
             return Ok(());
         };
+        wait_for_threads(&options.disk_threads).await;
         founder::prepare_directory(&options.config, &node, disk)?;
     }
+}
+
+/// Waits until the threads of a stopped node no longer use its data directory, unless the disk hangs.
+pub(crate) async fn wait_for_threads(threads: &TaskTracker) {
+    threads.close();
+    drop(timeout(FLUSH_MAX, threads.wait()).await);
 }
 
 /// Runs a node until it is stopped, or shall found a cluster. `disk` is created in the first run.
@@ -166,6 +168,7 @@ async fn run_once<S: StateMachine + Default>(
     if waits && options.etcd_flags.is_none() {
         log_waiting(node);
     }
+    options.handle.get_or_init(|| running.context.handle.clone());
     serving.cancel();
     let _tasks = announced::spawn(options, node, &running.context, &lifecycle.stop);
     let ended = running.until_stopped(ports, pages, lifecycle.stop.clone()).await;
@@ -234,11 +237,13 @@ fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
 /// Runs the driver, and turns its panic into an error, for programs in which a panic does not end the
 /// process. The driver is dropped then, so nothing uses its state again.
 async fn catch_panic(driver: impl Future<Output = ()>) -> Result<(), ServerError> {
-    AssertUnwindSafe(driver).catch_unwind().await.map_err(|payload| {
-        let text = payload.downcast_ref::<String>().map(String::as_str);
-        let message = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
-        ServerError::Panic { entry: take_unfinished_entry(), message: message.to_owned() }
-    })
+    AssertUnwindSafe(driver).catch_unwind().await.map_err(|payload| panic_error(&*payload))
+}
+
+pub(crate) fn panic_error(payload: &dyn Any) -> ServerError {
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    let message = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
+    ServerError::Panic { entry: take_unfinished_entry(), message: message.to_owned() }
 }
 
 fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
@@ -356,7 +361,8 @@ fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
         tracing::warn!(
             node = %id, %data_dir, %original,
             "the data directory is a copy. If a node has used the original since then, or will use it again, \
-             stop this node, and make a new cluster from the copy with `raft-server recover`"
+             stop this node, and make a new cluster from the copy with `{} recover`",
+            crate::program::name()
         );
     }
     // A change of mode changes the time by which `ORIGIN` can recognise a copy, so it belongs here.
@@ -401,7 +407,7 @@ struct Running<S: StateMachine> {
     driver: Driver<S>,
     /// The driver stops them when the node no longer serves clients.
     services: ClientServices,
-    jobs: Arc<Queue<writer::Job>>,
+    queues: Queues<S>,
     /// Resolves when the log's writer has ended.
     written: oneshot::Receiver<()>,
     /// Keeps the data directory locked until the node has stopped.
@@ -439,7 +445,7 @@ impl<S: StateMachine> Running<S> {
         );
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, snapshots, &stages, &budget)?;
+        let disk = DiskThreads::start(wal, snapshots, &stages, &budget, &options.disk_threads)?;
         let view = NodeView::of(replica.node());
         let (handle, ends) =
             Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
@@ -447,8 +453,8 @@ impl<S: StateMachine> Running<S> {
             Inbox { ends, peers: batches, completions: disk.completions, gone, health_queries };
         let outputs = Outputs {
             peers: peers.clone(),
-            jobs: Arc::clone(&disk.jobs),
-            snapshots: disk.snapshots,
+            jobs: Arc::clone(&disk.queues.log),
+            snapshots: Arc::clone(&disk.queues.snapshots),
             budget: Arc::clone(&budget),
             address_book: Arc::clone(&address_book),
             identity: Arc::clone(&identity),
@@ -481,7 +487,7 @@ impl<S: StateMachine> Running<S> {
             network,
             peers,
             driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave),
-            jobs: disk.jobs,
+            queues: disk.queues,
             written: disk.written,
             lock,
         })
@@ -526,7 +532,7 @@ impl<S: StateMachine> Running<S> {
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
-        self.jobs.close();
+        drop(self.queues);
         if timeout(FLUSH_MAX, self.written).await.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
         }
@@ -544,60 +550,6 @@ impl<S: StateMachine> Running<S> {
         );
         ended
     }
-}
-
-/// The channels to the threads that use the disk.
-struct DiskThreads<S: StateMachine> {
-    jobs: Arc<Queue<writer::Job>>,
-    snapshots: Arc<Queue<raft_replica::SnapshotJob<S>>>,
-    completions: mpsc::Receiver<Completion<S>>,
-    stats: Arc<writer::Stats>,
-    written: oneshot::Receiver<()>,
-}
-
-impl<S: StateMachine> DiskThreads<S> {
-    fn start(
-        wal: Wal,
-        store: SnapshotStore,
-        stages: &Arc<WriteLatency>,
-        budget: &Arc<MemoryBudget>,
-    ) -> Result<Self, ServerError> {
-        let jobs = Arc::new(Queue::new(writer::JOBS_MAX));
-        let preparations = Arc::new(Queue::new(1));
-        let snapshots = Arc::new(Queue::new(snapshots::JOBS_MAX));
-        let stats = Arc::new(writer::Stats::default());
-        let (completions_end, completions) = mpsc::channel(COMPLETIONS_MAX);
-        let (written_end, written) = oneshot::channel();
-        let writer = Writer {
-            wal,
-            jobs: Arc::clone(&jobs),
-            completions: completions_end.clone(),
-            preparations: Arc::clone(&preparations),
-            stats: Arc::clone(&stats),
-            stages: Arc::clone(stages),
-            followed: Vec::new(),
-            space: writer::Space::default(),
-        };
-        let (to_prepare, prepared) = (Arc::clone(&preparations), Arc::clone(&jobs));
-        thread("segments", move || writer::prepare_segments(&to_prepare, &prepared))?;
-        thread("log", move || {
-            writer.run();
-            preparations.close();
-            drop(written_end);
-        })?;
-        let snapshot_jobs = Arc::clone(&snapshots);
-        let budget = Arc::clone(budget);
-        thread("snapshots", move || {
-            snapshots::run(store, &snapshot_jobs, &completions_end, &budget);
-        })?;
-        Ok(Self { jobs, snapshots, completions, stats, written })
-    }
-}
-
-/// Starts a thread that runs until its queue is closed or the process exits.
-fn thread(name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), ServerError> {
-    let thread = thread::Builder::new().name(name.to_owned());
-    thread.spawn(work).map(drop).map_err(ServerError::Thread)
 }
 
 /// Returns the configuration of a node that has run here before but is not in the cluster file. Its

@@ -56,7 +56,7 @@ impl<S: StateMachine> Driver<S> {
     /// Whether a write may need the rules that the leader is about to apply, or follows such a write.
     fn waits_for_rules(&self, request: &ClientRequest) -> bool {
         let Operation::Propose(writes) = &request.operation else { return false };
-        let is_invalid = |command: &Bytes| self.replica.machine().validate(command).is_err();
+        let is_invalid = |command: &Bytes| self.replica.validate(command).is_err();
         let must_wait = |command| !self.delayed.is_empty() || is_invalid(command);
         self.replica.awaits_rules() && writes.iter().filter_map(Write::command).any(must_wait)
     }

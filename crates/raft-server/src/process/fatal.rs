@@ -141,6 +141,10 @@ const REPORT_MAX: Duration = Duration::from_secs(3);
 pub(crate) fn end(cause: impl Into<Cause>, what: impl Display) -> ! {
     let cause = cause.into();
     tracing::error!(cause = %cause.name(), "{what}; exiting");
+    if !tracing::dispatcher::has_been_set() {
+        // A test or a program that embeds the node has no log.
+        drop(writeln!(io::stderr(), "error: a node ends the process: {what}"));
+    }
     report_exit(cause, what);
     flush_before_exit();
     std::process::exit(1)

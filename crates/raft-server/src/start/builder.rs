@@ -2,15 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use raft_api::cluster::{AccessRules, ClusterSpec, TlsFiles, TlsMode};
 use raft_core::NodeId;
 use raft_etcd::flags::Flags;
 use raft_replica::StateMachine;
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 
 use crate::error::ServerError;
+use crate::handle::Handle;
 
 /// Collects the options of a node, and runs it. The settings that are made here replace those of the
 /// cluster file.
@@ -27,14 +29,30 @@ pub struct ServerBuilder {
     pub(crate) debug_faults: Option<PathBuf>,
     /// etcd's flags, if the cluster file was written from them.
     pub(crate) etcd_flags: Option<Arc<Flags>>,
+    /// Counts the threads that use the data directory.
+    pub(crate) disk_threads: TaskTracker,
+    /// Gets the node's handle when the node begins to serve.
+    pub(crate) handle: Arc<OnceLock<Handle>>,
 }
 
 impl ServerBuilder {
     /// Begins with the node `id` of this cluster.
     pub fn new(config: ClusterSpec, id: NodeId) -> Self {
         let (join_address, record, distrust, dial, debug_faults) = Default::default();
-        let (joins, etcd_flags) = (false, None);
-        Self { config, id, joins, join_address, record, distrust, dial, debug_faults, etcd_flags }
+        let (joins, etcd_flags, disk_threads, handle) = Default::default();
+        Self {
+            config,
+            id,
+            joins,
+            join_address,
+            record,
+            distrust,
+            dial,
+            debug_faults,
+            etcd_flags,
+            disk_threads,
+            handle,
+        }
     }
 
     /// Uses TLS with these certificates. The running node notices when they are renewed.
@@ -97,6 +115,9 @@ impl ServerBuilder {
         self,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
-        Box::pin(super::run::<S>(self, stop, CancellationToken::new())).await
+        let threads = self.disk_threads.clone();
+        let ended = Box::pin(super::run::<S>(self, stop, CancellationToken::new())).await;
+        super::wait_for_threads(&threads).await;
+        ended
     }
 }

@@ -80,6 +80,8 @@ pub(crate) fn run<S: StateMachine>(
                 // An error is ignored: the driver no longer receives completions when the process
                 // is about to exit.
                 Ok(done) => drop(completions.blocking_send(Completion::Snapshot(Box::new(done)))),
+                // The node has stopped, and a program that embeds it may have removed the directory.
+                Err(_) if jobs.is_closed() => return,
                 Err(error) => {
                     fatal::end(&error, format_args!("could not work on a snapshot: {error}"))
                 }

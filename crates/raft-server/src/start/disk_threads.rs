@@ -1,0 +1,97 @@
+//! Starts the threads that use the disk, and ends them with the node.
+
+use std::sync::Arc;
+use std::thread;
+
+use raft_replica::{SnapshotJob, SnapshotStore, StateMachine, Wal};
+use tokio::sync::{mpsc, oneshot};
+use tokio_util::task::TaskTracker;
+
+use crate::error::ServerError;
+use crate::latency::WriteLatency;
+use crate::memory::budget::MemoryBudget;
+use crate::storage::queue::Queue;
+use crate::storage::writer::{self, Writer};
+use crate::storage::{Completion, snapshots};
+
+/// The size of the channel for finished jobs of the disk's threads. If it is full, the thread
+/// waits.
+const COMPLETIONS_MAX: usize = 1024;
+
+/// The channels to the threads that use the disk.
+pub(super) struct DiskThreads<S: StateMachine> {
+    pub(super) queues: Queues<S>,
+    pub(super) completions: mpsc::Receiver<Completion<S>>,
+    pub(super) stats: Arc<writer::Stats>,
+    /// Resolves when the log's writer has ended.
+    pub(super) written: oneshot::Receiver<()>,
+}
+
+/// The queues of the threads. After this value is dropped, the threads finish their jobs and end.
+pub(super) struct Queues<S: StateMachine> {
+    pub(super) log: Arc<Queue<writer::Job>>,
+    pub(super) snapshots: Arc<Queue<SnapshotJob<S>>>,
+}
+
+impl<S: StateMachine> Drop for Queues<S> {
+    fn drop(&mut self) {
+        self.log.close();
+        self.snapshots.close();
+    }
+}
+
+impl<S: StateMachine> DiskThreads<S> {
+    /// Starts the threads, which `running` counts until they end.
+    pub(super) fn start(
+        wal: Wal,
+        store: SnapshotStore,
+        stages: &Arc<WriteLatency>,
+        budget: &Arc<MemoryBudget>,
+        running: &TaskTracker,
+    ) -> Result<Self, ServerError> {
+        let queues = Queues {
+            log: Arc::new(Queue::new(writer::JOBS_MAX)),
+            snapshots: Arc::new(Queue::new(snapshots::JOBS_MAX)),
+        };
+        let preparations = Arc::new(Queue::new(1));
+        let stats = Arc::new(writer::Stats::default());
+        let (completions_end, completions) = mpsc::channel(COMPLETIONS_MAX);
+        let (written_end, written) = oneshot::channel();
+        let writer = Writer {
+            wal,
+            jobs: Arc::clone(&queues.log),
+            completions: completions_end.clone(),
+            preparations: Arc::clone(&preparations),
+            stats: Arc::clone(&stats),
+            stages: Arc::clone(stages),
+            followed: Vec::new(),
+            space: writer::Space::default(),
+        };
+        let (to_prepare, prepared) = (Arc::clone(&preparations), Arc::clone(&queues.log));
+        spawn("log", running, move || {
+            writer.run();
+            preparations.close();
+            drop(written_end);
+        })?;
+        spawn("segments", running, move || writer::prepare_segments(&to_prepare, &prepared))?;
+        let (jobs, budget) = (Arc::clone(&queues.snapshots), Arc::clone(budget));
+        spawn("snapshots", running, move || {
+            snapshots::run(store, &jobs, &completions_end, &budget);
+        })?;
+        Ok(Self { queues, completions, stats, written })
+    }
+}
+
+/// Starts a thread that runs until its queue is closed or the process exits.
+fn spawn(
+    name: &str,
+    running: &TaskTracker,
+    work: impl FnOnce() + Send + 'static,
+) -> Result<(), ServerError> {
+    let counted = running.token();
+    let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
+        work();
+        drop(counted);
+    });
+    thread.map(drop).map_err(ServerError::Thread)
+}

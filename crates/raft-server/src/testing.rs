@@ -1,0 +1,31 @@
+//! Tests for your own state machine, and for applications that use the key-value store.
+//!
+//! A [`Cluster`] runs real nodes inside the test's process:
+//!
+//! ```
+//! use raft_server::KvStore;
+//! use raft_server::testing::Cluster;
+//!
+//! # #[tokio::main]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let cluster = Cluster::<KvStore>::start(3).await?;
+//! let kv = cluster.kv();
+//! kv.put("greeting", "hello").await?;
+//! let killed = cluster.kill_leader().await;
+//! assert_eq!(kv.get("greeting").await?.unwrap(), "hello");
+//! cluster.restart(killed).await?;
+//! cluster.assert_equal_states().await;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! [`assert_deterministic`] needs no cluster. It finds the faults of a state machine that would let its replicas
+//! differ.
+
+mod cluster;
+mod determinism;
+mod node;
+mod state;
+
+pub use self::cluster::{Cluster, ClusterError};
+pub use self::determinism::{assert_deterministic, assert_deterministic_raw};

@@ -1,0 +1,318 @@
+//! A cluster inside the test's process.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Display, Write as _};
+use std::marker::PhantomData;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use std::{fs, io, thread};
+
+use raft_api::cluster::ClusterSpec;
+use raft_core::{Index, NodeId, RoleName};
+use raft_replica::{KvStore, StateMachine};
+use raft_sdk::{Client, Kv, Options, Typed, TypedClient};
+use tempfile::TempDir;
+use tokio::net::TcpSocket;
+use tokio::time::{Instant, sleep};
+
+use super::node::Node;
+use super::state::{comparable, difference};
+use crate::error::ServerError;
+use crate::handle::Handle;
+use crate::start::ServerBuilder;
+
+/// The time limit of the client's operations and of each wait. Many tests may share a small machine.
+const TIME_LIMIT: Duration = Duration::from_secs(30);
+
+/// The pause between two looks at the nodes.
+const LOOK_AGAIN: Duration = Duration::from_millis(5);
+
+/// Frequent snapshots let even a short test restore a state, and send it to a node that was down.
+const SETTINGS: &str = "\
+version: 1
+cluster: {name: test}
+raft: {snapshot: {entries: 20, trailing: 5}}
+storage: {dir: 'n{id}', segment: 1MiB}
+nodes:
+";
+
+/// A cluster of the state machine `S` inside this process, with free ports and a temporary directory. Dropping it
+/// ends the nodes and removes the directory.
+///
+/// The nodes have the ids 1, 2, 3 and so on. They use real sockets and files, and take a snapshot every 20 entries. If
+/// the state machine panics on a node, the test fails, at the latest when the cluster is dropped. As in production, a
+/// disk error or a divergence that a node detects ends the process.
+#[derive(Debug)]
+pub struct Cluster<S> {
+    nodes: Nodes,
+    machine: PhantomData<fn() -> S>,
+}
+
+/// Why a [`Cluster`] or one of its nodes did not start, or was not upgraded.
+#[derive(thiserror::Error)]
+#[error("{0}")]
+pub struct ClusterError(String);
+
+impl fmt::Debug for ClusterError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+fn failed(step: impl Display, error: impl Display) -> ClusterError {
+    ClusterError(format!("{step}: {error}"))
+}
+
+impl<S: StateMachine + Default> Cluster<S> {
+    /// Starts a new cluster with this many nodes, and waits until all of them follow a leader.
+    pub async fn start(nodes: u64) -> Result<Self, ClusterError> {
+        let cluster = Self { nodes: Nodes::prepare(nodes)?, machine: PhantomData };
+        for id in 1..=nodes {
+            cluster.nodes.start::<S>(id).await?;
+        }
+        let ready = cluster.nodes.client.ready(TIME_LIMIT).await;
+        ready.map_err(|error| failed("the cluster has not started", error))?;
+        cluster.nodes.catch_up().await?;
+        Ok(cluster)
+    }
+
+    /// A client that sends bytes, and manages the cluster. Its time limit for an operation is 30 seconds. Its
+    /// [options](Client::options) have the addresses of all nodes.
+    pub fn raw_client(&self) -> Client {
+        self.nodes.client.clone()
+    }
+
+    /// Waits until a running node leads, and returns its id.
+    ///
+    /// # Panics
+    ///
+    /// If there is no leader for 30 seconds.
+    pub async fn leader(&self) -> u64 {
+        let find = async || {
+            let views = self.nodes.handles().into_iter().map(|(id, handle)| (id, handle.view()));
+            let leaders = views.filter(|(_, view)| view.role == RoleName::Leader);
+            leaders.max_by_key(|(_, view)| view.term).map(|(id, _)| id)
+        };
+        wait_for("no node leads", find).await.unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    /// Ends a node without a message to the other nodes, as a crash would. Its files stay.
+    ///
+    /// # Panics
+    ///
+    /// If the node does not run.
+    #[expect(clippy::unused_async, reason = "a later version may wait without blocking")]
+    pub async fn kill(&self, id: u64) {
+        let node = self.nodes.running().remove(&id);
+        assert_clean_end(id, node.unwrap_or_else(|| panic!("node {id} does not run")).kill());
+    }
+
+    /// Kills the [leader](Cluster::leader), and returns its id.
+    pub async fn kill_leader(&self) -> u64 {
+        let leader = self.leader().await;
+        self.kill(leader).await;
+        leader
+    }
+
+    /// Starts a node again from its files. If the node runs, it is killed first.
+    pub async fn restart(&self, id: u64) -> Result<(), ClusterError> {
+        if self.nodes.running().contains_key(&id) {
+            self.kill(id).await;
+        }
+        self.nodes.start::<S>(id).await
+    }
+
+    /// Stops each node in turn, and starts it with the state machine `New`, as an operator would install a new program.
+    /// Existing clients keep working meanwhile. The cluster keeps its rules until [`Cluster::upgrade`].
+    pub async fn rolling_update<New: StateMachine + Default>(
+        self,
+    ) -> Result<Cluster<New>, ClusterError> {
+        let Self { nodes, .. } = self;
+        for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
+            let node = nodes.running().remove(&id);
+            if let Some(node) = node {
+                assert_clean_end(id, node.stop().await);
+            }
+            nodes.start::<New>(id).await?;
+            nodes.catch_up().await?;
+        }
+        Ok(Cluster { nodes, machine: PhantomData })
+    }
+
+    /// Switches to the newest rules of the state machine, as `raft-client upgrade` does. All nodes must run.
+    pub async fn upgrade(&self) -> Result<(), ClusterError> {
+        let upgraded = self.nodes.client.upgrade(TIME_LIMIT).await;
+        upgraded.map(drop).map_err(|error| failed("the cluster was not upgraded", error))
+    }
+
+    /// Waits until the running nodes have applied the same entries, and compares their states. Let the writes of the
+    /// test end first.
+    ///
+    /// # Panics
+    ///
+    /// If the states differ, if no node runs, or if the nodes do not reach the same entry within 30 seconds.
+    pub async fn assert_equal_states(&self) {
+        let read = async || {
+            let mut states = Vec::new();
+            for (id, handle) in self.nodes.handles() {
+                let (applied, state) = handle.read_machine(comparable::<S>).await?;
+                states.push((format!("node {id}"), applied, state));
+            }
+            assert!(!states.is_empty(), "no node runs");
+            states.iter().all(|(_, applied, _)| *applied == states[0].1).then_some(states)
+        };
+        let states = async {
+            self.nodes.catch_up().await?;
+            wait_for("the nodes have not applied the same entries", read).await
+        };
+        let states = states.await.unwrap_or_else(|error| panic!("{error}"));
+        let (first, applied, expected) = &states[0];
+        for (other, _, state) in &states[1..] {
+            if let Some(lines) = difference((first, expected), (other, state)) {
+                panic!(
+                    "the states differ after entry {applied}. `assert_deterministic` can find the cause{lines}"
+                );
+            }
+        }
+    }
+}
+
+impl<T: Typed> Cluster<T> {
+    /// The client of the state machine. Its time limit for an operation is 30 seconds.
+    pub fn client(&self) -> TypedClient<T> {
+        self.nodes.client.typed()
+    }
+}
+
+impl Cluster<KvStore> {
+    /// The handle for the key-value store. Its time limit for an operation is 30 seconds.
+    pub fn kv(&self) -> Kv {
+        self.nodes.client.kv()
+    }
+}
+
+/// The part of a cluster that does not depend on its state machine.
+#[derive(Debug)]
+struct Nodes {
+    spec: ClusterSpec,
+    client: Client,
+    running: Mutex<BTreeMap<u64, Node>>,
+    /// Bound sockets that do not listen. The system gives their ports to no other socket, also while a node is down.
+    _reserved_ports: Vec<TcpSocket>,
+    _dir: TempDir,
+}
+
+impl Nodes {
+    fn prepare(count: u64) -> Result<Self, ClusterError> {
+        if !(1..=9).contains(&count) {
+            return Err(ClusterError(format!("a cluster has 1 to 9 nodes, not {count}")));
+        }
+        let unprepared = |error| failed("cannot prepare the cluster", error);
+        let (mut yaml, mut ports) = (SETTINGS.to_owned(), Vec::new());
+        for id in 1..=count {
+            let [peer, client, http] =
+                [(); 3].map(|()| reserve_port(&mut ports).map_err(unprepared));
+            let (peer, client, http) = (peer?, client?, http?);
+            writeln!(yaml, "- {{id: {id}, peer: '{peer}', client: '{client}', http: '{http}'}}")
+                .expect("a string accepts any text");
+        }
+        let dir = TempDir::with_prefix("raft-cluster-").map_err(unprepared)?;
+        let file = dir.path().join("cluster.yaml");
+        fs::write(&file, yaml).map_err(unprepared)?;
+        let spec =
+            ClusterSpec::load(&file).map_err(|error| failed("invalid cluster file", error))?;
+        let options = Options::new(spec.nodes.iter().map(|node| &node.client));
+        let client = Client::new(Options { operation_timeout: TIME_LIMIT, ..options });
+        Ok(Self { spec, client, running: Mutex::default(), _reserved_ports: ports, _dir: dir })
+    }
+
+    fn running(&self) -> MutexGuard<'_, BTreeMap<u64, Node>> {
+        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Starts a node, and waits until it serves.
+    async fn start<S: StateMachine + Default>(&self, id: u64) -> Result<(), ClusterError> {
+        if self.spec.node(NodeId(id)).is_none() {
+            return Err(ClusterError(format!("the cluster has no node {id}")));
+        }
+        let not_started = |error| failed(format_args!("node {id} has not started"), error);
+        let node = Node::start::<S>(ServerBuilder::new(self.spec.clone(), NodeId(id)));
+        let node = node.map_err(not_started)?;
+        let started = node.started();
+        // The cluster owns the node even if the caller drops this future.
+        self.running().insert(id, node);
+        if started.await {
+            return Ok(());
+        }
+        let node = self.running().remove(&id);
+        node.map_or(Ok(()), Node::kill).map_err(not_started)
+    }
+
+    /// The handles of the running nodes. Panics if a node has ended by itself.
+    fn handles(&self) -> Vec<(u64, Handle)> {
+        let mut running = self.running();
+        for (id, node) in running.extract_if(.., |_, node| node.has_ended()) {
+            assert_clean_end(id, node.kill());
+        }
+        running.iter().filter_map(|(id, node)| Some((*id, node.handle()?))).collect()
+    }
+
+    /// Waits until each running node has applied all entries that a running node has in its log now, or until the log
+    /// of no node is longer than its state.
+    async fn catch_up(&self) -> Result<(), ClusterError> {
+        let mut goal = Index(u64::MAX);
+        let has_reached = async || {
+            let (mut slowest, mut longest) = (Index(u64::MAX), Index(0));
+            for (_, handle) in self.handles() {
+                let status = handle.status().await?;
+                (slowest, longest) = (slowest.min(status.applied), longest.max(status.last));
+            }
+            // A new leader may remove entries.
+            goal = goal.min(longest);
+            (goal <= slowest).then_some(())
+        };
+        wait_for("a node has not caught up", has_reached).await
+    }
+}
+
+impl Drop for Nodes {
+    fn drop(&mut self) {
+        let running = std::mem::take(&mut *self.running());
+        let ends: Vec<_> = running.into_iter().map(|(id, node)| (id, node.kill())).collect();
+        if !thread::panicking() {
+            ends.into_iter().for_each(|(id, end)| assert_clean_end(id, end));
+        }
+    }
+}
+
+fn assert_clean_end(id: u64, end: Result<(), ServerError>) {
+    if let Err(error) = end {
+        panic!("node {id} has ended: {error}");
+    }
+}
+
+fn reserve_port(reserved: &mut Vec<TcpSocket>) -> io::Result<std::net::SocketAddr> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(([127, 0, 0, 1], 0).into())?;
+    let address = socket.local_addr();
+    reserved.push(socket);
+    address
+}
+
+/// Repeats `look` until it finds something. `failure` describes the state after the time limit.
+async fn wait_for<T>(
+    failure: &str,
+    mut look: impl AsyncFnMut() -> Option<T>,
+) -> Result<T, ClusterError> {
+    let deadline = Instant::now() + TIME_LIMIT;
+    loop {
+        match look().await {
+            Some(found) => return Ok(found),
+            None if Instant::now() < deadline => sleep(LOOK_AGAIN).await,
+            None => {
+                return Err(ClusterError(format!("{failure} after {} s", TIME_LIMIT.as_secs())));
+            }
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Runs the same commands on copies of a state machine, and compares replies and snapshots.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_replica::StateMachine;
+use raft_sdk::Typed;
+use raft_sdk::internal::encode_message;
+
+use super::state::{bytes_of, difference};
+
+/// The time between the first copy and the later copies. A clock that counts seconds has another value then.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// The check takes a snapshot after each of this many commands, and then at growing distances, because the state grows.
+const DENSE: usize = 100;
+
+/// Applies the commands to two copies of the state machine, under each version of its rules, and compares their replies
+/// and snapshots. Then it repeats this with a copy that is restored from its own snapshot between the commands. The
+/// check takes at least a second, and skips the commands that `validate` refuses.
+///
+/// It finds only what these commands reach. So use each kind of command, and a few dozen items in each collection.
+///
+/// # Panics
+///
+/// If `apply` depends on a clock, on random numbers, on the order of a hash map, or on data that a snapshot loses. The
+/// message names the first command after which the copies differ.
+#[track_caller]
+pub fn assert_deterministic<T: Typed>(commands: impl IntoIterator<Item = T::Command>) {
+    let encoded = commands.into_iter().map(|command| {
+        encode_message(&command).unwrap_or_else(|why| panic!("cannot encode a command: {why}"))
+    });
+    assert_deterministic_raw::<T>(encoded);
+}
+
+/// Like [`assert_deterministic`], for a [`StateMachine`] over bytes.
+#[track_caller]
+pub fn assert_deterministic_raw<S: StateMachine + Default>(
+    commands: impl IntoIterator<Item = impl AsRef<[u8]>>,
+) {
+    let commands: Vec<Bytes> =
+        commands.into_iter().map(|command| Bytes::copy_from_slice(command.as_ref())).collect();
+    if let Err(fault) = check::<S>(&commands) {
+        panic!("{}: {fault}", S::NAME);
+    }
+}
+
+/// What a copy has shown for one command.
+struct Step {
+    /// The reply, or the reason why the command was refused.
+    reply: Result<Bytes, String>,
+    snapshot: Option<Vec<u8>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Snapshots {
+    /// The copy writes each snapshot at once.
+    Written,
+    /// The copy writes each snapshot after further commands, as a node does.
+    WrittenLater,
+    /// The copy continues from each snapshot.
+    Restored,
+}
+
+impl Snapshots {
+    /// The name of such a copy, and the fault if it differs from the first copy.
+    fn describe(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Written => (
+                "second copy",
+                "`apply` is not deterministic. Look for a clock, random numbers, a global variable, a HashMap \
+                 or a HashSet",
+            ),
+            Self::WrittenLater => (
+                "written later",
+                "a snapshot changes with later commands. The clone or image of the state must share no mutable data",
+            ),
+            Self::Restored => (
+                "restored copy",
+                "a snapshot loses a part of the state. Look for a field that is not saved, or not restored",
+            ),
+        }
+    }
+}
+
+#[expect(clippy::disallowed_methods, reason = "the clock itself must advance")]
+fn check<S: StateMachine + Default>(commands: &[Bytes]) -> Result<(), String> {
+    let versions = 1..=S::default().version();
+    let firsts = versions.clone().map(|version| run::<S>(commands, version, Snapshots::Written));
+    let firsts = firsts.collect::<Result<Vec<_>, _>>()?;
+    let mut replies = firsts.iter().flatten().map(|step| &step.reply);
+    if replies.clone().all(Result::is_err) {
+        let why = replies.next_back().and_then(|reply| reply.clone().err());
+        return Err(format!(
+            "no command was applied: {}",
+            why.as_deref().unwrap_or("there is none")
+        ));
+    }
+    std::thread::sleep(PAUSE);
+    for (version, first) in versions.zip(firsts) {
+        for snapshots in [Snapshots::Written, Snapshots::WrittenLater, Snapshots::Restored] {
+            let (name, fault) = snapshots.describe();
+            let second = run::<S>(commands, version, snapshots)?;
+            let mut steps = first.iter().zip(&second).enumerate();
+            if let Some((at, how)) = steps.find_map(|(at, it)| Some((at, compare(it, name)?))) {
+                return Err(format!("{fault}.\n{}, {how}", place(commands, at, version)));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn run<S: StateMachine + Default>(
+    commands: &[Bytes],
+    version: u32,
+    snapshots: Snapshots,
+) -> Result<Vec<Step>, String> {
+    let mut machine = S::default();
+    machine.use_version(version);
+    let mut steps: Vec<Step> = Vec::new();
+    let mut unwritten = None;
+    for (at, command) in commands.iter().enumerate() {
+        let valid = machine.validate_by_rules(command, version).map_err(|why| why.0);
+        let reply = valid.map(|()| machine.apply_by_rules(command, version));
+        let is_due = at % (1 + at / DENSE) == 0 || at + 1 == commands.len();
+        let snapshot = is_due.then(|| bytes_of(&machine.image()));
+        match (&snapshot, snapshots) {
+            (Some(_), Snapshots::WrittenLater) => {
+                if let Some((taken_at, image)) = unwritten.replace((at, machine.image())) {
+                    steps[taken_at].snapshot = Some(bytes_of(&image));
+                }
+            }
+            (Some(bytes), Snapshots::Restored) => {
+                machine = S::restore(&mut &bytes[..]).map_err(|error| {
+                    let place = place(commands, at, version);
+                    format!("the state machine cannot read its own snapshot.\n{place}: {error}")
+                })?;
+                machine.use_version(version);
+                // A loss shows here even if no later command depends on it.
+                steps.push(Step { reply, snapshot: Some(bytes_of(&machine.image())) });
+                continue;
+            }
+            _ => (),
+        }
+        steps.push(Step { reply, snapshot });
+    }
+    Ok(steps)
+}
+
+/// Describes the difference between a step of the first copy and that of the copy with this name.
+fn compare((first, second): (&Step, &Step), name: &str) -> Option<String> {
+    fn parts(step: &Step) -> [(&str, &[u8]); 2] {
+        let reply = step.reply.as_ref().map_or_else(|why| why.as_bytes(), |reply| &reply[..]);
+        [("replies", reply), ("snapshots", step.snapshot.as_deref().unwrap_or_default())]
+    }
+    parts(first).into_iter().zip(parts(second)).find_map(|((what, first), (_, second))| {
+        Some(format!("the {what} differ:{}", difference(("first copy", first), (name, second))?))
+    })
+}
+
+fn place(commands: &[Bytes], at: usize, version: u32) -> String {
+    let command: String = String::from_utf8_lossy(&commands[at]).chars().take(200).collect();
+    format!("After command {} (`{command}`) under version {version} of the rules", at + 1)
+}

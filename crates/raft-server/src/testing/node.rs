@@ -1,0 +1,84 @@
+//! A node on a thread of the test's process.
+
+use std::sync::{Arc, OnceLock};
+use std::thread::{self, JoinHandle};
+
+use raft_replica::StateMachine;
+use tokio::runtime::{Builder, Runtime};
+use tokio_util::sync::CancellationToken;
+
+use crate::error::ServerError;
+use crate::handle::Handle;
+use crate::start::{self, ServerBuilder};
+
+/// A node with its own runtime, so that a kill ends all its tasks and closes all its sockets at once.
+#[derive(Debug)]
+pub(super) struct Node {
+    handle: Arc<OnceLock<Handle>>,
+    serving: CancellationToken,
+    stop: CancellationToken,
+    kill: CancellationToken,
+    ended: CancellationToken,
+    thread: JoinHandle<Result<(), ServerError>>,
+}
+
+impl Node {
+    pub(super) fn start<S: StateMachine + Default>(
+        options: ServerBuilder,
+    ) -> Result<Self, ServerError> {
+        let tokens: [CancellationToken; 4] = Default::default();
+        let (handle, name) = (Arc::clone(&options.handle), options.id.to_string());
+        let [serving, stop, kill, ended] = tokens.clone();
+        let thread = thread::Builder::new().name(name).spawn(move || {
+            let _ended = ended.drop_guard();
+            let (disk_threads, runtime) = (options.disk_threads.clone(), new_runtime()?);
+            let node = Box::pin(start::run::<S>(options, stop, serving));
+            let result = runtime.block_on(kill.run_until_cancelled(node));
+            drop(runtime);
+            new_runtime()?.block_on(start::wait_for_threads(&disk_threads));
+            result.unwrap_or(Ok(()))
+        });
+        let [serving, stop, kill, ended] = tokens;
+        Ok(Self {
+            handle,
+            serving,
+            stop,
+            kill,
+            ended,
+            thread: thread.map_err(ServerError::Thread)?,
+        })
+    }
+
+    /// Completes when the node serves, or has ended. Returns whether it serves.
+    pub(super) fn started(&self) -> impl Future<Output = bool> + use<> {
+        let (serving, ended) = (self.serving.clone(), self.ended.clone());
+        async move { ended.run_until_cancelled(serving.cancelled()).await.is_some() }
+    }
+
+    /// `None` while the node starts.
+    pub(super) fn handle(&self) -> Option<Handle> {
+        self.handle.get().cloned()
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        self.ended.is_cancelled()
+    }
+
+    /// Stops the node as SIGTERM would, so a leader transfers its leadership.
+    pub(super) async fn stop(self) -> Result<(), ServerError> {
+        self.stop.cancel();
+        self.ended.cancelled().await;
+        self.kill()
+    }
+
+    /// Ends the node without a message to its peers, and waits until it no longer uses its directory. Returns the
+    /// error with which the node has ended before.
+    pub(super) fn kill(self) -> Result<(), ServerError> {
+        self.kill.cancel();
+        self.thread.join().unwrap_or_else(|panic| Err(start::panic_error(&*panic)))
+    }
+}
+
+fn new_runtime() -> Result<Runtime, ServerError> {
+    Builder::new_current_thread().enable_all().build().map_err(ServerError::Thread)
+}

@@ -1,0 +1,40 @@
+//! Compares the states of two copies of a state machine.
+
+use std::any::Any;
+
+use raft_replica::{Image, KvStore, StateMachine};
+
+/// The number of bytes that a message shows before and after the first difference.
+const CONTEXT: usize = 32;
+
+/// The bytes of an image.
+pub(super) fn bytes_of(image: &impl Image) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    image.write_to(&mut bytes).unwrap_or_else(|error| panic!("cannot write a snapshot: {error}"));
+    bytes
+}
+
+/// The bytes that are the same on all nodes with this state.
+pub(super) fn comparable<S: StateMachine>(machine: &S) -> Vec<u8> {
+    // The image of the store also has its older history, of which each node keeps another part.
+    match (machine as &dyn Any).downcast_ref::<KvStore>() {
+        Some(store) => format!("digest {:?}", store.digest()).into_bytes(),
+        None => bytes_of(&machine.image()),
+    }
+}
+
+/// Shows the first difference between two named byte strings, in two lines. `None` if they are equal.
+pub(super) fn difference(first: (&str, &[u8]), second: (&str, &[u8])) -> Option<String> {
+    if first.1 == second.1 {
+        return None;
+    }
+    let at = first.1.iter().zip(second.1).take_while(|(a, b)| a == b).count();
+    let width = first.0.len().max(second.0.len());
+    let line = |(name, bytes): (&str, &[u8])| {
+        let (start, end) = (at.saturating_sub(CONTEXT), bytes.len().min(at + CONTEXT));
+        let dots = |is_cut| if is_cut { "…" } else { "" };
+        let shown = bytes[start..end].escape_ascii().to_string().replace("\\\"", "\"");
+        format!("\n  {name:width$}  {}{shown}{}", dots(start > 0), dots(end < bytes.len()))
+    };
+    Some(line(first) + &line(second))
+}
