@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::Options;
+use crate::{Options, random};
 
 /// Pauses that double, with jitter, so that clients that failed at the same time do not retry at
 /// the same time.
@@ -29,15 +29,19 @@ impl Backoff {
             return self.pause();
         }
         self.short += 1;
-        (self.next.min(self.max) / SHORT_PARTS).mul_f64(rand::random_range(0.5..=1.0))
+        with_jitter(self.next.min(self.max) / SHORT_PARTS)
     }
 
     /// The next pause. It is random, between half of the current step and the whole step.
     pub(crate) fn pause(&mut self) -> Duration {
         let step = self.next.min(self.max);
         self.next = (step * 2).min(self.max);
-        step.mul_f64(rand::random_range(0.5..=1.0))
+        with_jitter(step)
     }
+}
+
+fn with_jitter(step: Duration) -> Duration {
+    step.mul_f64(0.5 + random::fraction() / 2.0)
 }
 
 #[cfg(test)]

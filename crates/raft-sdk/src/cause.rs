@@ -3,7 +3,8 @@
 use std::ops::Deref;
 
 use raft_api::reason::Reason;
-use raft_rpc::tls::TlsError;
+#[cfg(feature = "tls")]
+use raft_channel::tls::TlsError;
 
 use crate::{Fault, FaultKind};
 
@@ -75,6 +76,7 @@ impl NodeFault {
     }
 
     /// One end has refused the TLS handshake.
+    #[cfg(feature = "tls")]
     pub(crate) fn of_handshake(error: &TlsError) -> Self {
         let (cause, detail) = match error {
             TlsError::Untrusted(why) => (

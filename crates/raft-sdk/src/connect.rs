@@ -8,9 +8,10 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_rpc::KeepAlive;
-use raft_rpc::client::Channel;
-use raft_rpc::tls::TlsError;
+use raft_channel::KeepAlive;
+use raft_channel::client::Channel;
+#[cfg(feature = "tls")]
+use raft_channel::tls::TlsError;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -42,6 +43,11 @@ pub(crate) const KEEPALIVE: KeepAlive =
 /// The generated client of the management service.
 pub(crate) type Api = ManagementRpcClient<Channel>;
 
+/// Takes the place of `ClientCertificate` without the feature `tls`. It has no values.
+#[cfg(not(feature = "tls"))]
+#[derive(Debug)]
+pub enum NoCertificate {}
+
 /// Opens a connection that can carry the calls of any service.
 pub async fn channel(
     addr: &str,
@@ -55,14 +61,19 @@ pub async fn channel(
     };
     let authority = Authority::try_from(addr)
         .map_err(|error| unreachable(&format_args!("not an address: {error}")))?;
-    let mut stream = dial(&authority, within).await?;
-    let options = raft_rpc::client::Options {
+    let options = raft_channel::client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
         frame_bytes_max: PIECE_BYTES_MAX,
         keepalive,
     };
+    #[cfg(not(feature = "tls"))]
     if let Some(certificate) = certificate {
+        match *certificate {}
+    }
+    #[cfg(feature = "tls")]
+    if let Some(certificate) = certificate {
+        let stream = dial(&authority, within).await?;
         let credentials = certificate.credentials();
         // On the heap, because a handshake needs much more memory than any request.
         let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
@@ -72,13 +83,12 @@ pub async fn channel(
                 let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
                 return channel.map_err(|error| unreachable(&error));
             }
-            Err(TlsError::Plain | TlsError::Lost(_)) if certificate.is_optional => {
-                stream = dial(&authority, within).await?;
-            }
+            Err(TlsError::Plain | TlsError::Lost(_)) if certificate.is_optional => (),
             Err(TlsError::Lost(error)) => return Err(unreachable(&error)),
             Err(error) => return Err(NodeFault::of_handshake(&error)),
         }
     }
+    let stream = dial(&authority, within).await?;
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
     timeout(within, Channel::open(stream, authority, options))
         .await
@@ -99,7 +109,11 @@ impl Greeting {
         match self.0.load(Ordering::Relaxed) {
             0 => None,
             TLS => {
-                let why = "it requires TLS: name your certificate with --cert or RAFT_CERT";
+                let why = if cfg!(feature = "tls") {
+                    "it requires TLS: name your certificate with --cert or RAFT_CERT"
+                } else {
+                    "it requires TLS, but this program was built without the feature `tls` of raft-sdk"
+                };
                 Some(NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, why))
             }
             _ => Some(Fault::new(FaultKind::OtherService, "it does not support HTTP/2").into()),

@@ -35,6 +35,7 @@ mod attempt;
 mod backoff;
 mod call;
 mod cause;
+#[cfg(feature = "tls")]
 mod certificate;
 mod choice;
 mod client;
@@ -51,6 +52,7 @@ mod link;
 mod membership;
 mod observer;
 mod options;
+mod random;
 mod retry;
 mod session;
 mod store;
@@ -64,11 +66,14 @@ mod typed;
 pub use bytes::Bytes;
 pub use call::{Call, ReadCall};
 pub use cause::FaultCause;
+#[cfg(feature = "tls")]
 pub use certificate::{CertificateError, ClientCertificate};
 pub use client::{
     Applied, BackupStream, Client, Consistency, Found, LeaderInfo, NodeMemory, NodeStatus,
     ReadFrom, Receipt, UpgradeError, Upgraded, connect,
 };
+#[cfg(not(feature = "tls"))]
+use connect::NoCertificate as ClientCertificate;
 pub use counters::Counters;
 pub use error::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
 pub use identity::{NodeIdentity, by_cluster};

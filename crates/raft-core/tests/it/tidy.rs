@@ -24,7 +24,7 @@ const IMPORTS: [(&str, &[&str]); 23] = [
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
     ("raft-features", &["raft-api", "raft-console", "raft-kv", "raft-sdk"]),
     ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),
-    ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc", "raft-typed"]),
+    ("raft-sdk", &["raft-api", "raft-channel", "raft-kv", "raft-typed"]),
     ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-etcd", "raft-features", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-client", "chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
@@ -40,9 +40,6 @@ const NEVER: [(&str, &[&str]); 4] = [
     ("raft-replica", &["tokio", "tonic", "prost", "rand", "tracing"]),
     ("raft-sim", &["tokio", "tonic", "rand"]),
 ];
-
-/// The maximum number of packages of others in the tree of the client library alone.
-const CLIENT_PACKAGES_MAX: usize = 90;
 
 /// The maximum number of lines of a source file, including its tests.
 const LINES_MAX: usize = 700;
@@ -117,12 +114,21 @@ fn each_program_alone_gets_the_features_of_the_whole_build() {
     }
 }
 
-/// An application that needs only the client library compiles little else.
+/// An application that needs only the client library compiles little else, and no C without TLS.
 #[test]
 fn the_client_library_stands_alone() {
-    let mut packages = tree(&["--package=raft-sdk", "--edges=normal"]);
-    packages.retain(|package| IMPORTS.iter().all(|(ours, _)| !package.starts_with(ours)));
-    assert!(packages.len() <= CLIENT_PACKAGES_MAX, "{} packages: {packages:#?}", packages.len());
+    let fewer_than = |limit: usize, arguments: &[&str]| {
+        let tree = tree(&[&["--edges=normal,build"], arguments].concat());
+        // A package that macros also use may appear twice, with different features.
+        let packages: BTreeSet<String> =
+            tree.iter().filter_map(|it| Some(it.split_once(" [")?.0.to_owned())).collect();
+        assert!(packages.len() < limit, "{arguments:?} has {}: {packages:#?}", packages.len());
+        packages
+    };
+    fewer_than(90, &["--package=raft-client", "--no-default-features"]);
+    fewer_than(90, &["--package=raft-sdk", "--features=typed"]);
+    let without_tls = fewer_than(70, &["--package=raft-sdk", "--no-default-features"]);
+    assert_eq!(without_tls.iter().find(|it| it.starts_with("cc ")), None);
 }
 
 /// The server's storage code uses files through a single module, so that a simulated disk can

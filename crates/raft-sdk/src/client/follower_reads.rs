@@ -26,7 +26,7 @@ impl Client {
         let stand_ins = self.0.directory.stand_ins();
         links.retain(|link| stand_ins.iter().all(|(other, _)| other.addr() != link.addr()));
         if !links.is_empty() {
-            let first = rand::random_range(0..links.len());
+            let first = crate::random::below(links.len());
             links.rotate_left(first);
         }
         // Behind a load balancer, the members' addresses fail every time, perhaps slowly.

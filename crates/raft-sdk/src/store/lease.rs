@@ -97,7 +97,8 @@ impl Client {
             return Err(StoreError::of_refusal(Refusal::TtlTooLong));
         }
         // The client chooses the id, so that a repeated request creates no second lease.
-        let id = LeaseId::of(rand::random_range(1..=i64::MAX)).expect("the number is positive");
+        let id = (crate::random::number() >> 1).max(1).cast_signed();
+        let id = LeaseId::of(id).expect("the number is positive");
         match self.call(&EtcdRequest::Grant(LeaseGrantRequest { ttl, id: id.0.get() })).await? {
             EtcdReply::Refused(Refusal::LeaseExists) => self.renew_lease(id).await,
             reply => Lease::of(id, reply),

@@ -1,0 +1,35 @@
+//! Random numbers for pauses, the choice of a node, and the ids of leases.
+
+use std::hash::{BuildHasher as _, RandomState};
+
+/// A random number. The standard library takes the key of the hash from the operating system, and changes it
+/// for each call. So other processes can neither repeat nor guess the number.
+pub(crate) fn number() -> u64 {
+    RandomState::new().hash_one(())
+}
+
+/// A random number below `end`.
+pub(crate) fn below(end: usize) -> usize {
+    usize::try_from(number() % end as u64).expect("it is less than `end`")
+}
+
+/// A random number from 0 to 1.
+pub(crate) fn fraction() -> f64 {
+    let bits = u32::try_from(number() >> 32).expect("32 bits remain");
+    f64::from(bits) / f64::from(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    /// Two clients with the same lease id would share a lease.
+    #[test]
+    fn numbers_differ_between_calls_and_threads() {
+        let draw = || std::thread::spawn(|| [(); 100].map(|()| number())).join().unwrap();
+        let numbers: BTreeSet<u64> = [draw(), draw()].into_iter().flatten().collect();
+        assert_eq!(numbers.len(), 200);
+    }
+}
