@@ -2,6 +2,7 @@
 
 mod errors;
 mod processes;
+mod templates;
 mod verdicts;
 
 use std::fs;

@@ -1,8 +1,6 @@
 //! Runs tell a safe system from an unsafe one, and a fault without an effect proves nothing.
 
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use chaos_intercept::Launcher;
 
@@ -82,28 +80,6 @@ fn lists_without_syncs_are_unsafe() {
     assert_says(&lab.run(5, &["--set", "SYNC=no"]), &["acknowledged writes lost: "], &[]);
     assert_eq!(lab.check(LOST), "fail");
     assert_says(&lab.read("run/report.html"), &["before fault #1"], &[]);
-}
-
-/// Returns the path of the example. Cargo has built it, unless only this crate was requested.
-fn journal() -> PathBuf {
-    let program = Path::new(CHAOS_CTL).with_file_name("examples").join("journal");
-    if !program.exists() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--offline", "-p", "raft-server", "--example", "journal"]);
-        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
-        assert!(cargo.status().unwrap().success(), "the example compiles");
-    }
-    program
-}
-
-#[test]
-fn state_machine_on_the_library_passes_a_power_loss() {
-    let (program, lab) = (journal(), Lab::new(&[]));
-    let system = include_str!("../../../../raft-server/examples/journal.yaml");
-    fs::write(lab.stage.path("star.yaml"), system).unwrap();
-    lab.scenario(1, POWER_LOSS);
-    lab.run(0, &["--bin", program.to_str().unwrap()]);
-    assert_eq!([lab.check(LOST), lab.check("one leader per term")], ["pass"; 2]);
 }
 
 #[test]

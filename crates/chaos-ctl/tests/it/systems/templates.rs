@@ -1,0 +1,62 @@
+//! A server on the library is tested with two templates. Templates that do not fit its state machine
+//! are a usage error before the first fault.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use super::{CHAOS_CTL, Lab, assert_says};
+
+const EXAMPLE: &str = "bank";
+const SYSTEM: &str = include_str!("../../../../raft-server/examples/bank/bank.yaml");
+const POWER_LOSS: &str = "power_loss: {target: all, downtime: 100ms}";
+
+/// Returns the path of the example. Cargo has built it, unless only this crate was requested.
+fn example() -> String {
+    let program = Path::new(CHAOS_CTL).with_file_name("examples").join(EXAMPLE);
+    if !program.exists() {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["build", "--offline", "-p", "raft-server", "--example", EXAMPLE]);
+        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
+        assert!(cargo.status().unwrap().success(), "the example compiles");
+    }
+    program.display().to_string()
+}
+
+#[test]
+fn state_machine_on_the_library_passes_a_power_loss() {
+    let (program, lab) = (example(), Lab::new(&[]));
+    fs::write(lab.stage.path("star.yaml"), SYSTEM).unwrap();
+    lab.scenario(3, POWER_LOSS);
+    lab.run(0, &["--bin", &program]);
+    let claims = ["no acknowledged write lost", "one leader per term"];
+    assert_eq!(claims.map(|claim| lab.check(claim)), ["pass"; 2]);
+}
+
+#[test]
+fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
+    let (program, lab) = (example(), Lab::new(&[]));
+    lab.scenario(1, POWER_LOSS);
+    for (old, new, words) in [
+        (
+            r#"Deposit": {"account": "lab", "amount": 1, "note"#,
+            r#"Transfer": {"from": "lab", "amount": 1, "to"#,
+            r#"got the reply `{"Err":"Overdrawn"}`"#,
+        ),
+        (r#""$VALUE""#, r#"["$VALUE"]"#, "refused the command of `append`"),
+        ("$VALUE", "line $VALUE", r#"the end of the list: the reply was `{"Ok":"#),
+        ("Notes", "Nodes", "unknown variant `Nodes`"),
+        ("Notes", "Balance", r#"got the answer `{"Balance":"#),
+    ] {
+        fs::write(lab.stage.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
+        assert_says(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
+        assert!(!lab.stage.path("run/results.json").exists());
+    }
+}
+
+#[test]
+fn own_state_machine_without_a_system_file_is_refused() {
+    let (program, lab) = (example(), Lab::new(&[]));
+    let said = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
+    assert_says(&said, &["its own state machine", "--system FILE", "append:"], &["INCONCLUSIVE"]);
+}

@@ -1,0 +1,96 @@
+//! The state and the rules of the bank.
+
+use std::collections::BTreeMap;
+
+use raft_server::Typed;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Bank {
+    balances: BTreeMap<String, u64>,
+    notes: BTreeMap<String, Vec<String>>,
+    /// The snapshots of the older program do not have this field.
+    #[serde(default)]
+    fees: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Command {
+    Deposit { account: String, amount: u32, note: String },
+    Transfer { from: String, to: String, amount: u32 },
+    PayOutFees { to: String },
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Refusal {
+    Overdrawn,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Query {
+    Balance(String),
+    Notes(String),
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Answer {
+    Balance(u64),
+    Notes(Vec<String>),
+}
+
+impl Bank {
+    fn credit(&mut self, account: String, amount: u64) -> u64 {
+        let balance = self.balances.entry(account).or_default();
+        *balance = balance.saturating_add(amount);
+        *balance
+    }
+
+    fn debit(&mut self, account: &str, amount: u64) -> Result<(), Refusal> {
+        let balance = self.balances.get_mut(account).ok_or(Refusal::Overdrawn)?;
+        *balance = balance.checked_sub(amount).ok_or(Refusal::Overdrawn)?;
+        Ok(())
+    }
+}
+
+impl Typed for Bank {
+    const NAME: &str = "bank";
+    const VERSION: u32 = 2;
+    type Command = Command;
+    /// The new balance of the account that gets the money.
+    type Reply = Result<u64, Refusal>;
+    type Query = Query;
+    type Answer = Answer;
+
+    fn validate(command: &Command, version: u32) -> Result<(), String> {
+        match command {
+            Command::PayOutFees { .. } if version < 2 => Err("there are no fees yet".to_owned()),
+            _ => Ok(()),
+        }
+    }
+
+    fn apply(&mut self, command: Command, version: u32) -> Self::Reply {
+        match command {
+            Command::Deposit { account, amount, note } => {
+                self.notes.entry(account.clone()).or_default().push(note);
+                Ok(self.credit(account, amount.into()))
+            }
+            Command::Transfer { from, to, amount } => {
+                let fee = if version < 2 { 0 } else { 3 };
+                self.debit(&from, u64::from(amount) + fee)?;
+                self.fees += fee;
+                Ok(self.credit(to, amount.into()))
+            }
+            Command::PayOutFees { to } => {
+                let fees = std::mem::take(&mut self.fees);
+                Ok(self.credit(to, fees))
+            }
+        }
+    }
+
+    fn query(&self, query: Query) -> Answer {
+        match query {
+            Query::Balance(of) => Answer::Balance(self.balances.get(&of).copied().unwrap_or(0)),
+            Query::Notes(of) => Answer::Notes(self.notes.get(&of).cloned().unwrap_or_default()),
+        }
+    }
+}

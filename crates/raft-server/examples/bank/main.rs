@@ -1,0 +1,9 @@
+//! The server of a replicated bank.
+
+mod bank;
+#[cfg(test)]
+mod previous;
+#[cfg(test)]
+mod tests;
+
+raft_server::main!(bank::Bank);
