@@ -42,7 +42,7 @@ struct CertificateContent {
 const OVERLAP: Duration = Duration::from_mins(5);
 
 /// Why a client cannot use a certificate.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 #[non_exhaustive]
 pub enum CertificateError {
     /// The file cannot be read.

@@ -30,6 +30,8 @@ debug_as_display!(
     crate::TransferError
 );
 debug_as_display!(crate::ChangeError, crate::PlanError, crate::Lagging);
+#[cfg(feature = "tls")]
+debug_as_display!(crate::CertificateError);
 
 /// An operation that failed, or whose outcome is unknown.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]

@@ -19,7 +19,8 @@
 //!
 //! [`connect()`] needs some of the cluster's addresses, and returns a [`Client`], which learns the others, finds the
 //! leader and retries operations. [`Kv`] has the operations of the key-value store: reads, writes, transactions,
-//! watches, leases and locks. With the feature `typed`, `Client::typed` is the client of your own state machine.
+//! watches, leases and locks. With the feature `typed`, `Client::typed` is the client of your own state machine. The default
+//! feature `tls` has `ClientCertificate`, and needs a C compiler.
 //!
 //! Every request has a time limit, and each operation has one of three outcomes:
 //!

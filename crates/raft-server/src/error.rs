@@ -13,7 +13,7 @@ pub(crate) const PANIC_IN_APPLY: &str =
 
 /// Why a node has not started or has stopped, or why a recovery has failed. Each message is one line for
 /// the operator. [`ServerError::hint`] says what to do about it.
-#[derive(Debug, thiserror::Error)]
+#[derive(thiserror::Error)]
 #[non_exhaustive]
 pub enum ServerError {
     /// The settings do not fit together.
@@ -131,6 +131,14 @@ pub enum ServerError {
 
 fn while_applying(entry: Option<Index>) -> String {
     entry.map_or_else(String::new, |index| format!(" while it applied log entry {index}"))
+}
+
+/// Shows the message, because Rust prints an error that `main` returns with `Debug`.
+impl std::fmt::Debug for ServerError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self}")?;
+        self.hint().map_or(Ok(()), |hint| write!(f, "\nhint: {hint}"))
+    }
 }
 
 impl ServerError {

@@ -1,4 +1,41 @@
-//! One node of the cluster: the network, the clock and the disk threads around a replica.
+//! Replicates your own state machine, with the log, the snapshots, the command line and the TLS of `raft-server`.
+//!
+//! ```no_run,standalone_crate
+//! use serde::{Deserialize, Serialize};
+//!
+//! #[derive(Clone, Default, Serialize, Deserialize)]
+//! struct Counter(u64);
+//!
+//! impl raft_server::Typed for Counter {
+//!     const NAME: &str = "counter";
+//!     type Command = u64;
+//!     type Reply = u64;
+//!     type Query = ();
+//!     type Answer = u64;
+//!
+//!     fn apply(&mut self, amount: u64, _version: u32) -> u64 {
+//!         self.0 = self.0.saturating_add(amount);
+//!         self.0
+//!     }
+//!
+//!     fn query(&self, (): ()) -> u64 {
+//!         self.0
+//!     }
+//! }
+//!
+//! raft_server::main!(Counter);
+//! ```
+//!
+//! | for | use |
+//! |---|---|
+//! | a state machine | [`Typed`] with serde types, or [`StateMachine`] over bytes; [`KvStore`] is the key-value store |
+//! | a program | [`main!`], or [`ServerBuilder`] inside a program that has its own command line and runtime |
+//! | its clients | [`client::connect`] and [`client::TypedClient`] |
+//! | its tests | [`testing::Cluster`] and [`testing::assert_deterministic`] |
+//!
+//! `docs/guide.md` has complete examples.
+//!
+//! # Inside a node
 //!
 //! One thread runs the network and the replica, and the disk has threads of its own. Each state has
 //! one owner, and the owners exchange messages through bounded queues:
@@ -11,22 +48,6 @@
 //! ```
 //!
 //! The replica decides which message must wait for which write, and the driver executes that.
-//!
-//! # Your own state machine
-//!
-//! A cluster can replicate any [`StateMachine`]. The included key-value store, [`KvStore`], is one
-//! of them. A program with another state machine looks like this:
-//!
-//! ```text
-//! fn main() -> std::process::ExitCode {
-//!     raft_server::main::<Counter>()
-//! }
-//! ```
-//!
-//! It has the command line, the cluster file, the data files and the services of `raft-server`,
-//! except the service `raft.v1.Kv`. Clients use `Propose` and `Query` of `raft.v1.ManagementRpc`,
-//! and the node passes their data unchanged to the state machine. `examples/counter.rs` is such a
-//! program. A program that already has a command line and a tokio runtime uses a [`ServerBuilder`] instead.
 
 mod admin;
 #[cfg(feature = "mimalloc")]

@@ -1,13 +1,13 @@
-//! Runs the examples of docs/applications.md against real servers.
+//! Runs the examples of docs/applications.md, and the worker of docs/guide.md, against real servers.
 
-use std::collections::BTreeMap;
+use std::io::{BufRead as _, BufReader};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use bytes::Bytes;
-use raft_client::{Client, Event, Keys, Op, StoreError, Txn};
+use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
 use tokio::sync::watch;
 
-use crate::real::Real;
+use crate::real::{Node, Real, built};
 
 const PAGE: &str = include_str!("../../../../docs/applications.md");
 
@@ -15,41 +15,24 @@ fn blocks(language: &str) -> Vec<&'static str> {
     PAGE.split("```").filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
 }
 
-async fn follow(
-    client: &Client,
-    apply: impl Fn(&BTreeMap<Bytes, Bytes>),
-) -> Result<(), StoreError> {
+async fn follow(kv: &Kv, apply: impl Fn(&Mirror)) -> Result<(), StoreError> {
+    let mut config = kv.mirror(Keys::prefix("config/")).await?;
     loop {
-        let found = client.read(Keys::prefix("config/")).await?;
-        let mut watch = client.watch_from(Keys::prefix("config/"), found.revision + 1).await?;
-        let mut config = found.pairs.into_iter().map(|pair| (pair.key, pair.value)).collect();
-        loop {
-            apply(&config);
-            let events = match watch.next().await {
-                Err(StoreError::Compacted { .. }) => break,
-                Err(error) if error.is_transient() => continue,
-                events => events?,
-            };
-            for event in events {
-                match event {
-                    Event::Put(pair) => config.insert(pair.key, pair.value),
-                    deletion => config.remove(deletion.key()),
-                };
-            }
-        }
+        apply(&config);
+        config.changed().await?;
     }
 }
 
-async fn publish(client: &Client, report: &'static str) -> Result<bool, StoreError> {
-    let lock = client.lock("report", Duration::from_secs(10)).await?;
+async fn publish(kv: &Kv, report: &str) -> Result<bool, StoreError> {
+    let lock = kv.lock("report", Duration::from_secs(10)).await?;
     let write = Txn::new().when(lock.held()).then(Op::put("latest-report", report));
-    let written = client.txn(write).await?.value.succeeded;
+    let written = kv.txn(write).await?.succeeded;
     lock.unlock().await?;
     Ok(written)
 }
 
-async fn lead(client: &Client, work: impl Future<Output = ()>) -> Result<(), StoreError> {
-    let leadership = client.campaign("scheduler", "host-c:8080", Duration::from_secs(10)).await?;
+async fn lead(kv: &Kv, work: impl Future<Output = ()>) -> Result<(), StoreError> {
+    let leadership = kv.campaign("scheduler", "host-c:8080", Duration::from_secs(10)).await?;
     tokio::select! {
         () = work => (),
         () = leadership.lost() => (),
@@ -57,34 +40,72 @@ async fn lead(client: &Client, work: impl Future<Output = ()>) -> Result<(), Sto
     leadership.unlock().await
 }
 
+async fn register(kv: &Kv) -> Result<KeepAlive, StoreError> {
+    let lease = kv.lease(Duration::from_secs(10)).await?;
+    kv.put_with_lease("services/web/host-b", "host-b:8080", lease.id()).await?;
+    Ok(lease)
+}
+
 #[tokio::test]
 async fn examples_in_rust_work() {
     let examples = blocks("rust");
-    assert_eq!(examples.len(), 3);
+    assert_eq!(examples.len(), 4);
     for example in examples {
         let function = &example[example.find("async fn").unwrap()..];
         assert!(include_str!("applications.rs").contains(function), "{function}");
     }
     let real = Real::start();
-    let client = real.library().await;
-    client.put("config/old".into(), "1".into()).await.unwrap();
-    let (applied, mut config) = watch::channel(BTreeMap::new());
+    let kv = real.library().await.kv();
+    kv.put("config/old", "1").await.unwrap();
+    let (applied, mut config) = watch::channel(Vec::new());
     let change = async {
-        config.wait_for(|config| config.len() == 1).await.unwrap();
+        config.wait_for(|keys| keys.len() == 1).await.unwrap();
         let txn =
             Txn::new().then(Op::delete(Keys::one("config/old"))).then(Op::put("config/new", "2"));
-        client.txn(txn).await.unwrap();
+        kv.txn(txn).await.unwrap();
         config.changed().await.unwrap();
-        assert_eq!(*config.borrow(), [("config/new".into(), "2".into())].into());
+        assert_eq!(*config.borrow(), ["config/new"]);
     };
+    let apply =
+        |config: &Mirror| drop(applied.send(config.iter().map(|it| it.0.clone()).collect()));
     tokio::select! {
-        ended = follow(&client, |config| drop(applied.send(config.clone()))) => panic!("{ended:?}"),
+        ended = follow(&kv, apply) => panic!("{ended:?}"),
         () = change => (),
     }
-    assert_eq!(publish(&client, "fine").await, Ok(true));
-    let elected = async || client.elected("scheduler").await.unwrap().map(|leader| leader.value);
-    lead(&client, async { assert_eq!(elected().await.unwrap(), "host-c:8080") }).await.unwrap();
+    assert_eq!(publish(&kv, "fine").await, Ok(true));
+    let elected = async || kv.elected("scheduler").await.unwrap().map(|leader| leader.value);
+    lead(&kv, async { assert_eq!(elected().await.unwrap(), "host-c:8080") }).await.unwrap();
     assert_eq!(elected().await, None);
+    let lease = register(&kv).await.unwrap();
+    assert_eq!(kv.scan("services/").next().await.unwrap().unwrap().lease, Some(lease.id()));
+}
+
+#[tokio::test]
+async fn second_worker_continues_after_the_first() {
+    let program = built("raft-client").with_file_name("examples").join("worker");
+    // Cargo has built the example, unless only this test binary was requested.
+    if !program.exists() {
+        let mut cargo = Command::new(env!("CARGO"));
+        cargo.args(["build", "--offline", "-p", "raft-client", "--example", "worker"]);
+        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
+        assert!(cargo.status().unwrap().success(), "the example compiles");
+    }
+    let real = Real::start();
+    let kv = real.library().await.kv();
+    let mut done = kv.mirror(Keys::prefix("done/")).await.unwrap();
+    let mut tokens = Vec::new();
+    for job in ["a", "b"] {
+        let mut command = Command::new(&program);
+        command.args(&kv.client().options().endpoints).stdout(Stdio::piped());
+        let mut worker = Node(command.spawn().unwrap());
+        let line = BufReader::new(worker.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+        tokens.push(line.rsplit(' ').next().unwrap().parse::<i64>().unwrap());
+        kv.put(format!("jobs/{job}"), "text").await.unwrap();
+        tokio::time::timeout(Duration::from_secs(30), done.changed()).await.unwrap().unwrap();
+        assert_eq!(done.get(format!("done/{job}")).unwrap(), "TEXT");
+    }
+    assert!(tokens[0] < tokens[1], "{tokens:?}");
+    assert_eq!(kv.scan("jobs/").next().await, Ok(None));
 }
 
 /// The commands print what the page shows. Those in the background must run until the end.

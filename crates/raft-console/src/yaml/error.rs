@@ -10,7 +10,6 @@ use super::{MIB_MAX, links};
 /// A file that cannot be used. The message has a line such as `cluster.yaml:4:14: the cause`. If
 /// the position is known, the lines below it show that part of the file. [`ConfigError::hint`] says
 /// what to do about the error.
-#[derive(Debug)]
 pub struct ConfigError {
     /// The path of the file, as given by the user.
     path: PathBuf,
@@ -18,6 +17,14 @@ pub struct ConfigError {
     what: String,
     hint: Option<String>,
     source: Option<io::Error>,
+}
+
+/// Shows the message, because Rust prints an error that `main` returns with `Debug`.
+impl fmt::Debug for ConfigError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")?;
+        self.hint().map_or(Ok(()), |hint| write!(f, "\nhint: {hint}"))
+    }
 }
 
 /// A position in a text.

@@ -35,6 +35,8 @@ mod fault_injection;
 #[cfg(test)]
 mod followers;
 #[cfg(test)]
+mod guide;
+#[cfg(test)]
 mod hanging_disk;
 #[cfg(test)]
 mod hostile;
@@ -44,6 +46,8 @@ mod http;
 mod idle;
 #[cfg(test)]
 mod inspect;
+#[cfg(test)]
+mod kv_handle;
 #[cfg(test)]
 mod leases;
 #[cfg(test)]
@@ -99,6 +103,8 @@ mod stream;
 mod support;
 #[cfg(test)]
 mod tls;
+#[cfg(test)]
+mod typed;
 #[cfg(test)]
 mod unread;
 #[cfg(test)]

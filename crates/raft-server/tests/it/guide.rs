@@ -1,0 +1,34 @@
+//! docs/guide.md shows the complete examples, which other tests compile and run.
+
+const GUIDE: &str = include_str!("../../../../docs/guide.md");
+
+fn blocks(language: &str) -> Vec<&'static str> {
+    GUIDE
+        .split("```")
+        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
+        .collect()
+}
+
+#[test]
+fn guide_shows_the_examples() {
+    let previous = include_str!("../../examples/bank/previous.rs");
+    let main = include_str!("../../examples/bank/main.rs");
+    let main = main.replace("#[cfg(test)]\nmod previous;\n#[cfg(test)]\nmod tests;\n", "");
+    let worker = include_str!("../../../raft-client/examples/worker.rs");
+    let tests = include_str!("../../examples/bank/tests.rs");
+    for file in [worker, previous, &main, tests] {
+        assert!(blocks("rust").contains(&file), "{file}");
+    }
+    assert!(blocks("yaml").contains(&include_str!("../../examples/bank/bank.yaml")));
+
+    let mut bank = previous.to_owned();
+    for hunk in blocks("diff")[0].split("@@\n") {
+        let without = |sign| -> String {
+            let lines = hunk.split_inclusive('\n').filter(|line| !line.starts_with(sign));
+            lines.map(|line| &line[1..]).collect()
+        };
+        assert_eq!(bank.matches(&without('+')).count(), 1, "{hunk}");
+        bank = bank.replace(&without('+'), &without('-'));
+    }
+    assert_eq!(bank, include_str!("../../examples/bank/bank.rs"));
+}

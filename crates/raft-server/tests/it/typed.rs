@@ -1,0 +1,212 @@
+//! The encoding of typed state machines, and the faults that the module `testing` must find in them.
+
+use std::collections::{BTreeMap, HashMap};
+use std::io::{self, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
+
+use futures_util::FutureExt as _;
+use raft_server::client::{ClientError, FailedKind};
+use raft_server::testing::{Cluster, assert_deterministic, assert_deterministic_raw};
+use raft_server::{Image as _, KvStore, StateMachine, Typed};
+use serde::{Deserialize, Serialize};
+
+/// A state machine with one command for each fault.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Faulty {
+    ordered: BTreeMap<(u8, u8), f64>,
+    unordered: HashMap<u64, ()>,
+    #[serde(skip)]
+    unsaved: u64,
+    #[serde(with = "shared")]
+    shared: Arc<Mutex<u64>>,
+}
+
+mod shared {
+    use super::{Arc, Deserialize, Mutex, Serialize};
+
+    pub(super) fn serialize<S: serde::Serializer>(
+        it: &Mutex<u64>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        it.serialize(to)
+    }
+
+    pub(super) fn deserialize<'a, D: serde::Deserializer<'a>>(
+        from: D,
+    ) -> Result<Arc<Mutex<u64>>, D::Error> {
+        Mutex::deserialize(from).map(Arc::new)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+enum Command {
+    Sound { key: u8 },
+    Version,
+    Clock,
+    ClockByOldRules,
+    Global,
+    Unordered(u64),
+    Unsaved,
+    Shared,
+    Panic,
+    Unencodable,
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+enum Reply {
+    Number(u64),
+    Map(BTreeMap<(u8, u8), u8>),
+}
+
+impl Typed for Faulty {
+    const NAME: &str = "faulty";
+    const VERSION: u32 = 2;
+    type Command = Command;
+    type Reply = Reply;
+    type Query = ();
+    type Answer = usize;
+
+    #[expect(clippy::disallowed_methods, reason = "the check must find the clock")]
+    fn apply(&mut self, command: Command, version: u32) -> Reply {
+        static GLOBAL: AtomicU64 = AtomicU64::new(0);
+        let now = || SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
+        let count = |number: &mut u64| std::mem::replace(number, *number + 1);
+        match command {
+            Command::Sound { key } => drop(self.ordered.insert((key, 1), 0.5)),
+            Command::Version => return Reply::Number(version.into()),
+            Command::Clock => return Reply::Number(now()),
+            Command::ClockByOldRules => return Reply::Number(if version < 2 { now() } else { 0 }),
+            Command::Global => {
+                drop(self.unordered.insert(GLOBAL.fetch_add(1, Ordering::Relaxed), ()))
+            }
+            Command::Unordered(key) => drop(self.unordered.insert(key, ())),
+            Command::Unsaved => return Reply::Number(count(&mut self.unsaved)),
+            Command::Shared => *self.shared.lock().unwrap() += 1,
+            Command::Panic => panic!("a bug"),
+            Command::Unencodable => return Reply::Map([((1, 2), 3)].into()),
+        }
+        Reply::Number(0)
+    }
+
+    fn query(&self, (): ()) -> usize {
+        self.ordered.len()
+    }
+}
+
+fn message(panic: &(dyn std::any::Any + Send)) -> String {
+    panic.downcast_ref::<String>().unwrap().clone()
+}
+
+/// Clusters store these bytes, so no later program may encode them in another way.
+#[test]
+fn encoding_is_stable() {
+    let mut machine = Faulty::default();
+    let reply = StateMachine::apply(&mut machine, &r#"{"Sound":{"key":7}}"#.into());
+    assert_eq!(reply, r#"{"Number":0}"#);
+    let mut snapshot = Vec::new();
+    machine.image().write_to(&mut snapshot).unwrap();
+    let stored =
+        b"\x83\xa7ordered\x81\x92\x07\x01\xcb\x3f\xe0\0\0\0\0\0\0\xa9unordered\x80\xa6shared\0";
+    assert_eq!(snapshot, stored);
+    assert_eq!(Faulty::restore(&mut &stored[..]).unwrap().ordered, machine.ordered);
+    assert!(Faulty::restore(&mut &stored[..20]).is_err());
+}
+
+/// A node survives a full disk only if it gets the error of the system.
+#[test]
+fn snapshot_keeps_the_error_of_the_disk() {
+    struct Full;
+    impl Write for Full {
+        fn write(&mut self, _: &[u8]) -> io::Result<usize> {
+            Err(nix::errno::Errno::ENOSPC.into())
+        }
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+    for keys in [1, 10_000] {
+        let machine =
+            Faulty { unordered: (0..keys).map(|key| (key, ())).collect(), ..Faulty::default() };
+        let error = machine.image().write_to(&mut Full).unwrap_err();
+        assert_eq!(error.raw_os_error(), Some(nix::errno::Errno::ENOSPC as i32));
+    }
+}
+
+#[test]
+fn check_names_each_fault() {
+    let cases: [(fn(u64) -> Command, &str); 6] = [
+        (|_| Command::Clock, "not deterministic"),
+        (|_| Command::ClockByOldRules, "After command 1 (`\"ClockByOldRules\"`) under version 1"),
+        (|_| Command::Global, "the snapshots differ"),
+        (Command::Unordered, "not deterministic"),
+        (|_| Command::Unsaved, "a snapshot loses a part of the state"),
+        (|_| Command::Shared, "a snapshot changes with later commands"),
+    ];
+    std::thread::scope(|threads| {
+        for (command, words) in cases {
+            threads.spawn(move || {
+                let check = || assert_deterministic::<Faulty>((0..30).map(command));
+                let said = message(&*catch_unwind(check).unwrap_err());
+                assert!(said.contains(words), "{said}");
+            });
+        }
+        threads
+            .spawn(|| assert_deterministic::<Faulty>((0..=255).map(|key| Command::Sound { key })));
+    });
+    let said = message(&*catch_unwind(|| assert_deterministic_raw::<KvStore>(["?"])).unwrap_err());
+    assert!(said.contains("no command was applied"), "{said}");
+}
+
+#[tokio::test]
+async fn leader_refuses_what_it_cannot_decode_completely() {
+    let cluster = Cluster::<Faulty>::start(1).await.unwrap();
+    let client = cluster.client();
+    assert_eq!(client.propose(Command::Version).await, Ok(Reply::Number(2)));
+    for (command, words) in [
+        (r#"{"Sound":{"key":1,"dry_run":true}}"#, "unknown field `dry_run`"),
+        (r#"{"Sound":{"key":1}} x"#, "trailing characters"),
+        (r#""Other""#, "unknown variant `Other`"),
+        ("", "EOF"),
+    ] {
+        let error = cluster.raw_client().propose(command.into()).await.unwrap_err();
+        assert!(matches!(&error, ClientError::Failed(it) if it.kind == FailedKind::Invalid));
+        assert!(error.to_string().contains(words), "{error}");
+    }
+    let error = client.propose(Command::Unencodable).await.unwrap_err();
+    assert!(
+        matches!(error, ClientError::Unknown(_)) && error.to_string().contains("was applied"),
+        "{error}"
+    );
+    assert_eq!(client.query(()).await, Ok(0));
+}
+
+#[tokio::test]
+async fn cluster_finds_different_states() {
+    let cluster = Cluster::<Faulty>::start(2).await.unwrap();
+    cluster.assert_equal_states().await;
+    cluster.client().propose(Command::Global).await.unwrap();
+    let panic = AssertUnwindSafe(cluster.assert_equal_states()).catch_unwind().await.unwrap_err();
+    assert!(message(&*panic).contains("the states differ"), "{}", message(&*panic));
+}
+
+#[tokio::test]
+async fn panic_of_a_node_fails_the_test() {
+    let cluster = Cluster::<Faulty>::start(1).await.unwrap();
+    let proposed = cluster.client().propose(Command::Panic).within(Duration::from_secs(3)).await;
+    assert!(proposed.is_err());
+    let said = message(&*catch_unwind(AssertUnwindSafe(|| drop(cluster))).unwrap_err());
+    assert!(said.contains("node 1 has ended") && said.contains("a bug"), "{said}");
+}
+
+#[tokio::test]
+async fn cluster_refuses_senseless_requests() {
+    let error = Cluster::<KvStore>::start(0).await.unwrap_err();
+    assert_eq!(format!("{error:?}"), "a cluster has 1 to 9 nodes, not 0");
+    let cluster = Cluster::<KvStore>::start(1).await.unwrap();
+    assert_eq!(cluster.restart(2).await.unwrap_err().to_string(), "the cluster has no node 2");
+    let error = cluster.rolling_update::<Faulty>().await.map(drop).unwrap_err().to_string();
+    assert!(error.contains("node 1 has not started") && error.contains("faulty"), "{error}");
+}
