@@ -1,5 +1,21 @@
 //! Raft as a pure state machine: inputs in, effects out, no I/O, no clock, no threads.
 //!
+//! ```
+//! use raft_core::{ClusterId, Config, Incarnation, Input, Instant, Membership, Node, NodeId, Restored};
+//!
+//! let (id, now) = (NodeId(1), Instant::default());
+//! let disk = Restored { bootstrap: Membership::of_voters([id]), ..Restored::default() };
+//! let mut node = Node::restore(Config::new(ClusterId(1), id, Incarnation(1)), disk, now).unwrap();
+//!
+//! // The only voter starts an election, and leads when its vote is durable.
+//! let now = node.next_deadline();
+//! node.step(now, Input::Tick);
+//! let vote = node.take_effects().persist.unwrap();
+//! assert_eq!(node.leader(), None);
+//! node.step(now, Input::Persisted { seq: vote.seq });
+//! assert_eq!(node.leader(), Some(id));
+//! ```
+//!
 //! # How Raft works
 //!
 //! A cluster keeps a log of commands in the same order on each member, as long as a majority of the

@@ -1,4 +1,5 @@
-//! The trait for a state machine with serde types. Servers and clients share it, and both export it as `Typed`.
+//! The trait for a state machine with serde types. Servers and clients share it, and both export it.
+//! [`Typed`] begins with an example.
 
 #[doc(hidden)]
 pub mod message;

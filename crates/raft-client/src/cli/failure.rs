@@ -210,6 +210,9 @@ impl From<exit::Failure> for Failure {
     }
 }
 
+const NOT_UNDERSTOOD: &str = "check that client and server have the same version. For your own state machine, use \
+    `raft-client propose --raw DATA` and `raft-client query DATA`";
+
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         if let Some(failure) = other_state_machine(&error) {
@@ -224,11 +227,7 @@ impl From<ClientError> for Failure {
                 FailedKind::TooLarge => (Verdict::Refused, LIMITS),
                 // The client has checked the limits. So the node has another version, or does not name its
                 // state machine.
-                FailedKind::Invalid => (
-                    Verdict::Refused,
-                    "check that client and server have the same version. For your own state machine, use \
-                     `raft-client propose --raw DATA` and `raft-client query DATA`",
-                ),
+                FailedKind::Invalid => (Verdict::Refused, NOT_UNDERSTOOD),
                 _ if meets_other_services(reasons) => (
                     Verdict::NotReady,
                     "use the client port of the node. In a local cluster, node 1 has the peer port \

@@ -280,7 +280,9 @@ impl Drop for Nodes {
         let running = std::mem::take(&mut *self.running());
         let ends: Vec<_> = running.into_iter().map(|(id, node)| (id, node.kill())).collect();
         if !thread::panicking() {
-            ends.into_iter().for_each(|(id, end)| assert_clean_end(id, end));
+            for (id, end) in ends {
+                assert_clean_end(id, end);
+            }
         }
     }
 }

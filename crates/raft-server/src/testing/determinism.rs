@@ -150,7 +150,7 @@ fn run<S: StateMachine + Default>(
 /// Describes the difference between a step of the first copy and that of the copy with this name.
 fn compare((first, second): (&Step, &Step), name: &str) -> Option<String> {
     fn parts(step: &Step) -> [(&str, &[u8]); 2] {
-        let reply = step.reply.as_ref().map_or_else(|why| why.as_bytes(), |reply| &reply[..]);
+        let reply = step.reply.as_ref().map_or_else(String::as_bytes, |reply| &reply[..]);
         [("replies", reply), ("snapshots", step.snapshot.as_deref().unwrap_or_default())]
     }
     parts(first).into_iter().zip(parts(second)).find_map(|((what, first), (_, second))| {

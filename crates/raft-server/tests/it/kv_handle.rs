@@ -12,7 +12,7 @@ use raft_server::testing::Cluster;
 use tokio::time::timeout;
 
 const SHORT: Duration = Duration::from_millis(300);
-const TTL: Duration = Duration::from_secs(60);
+const TTL: Duration = Duration::from_mins(1);
 
 #[tokio::test]
 async fn invalid_address_fails_at_once_and_reads_well() {

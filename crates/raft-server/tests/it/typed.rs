@@ -1,6 +1,6 @@
 //! The encoding of typed state machines, and the faults that the module `testing` must find in them.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashSet};
 use std::io::{self, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Faulty {
     ordered: BTreeMap<(u8, u8), f64>,
-    unordered: HashMap<u64, ()>,
+    unordered: HashSet<u64>,
     #[serde(skip)]
     unsaved: u64,
     #[serde(with = "shared")]
@@ -69,20 +69,19 @@ impl Typed for Faulty {
     type Query = ();
     type Answer = usize;
 
-    #[expect(clippy::disallowed_methods, reason = "the check must find the clock")]
     fn apply(&mut self, command: Command, version: u32) -> Reply {
         static GLOBAL: AtomicU64 = AtomicU64::new(0);
         let now = || SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
         let count = |number: &mut u64| std::mem::replace(number, *number + 1);
         match command {
-            Command::Sound { key } => drop(self.ordered.insert((key, 1), 0.5)),
+            Command::Sound { key } => self.ordered.extend([((key, 1), 0.5)]),
             Command::Version => return Reply::Number(version.into()),
             Command::Clock => return Reply::Number(now()),
             Command::ClockByOldRules => return Reply::Number(if version < 2 { now() } else { 0 }),
             Command::Global => {
-                drop(self.unordered.insert(GLOBAL.fetch_add(1, Ordering::Relaxed), ()))
+                self.unordered.extend([GLOBAL.fetch_add(1, Ordering::Relaxed)]);
             }
-            Command::Unordered(key) => drop(self.unordered.insert(key, ())),
+            Command::Unordered(key) => self.unordered.extend([key]),
             Command::Unsaved => return Reply::Number(count(&mut self.unsaved)),
             Command::Shared => *self.shared.lock().unwrap() += 1,
             Command::Panic => panic!("a bug"),
@@ -109,7 +108,7 @@ fn encoding_is_stable() {
     let mut snapshot = Vec::new();
     machine.image().write_to(&mut snapshot).unwrap();
     let stored =
-        b"\x83\xa7ordered\x81\x92\x07\x01\xcb\x3f\xe0\0\0\0\0\0\0\xa9unordered\x80\xa6shared\0";
+        b"\x83\xa7ordered\x81\x92\x07\x01\xcb\x3f\xe0\0\0\0\0\0\0\xa9unordered\x90\xa6shared\0";
     assert_eq!(snapshot, stored);
     assert_eq!(Faulty::restore(&mut &stored[..]).unwrap().ordered, machine.ordered);
     assert!(Faulty::restore(&mut &stored[..20]).is_err());
@@ -128,8 +127,7 @@ fn snapshot_keeps_the_error_of_the_disk() {
         }
     }
     for keys in [1, 10_000] {
-        let machine =
-            Faulty { unordered: (0..keys).map(|key| (key, ())).collect(), ..Faulty::default() };
+        let machine = Faulty { unordered: (0..keys).collect(), ..Faulty::default() };
         let error = machine.image().write_to(&mut Full).unwrap_err();
         assert_eq!(error.raw_os_error(), Some(nix::errno::Errno::ENOSPC as i32));
     }
@@ -137,7 +135,8 @@ fn snapshot_keeps_the_error_of_the_disk() {
 
 #[test]
 fn check_names_each_fault() {
-    let cases: [(fn(u64) -> Command, &str); 6] = [
+    type Commands = fn(u64) -> Command;
+    let cases: [(Commands, &str); 6] = [
         (|_| Command::Clock, "not deterministic"),
         (|_| Command::ClockByOldRules, "After command 1 (`\"ClockByOldRules\"`) under version 1"),
         (|_| Command::Global, "the snapshots differ"),

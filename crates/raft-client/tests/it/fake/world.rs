@@ -32,6 +32,7 @@ type Twist<R> = Box<dyn FnOnce(&mut World, &R) -> Option<(pb::Refusal, &'static 
 
 /// The state that all nodes share.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "scripts set each of them independently")]
 pub(crate) struct World {
     /// The cluster's name.
     pub(crate) cluster: String,
