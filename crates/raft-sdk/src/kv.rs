@@ -83,8 +83,8 @@ impl Kv {
     }
 
     /// Replaces the value of a key by the result of `change`, as one step, and returns the new value. `None` means
-    /// no value. If another client changes the key meanwhile, `change` runs again with the newer value. If it returns
-    /// the old value, nothing is written.
+    /// no value, so returning it deletes the key. If another client changes the key meanwhile, `change` runs again
+    /// with the newer value. If it returns the old value, nothing is written.
     ///
     /// ```no_run
     /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
