@@ -136,6 +136,13 @@ pub trait StateMachine: Sized + Send + 'static {
         self.validate(command)
     }
 
+    /// Checks that this program would keep all data of an image from an older program, as far as it can tell. Internal.
+    #[doc(hidden)]
+    fn check_older_image(image: &[u8]) -> io::Result<()> {
+        let _ = image;
+        Ok(())
+    }
+
     /// Does a short part of the work for the command that the replica will apply next, without any visible change.
     /// Returns its cost as a number of items that could be read in this time, or 0 if [`StateMachine::apply`] will
     /// be quick. The replica may still skip the command. Internal.

@@ -4,6 +4,7 @@ use std::io::{self, BufReader, BufWriter, Read, Write};
 
 use bytes::Bytes;
 use raft_typed::{Typed, message};
+use rmpv::Value;
 
 use crate::state_machine::{Image, Invalid, StateMachine};
 
@@ -57,6 +58,29 @@ impl<W: Write> Write for KeepsError<W> {
 impl<R: Read> Read for KeepsError<R> {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
         self.keep(|source| source.read(bytes))
+    }
+}
+
+/// The path of the first part of `old` that `new` does not contain.
+fn find_loss(old: &Value, new: &Value) -> Option<String> {
+    match (old, new) {
+        (Value::Map(old), Value::Map(new)) => {
+            old.iter().enumerate().find_map(|(at, (key, old))| {
+                // Most keys keep their place.
+                let found = new.get(at).into_iter().chain(new).find(|it| it.0 == *key);
+                let rest = found.map_or(Some(String::new()), |(_, new)| find_loss(old, new))?;
+                Some(
+                    key.as_str()
+                        .map_or_else(|| format!("[{key}]{rest}"), |name| format!(".{name}{rest}")),
+                )
+            })
+        }
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+            let mut pairs = old.iter().zip(new).enumerate();
+            pairs.find_map(|(at, (old, new))| Some(format!("[{at}]{}", find_loss(old, new)?)))
+        }
+        // Not a number differs from itself, but its text does not.
+        _ => (old != new && old.to_string() != new.to_string()).then(String::new),
     }
 }
 
@@ -115,6 +139,18 @@ impl<T: Typed> StateMachine for T {
             let kept = source.into_inner().error;
             kept.unwrap_or_else(|| io::Error::new(io::ErrorKind::InvalidData, error))
         })
+    }
+
+    /// A node must skip unknown fields, because a newer program may send it a snapshot. So only a test can find a field
+    /// that was renamed or removed.
+    fn check_older_image(image: &[u8]) -> io::Result<()> {
+        let mut again = Vec::new();
+        TypedImage(Self::restore(&mut &image[..])?).write_to(&mut again)?;
+        let [old, new] = [image, &again].map(|mut bytes| rmpv::decode::read_value(&mut bytes));
+        match find_loss(&old?, &new?) {
+            Some(path) => Err(io::Error::other(format!("it loses or changes `state{path}`"))),
+            None => Ok(()),
+        }
     }
 
     fn digest(&self) -> Option<u64> {

@@ -6,14 +6,15 @@ mod scan;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 pub use self::mirror::Mirror;
 pub use self::scan::Scan;
 use crate::store::copy;
 use crate::{
-    Call, CasOutcome, Client, Consistency, KeepAlive, KeyValue, Keys, LeaseId, Listing, Lock, Read,
-    ReadCall, StoreError, Txn, TxnResult, Watch,
+    Call, CasOutcome, Client, ClientError, Consistency, Failed, Fault, FaultKind, KeepAlive,
+    KeyValue, Keys, LeaseId, Listing, Lock, Read, ReadCall, StoreError, Txn, TxnResult, Unknown,
+    Watch,
 };
 
 /// The key-value store of a cluster. Clones share their connections.
@@ -100,15 +101,17 @@ impl Kv {
     ) -> Call<'a, Option<Bytes>> {
         let key = copy(key);
         Call::new(&self.0, |client| async move {
+            let (began, mut conflicts) = (Instant::now(), 0);
             let mut old = client.get(key.clone(), Consistency::Linearizable).await?.value;
             loop {
                 let new = change(old.as_deref()).map(copy);
                 if new == old {
                     return Ok(new);
                 }
-                match client.cas(key.clone(), old, new.clone()).await?.value {
+                let swapped = client.cas(key.clone(), old, new.clone()).await;
+                match swapped.map_err(|error| after_conflicts(error, began, conflicts))?.value {
                     CasOutcome::Swapped => return Ok(new),
-                    CasOutcome::Mismatch(actual) => old = actual,
+                    CasOutcome::Mismatch(actual) => (old, conflicts) = (actual, conflicts + 1),
                 }
             }
         })
@@ -189,6 +192,18 @@ impl Kv {
         let name = copy(name);
         Call::new(&self.0, |client| async move { client.elected(name).await })
     }
+}
+
+/// Makes the error of the last attempt of an update describe the whole call.
+fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> ClientError {
+    let (ClientError::Failed(Failed { after, reasons, .. })
+    | ClientError::Unknown(Unknown { after, reasons, .. })) = &mut error;
+    if conflicts > 0 {
+        *after = began.elapsed();
+        let detail = format!("other clients changed the key during {conflicts} earlier attempts");
+        reasons.add(&"the update".into(), Fault::new(FaultKind::Overloaded, detail));
+    }
+    error
 }
 
 /// A dropped wait leaves the queue of the lock, so a timeout can end it at any point.

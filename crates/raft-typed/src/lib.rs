@@ -49,9 +49,8 @@ use serde::de::DeserializeOwned;
 /// # Encoding
 ///
 /// Commands, replies, queries and answers are JSON, so their maps need strings or integers as keys. Snapshots are
-/// `MessagePack`, which allows any key. Both contain the names of fields and variants, so their order in the source does
-/// not matter. Neither distinguishes `Some(None)` or `Some(())` from `None`. `docs/state-machine.md` lists the changes
-/// of a type that are safe.
+/// `MessagePack`, which allows any key. Both contain the names of fields and variants. `docs/state-machine.md` lists the
+/// types that these encodings do not keep, and the changes of a type that are safe.
 pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static {
     /// The name of the state machine, which must not be empty. The data contains it, and a program refuses the data and
     /// the nodes of a state machine with another name. So the name cannot change while a cluster exists.

@@ -7,6 +7,8 @@ use serde::de::DeserializeOwned;
 pub const UNENCODABLE_REPLY: &[u8] =
     b"the command was applied, but JSON cannot represent its reply";
 
+const REFUSAL_CHARS_MAX: usize = 1000;
+
 /// Encodes a message.
 pub fn encode(message: &impl Serialize) -> Result<Vec<u8>, String> {
     serde_json::to_vec(message).map_err(|error| error.to_string())
@@ -29,8 +31,15 @@ pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
         });
     });
     let request = request.and_then(|request| json.end().map(|()| request));
-    match (unknown, request) {
-        (Some(field), _) => Err(format!("unknown field `{field}`")),
-        (None, request) => request.map_err(|error| error.to_string()),
-    }
+    let refusal = match (unknown, request) {
+        (None, Ok(request)) => return Ok(request),
+        (Some(field), _) => format!("unknown field `{field}`"),
+        (None, Err(error)) => error.to_string(),
+    };
+    // The text quotes the request, which may be long and may contain control characters.
+    Err(refusal
+        .chars()
+        .take(REFUSAL_CHARS_MAX)
+        .map(|it| if it.is_control() { '\u{fffd}' } else { it })
+        .collect())
 }

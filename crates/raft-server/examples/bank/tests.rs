@@ -17,11 +17,13 @@ fn transfer(from: &str, to: &str, amount: u32) -> Command {
 
 #[test]
 fn the_bank_is_deterministic() {
-    assert_deterministic::<Bank>((0..50).flat_map(|n| {
+    let commands = (0..50).flat_map(|n| {
         let account = format!("account-{n}");
         let pay_out = Command::PayOutFees { to: "owner".into() };
         [deposit(&account, n), transfer(&account, "shop", 20), pay_out]
-    }));
+    });
+    let queries = [Query::Balance("shop".into()), Query::Notes("account-1".into())];
+    assert_deterministic::<Bank>(commands, queries);
 }
 
 #[tokio::test]

@@ -9,7 +9,7 @@ use std::{fs, io, thread};
 
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Index, NodeId, RoleName};
-use raft_replica::{KvStore, StateMachine};
+use raft_replica::{KvStore, StateMachine, Status};
 use raft_sdk::{Client, Kv, Options, Typed, TypedClient};
 use tempfile::TempDir;
 use tokio::net::TcpSocket;
@@ -123,11 +123,24 @@ impl<S: StateMachine + Default> Cluster<S> {
     }
 
     /// Stops each node in turn, and starts it with the state machine `New`, as an operator would install a new program.
-    /// Existing clients keep working meanwhile. The cluster keeps its rules until [`Cluster::upgrade`].
+    /// Existing clients keep working meanwhile. The cluster keeps its rules until [`Cluster::upgrade`]. A majority
+    /// of the nodes must run.
+    ///
+    /// The update fails if a [`Typed`] state loses a part of an old snapshot, or if a node repeats the end of its log with
+    /// other replies than the old nodes gave.
     pub async fn rolling_update<New: StateMachine + Default>(
         self,
     ) -> Result<Cluster<New>, ClusterError> {
         let Self { nodes, .. } = self;
+        nodes.catch_up().await?;
+        if let Some((_, handle)) = nodes.handles().first()
+            && let Some((_, image)) = handle.read_machine(comparable::<S>).await
+            && S::NAME == New::NAME
+        {
+            let checked = New::check_older_image(&image);
+            checked
+                .map_err(|error| failed("the new program cannot read an old snapshot", error))?;
+        }
         for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
             let node = nodes.running().remove(&id);
             if let Some(node) = node {
@@ -257,21 +270,28 @@ impl Nodes {
         running.iter().filter_map(|(id, node)| Some((*id, node.handle()?))).collect()
     }
 
-    /// Waits until each running node has applied all entries that a running node has in its log now, or until the log
-    /// of no node is longer than its state.
+    /// Waits until each running node has applied the entries that any running node has in its log now. Fails if two
+    /// nodes have given different replies.
     async fn catch_up(&self) -> Result<(), ClusterError> {
         let mut goal = Index(u64::MAX);
         let has_reached = async || {
-            let (mut slowest, mut longest) = (Index(u64::MAX), Index(0));
-            for (_, handle) in self.handles() {
-                let status = handle.status().await?;
-                (slowest, longest) = (slowest.min(status.applied), longest.max(status.last));
+            let (mut hashes, mut longest) = (BTreeMap::new(), Index(0));
+            for (id, handle) in self.handles() {
+                let Status { applied, last, state_hash, .. } = handle.status().await?;
+                let (first, hash) = *hashes.entry(applied).or_insert((id, state_hash));
+                if hash != state_hash {
+                    let what = format!(
+                        "nodes {first} and {id} gave different replies up to entry {applied}"
+                    );
+                    return Some(Err(ClusterError(what)));
+                }
+                longest = longest.max(last);
             }
             // A new leader may remove entries.
             goal = goal.min(longest);
-            (goal <= slowest).then_some(())
+            hashes.keys().all(|applied| goal <= *applied).then_some(Ok(()))
         };
-        wait_for("a node has not caught up", has_reached).await
+        wait_for("a majority does not run, or a node has not caught up", has_reached).await?
     }
 }
 
@@ -313,7 +333,7 @@ async fn wait_for<T>(
             Some(found) => return Ok(found),
             None if Instant::now() < deadline => sleep(LOOK_AGAIN).await,
             None => {
-                return Err(ClusterError(format!("{failure} after {} s", TIME_LIMIT.as_secs())));
+                return Err(ClusterError(format!("after {} s, {failure}", TIME_LIMIT.as_secs())));
             }
         }
     }

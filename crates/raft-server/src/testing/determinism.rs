@@ -15,32 +15,38 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// The check takes a snapshot after each of this many commands, and then at growing distances, because the state grows.
 const DENSE: usize = 100;
 
-/// Applies the commands to two copies of the state machine, under each version of its rules, and compares their replies
-/// and snapshots. Then it repeats this with a copy that is restored from its own snapshot between the commands. The
-/// check takes at least a second, and skips the commands that `validate` refuses.
+/// Applies the commands to two copies of the state machine, under each version of its rules, and compares their replies,
+/// their snapshots and their answers to the queries. Then it repeats this with a copy that is restored from its own snapshot
+/// between the commands. The check takes at least a second, and skips the commands that `validate` refuses.
 ///
-/// It finds only what these commands reach. So use each kind of command, and a few dozen items in each collection.
+/// It finds only what these commands and queries reach. So use each kind of them, and a few dozen items in each collection.
 ///
 /// # Panics
 ///
 /// If `apply` depends on a clock, on random numbers, on the order of a hash map, or on data that a snapshot loses. The
 /// message names the first command after which the copies differ.
 #[track_caller]
-pub fn assert_deterministic<T: Typed>(commands: impl IntoIterator<Item = T::Command>) {
-    let encoded = commands.into_iter().map(|command| {
-        encode_message(&command).unwrap_or_else(|why| panic!("cannot encode a command: {why}"))
-    });
-    assert_deterministic_raw::<T>(encoded);
+pub fn assert_deterministic<T: Typed>(
+    commands: impl IntoIterator<Item = T::Command>,
+    queries: impl IntoIterator<Item = T::Query>,
+) {
+    let checked =
+        |json: Result<_, _>| json.unwrap_or_else(|why| panic!("cannot encode a request: {why}"));
+    let commands = commands.into_iter().map(|command| checked(encode_message(&command)));
+    let queries = queries.into_iter().map(|query| checked(encode_message(&query)));
+    assert_deterministic_raw::<T>(commands, queries);
 }
 
 /// Like [`assert_deterministic`], for a [`StateMachine`] over bytes.
 #[track_caller]
 pub fn assert_deterministic_raw<S: StateMachine + Default>(
     commands: impl IntoIterator<Item = impl AsRef<[u8]>>,
+    queries: impl IntoIterator<Item = impl AsRef<[u8]>>,
 ) {
     let commands: Vec<Bytes> =
         commands.into_iter().map(|command| Bytes::copy_from_slice(command.as_ref())).collect();
-    if let Err(fault) = check::<S>(&commands) {
+    let queries: Vec<Vec<u8>> = queries.into_iter().map(|query| query.as_ref().to_vec()).collect();
+    if let Err(fault) = check::<S>(&commands, &queries) {
         panic!("{}: {fault}", S::NAME);
     }
 }
@@ -49,7 +55,9 @@ pub fn assert_deterministic_raw<S: StateMachine + Default>(
 struct Step {
     /// The reply, or the reason why the command was refused.
     reply: Result<Bytes, String>,
-    snapshot: Option<Vec<u8>>,
+    /// Both are empty if no snapshot was due.
+    snapshot: Vec<u8>,
+    answers: Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,7 +76,7 @@ impl Snapshots {
         match self {
             Self::Written => (
                 "second copy",
-                "`apply` is not deterministic. Look for a clock, random numbers, a global variable, a HashMap \
+                "the state machine is not deterministic. Look for a clock, random numbers, a global variable, a HashMap \
                  or a HashSet",
             ),
             Self::WrittenLater => (
@@ -84,9 +92,10 @@ impl Snapshots {
 }
 
 #[expect(clippy::disallowed_methods, reason = "the clock itself must advance")]
-fn check<S: StateMachine + Default>(commands: &[Bytes]) -> Result<(), String> {
+fn check<S: StateMachine + Default>(commands: &[Bytes], queries: &[Vec<u8>]) -> Result<(), String> {
     let versions = 1..=S::default().version();
-    let firsts = versions.clone().map(|version| run::<S>(commands, version, Snapshots::Written));
+    let firsts =
+        versions.clone().map(|version| run::<S>(commands, queries, version, Snapshots::Written));
     let firsts = firsts.collect::<Result<Vec<_>, _>>()?;
     let mut replies = firsts.iter().flatten().map(|step| &step.reply);
     if replies.clone().all(Result::is_err) {
@@ -100,7 +109,7 @@ fn check<S: StateMachine + Default>(commands: &[Bytes]) -> Result<(), String> {
     for (version, first) in versions.zip(firsts) {
         for snapshots in [Snapshots::Written, Snapshots::WrittenLater, Snapshots::Restored] {
             let (name, fault) = snapshots.describe();
-            let second = run::<S>(commands, version, snapshots)?;
+            let second = run::<S>(commands, queries, version, snapshots)?;
             let mut steps = first.iter().zip(&second).enumerate();
             if let Some((at, how)) = steps.find_map(|(at, it)| Some((at, compare(it, name)?))) {
                 return Err(format!("{fault}.\n{}, {how}", place(commands, at, version)));
@@ -112,6 +121,7 @@ fn check<S: StateMachine + Default>(commands: &[Bytes]) -> Result<(), String> {
 
 fn run<S: StateMachine + Default>(
     commands: &[Bytes],
+    queries: &[Vec<u8>],
     version: u32,
     snapshots: Snapshots,
 ) -> Result<Vec<Step>, String> {
@@ -122,36 +132,33 @@ fn run<S: StateMachine + Default>(
     for (at, command) in commands.iter().enumerate() {
         let valid = machine.validate_by_rules(command, version).map_err(|why| why.0);
         let reply = valid.map(|()| machine.apply_by_rules(command, version));
-        let is_due = at % (1 + at / DENSE) == 0 || at + 1 == commands.len();
-        let snapshot = is_due.then(|| bytes_of(&machine.image()));
-        match (&snapshot, snapshots) {
-            (Some(_), Snapshots::WrittenLater) => {
-                if let Some((taken_at, image)) = unwritten.replace((at, machine.image())) {
-                    steps[taken_at].snapshot = Some(bytes_of(&image));
-                }
-            }
-            (Some(bytes), Snapshots::Restored) => {
-                machine = S::restore(&mut &bytes[..]).map_err(|error| {
-                    let place = place(commands, at, version);
-                    format!("the state machine cannot read its own snapshot.\n{place}: {error}")
-                })?;
-                machine.use_version(version);
-                // A loss shows here even if no later command depends on it.
-                steps.push(Step { reply, snapshot: Some(bytes_of(&machine.image())) });
-                continue;
-            }
-            _ => (),
+        if at % (1 + at / DENSE) != 0 && at + 1 < commands.len() {
+            steps.push(Step { reply, snapshot: Vec::new(), answers: Vec::new() });
+            continue;
         }
-        steps.push(Step { reply, snapshot });
+        if snapshots == Snapshots::Restored {
+            machine = S::restore(&mut &bytes_of(&machine.image())[..]).map_err(|error| {
+                let place = place(commands, at, version);
+                format!("the state machine cannot read its own snapshot.\n{place}: {error}")
+            })?;
+            machine.use_version(version);
+        } else if snapshots == Snapshots::WrittenLater
+            && let Some((taken_at, image)) = unwritten.replace((at, machine.image()))
+        {
+            steps[taken_at].snapshot = bytes_of(&image);
+        }
+        let answer = |query: &Vec<u8>| machine.query(query).unwrap_or_else(|why| why.0.into());
+        let answers = queries.iter().map(answer).collect::<Vec<_>>().join(&b' ');
+        steps.push(Step { reply, snapshot: bytes_of(&machine.image()), answers });
     }
     Ok(steps)
 }
 
 /// Describes the difference between a step of the first copy and that of the copy with this name.
 fn compare((first, second): (&Step, &Step), name: &str) -> Option<String> {
-    fn parts(step: &Step) -> [(&str, &[u8]); 2] {
+    fn parts(step: &Step) -> [(&str, &[u8]); 3] {
         let reply = step.reply.as_ref().map_or_else(String::as_bytes, |reply| &reply[..]);
-        [("replies", reply), ("snapshots", step.snapshot.as_deref().unwrap_or_default())]
+        [("replies", reply), ("snapshots", &step.snapshot), ("answers", &step.answers)]
     }
     parts(first).into_iter().zip(parts(second)).find_map(|((what, first), (_, second))| {
         Some(format!("the {what} differ:{}", difference(("first copy", first), (name, second))?))

@@ -50,6 +50,7 @@ enum Command {
     Global,
     Unordered(u64),
     Unsaved,
+    UnsavedForQueries,
     Shared,
     Panic,
     Unencodable,
@@ -67,7 +68,7 @@ impl Typed for Faulty {
     type Command = Command;
     type Reply = Reply;
     type Query = ();
-    type Answer = usize;
+    type Answer = (usize, u64);
 
     fn apply(&mut self, command: Command, version: u32) -> Reply {
         static GLOBAL: AtomicU64 = AtomicU64::new(0);
@@ -83,6 +84,7 @@ impl Typed for Faulty {
             }
             Command::Unordered(key) => self.unordered.extend([key]),
             Command::Unsaved => return Reply::Number(count(&mut self.unsaved)),
+            Command::UnsavedForQueries => self.unsaved += 1,
             Command::Shared => *self.shared.lock().unwrap() += 1,
             Command::Panic => panic!("a bug"),
             Command::Unencodable => return Reply::Map([((1, 2), 3)].into()),
@@ -90,8 +92,8 @@ impl Typed for Faulty {
         Reply::Number(0)
     }
 
-    fn query(&self, (): ()) -> usize {
-        self.ordered.len()
+    fn query(&self, (): ()) -> (usize, u64) {
+        (self.ordered.len(), self.unsaved)
     }
 }
 
@@ -136,26 +138,29 @@ fn snapshot_keeps_the_error_of_the_disk() {
 #[test]
 fn check_names_each_fault() {
     type Commands = fn(u64) -> Command;
-    let cases: [(Commands, &str); 6] = [
+    let cases: [(Commands, &str); 7] = [
         (|_| Command::Clock, "not deterministic"),
         (|_| Command::ClockByOldRules, "After command 1 (`\"ClockByOldRules\"`) under version 1"),
         (|_| Command::Global, "the snapshots differ"),
         (Command::Unordered, "not deterministic"),
         (|_| Command::Unsaved, "a snapshot loses a part of the state"),
+        (|_| Command::UnsavedForQueries, "the answers differ"),
         (|_| Command::Shared, "a snapshot changes with later commands"),
     ];
     std::thread::scope(|threads| {
         for (command, words) in cases {
             threads.spawn(move || {
-                let check = || assert_deterministic::<Faulty>((0..30).map(command));
+                let check = || assert_deterministic::<Faulty>((0..30).map(command), [()]);
                 let said = message(&*catch_unwind(check).unwrap_err());
                 assert!(said.contains(words), "{said}");
             });
         }
-        threads
-            .spawn(|| assert_deterministic::<Faulty>((0..=255).map(|key| Command::Sound { key })));
+        threads.spawn(|| {
+            assert_deterministic::<Faulty>((0..=255).map(|key| Command::Sound { key }), [()]);
+        });
     });
-    let said = message(&*catch_unwind(|| assert_deterministic_raw::<KvStore>(["?"])).unwrap_err());
+    let said =
+        message(&*catch_unwind(|| assert_deterministic_raw::<KvStore>(["?"], ["?"])).unwrap_err());
     assert!(said.contains("no command was applied"), "{said}");
 }
 
@@ -168,6 +173,7 @@ async fn leader_refuses_what_it_cannot_decode_completely() {
         (r#"{"Sound":{"key":1,"dry_run":true}}"#, "unknown field `dry_run`"),
         (r#"{"Sound":{"key":1}} x"#, "trailing characters"),
         (r#""Other""#, "unknown variant `Other`"),
+        (r#""\u001b""#, "unknown variant `\u{fffd}`"),
         ("", "EOF"),
     ] {
         let error = cluster.raw_client().propose(command.into()).await.unwrap_err();
@@ -179,7 +185,7 @@ async fn leader_refuses_what_it_cannot_decode_completely() {
         matches!(error, ClientError::Unknown(_)) && error.to_string().contains("was applied"),
         "{error}"
     );
-    assert_eq!(client.query(()).await, Ok(0));
+    assert_eq!(client.query(()).await, Ok((0, 0)));
 }
 
 #[tokio::test]
@@ -189,6 +195,48 @@ async fn cluster_finds_different_states() {
     cluster.client().propose(Command::Global).await.unwrap();
     let panic = AssertUnwindSafe(cluster.assert_equal_states()).catch_unwind().await.unwrap_err();
     assert!(message(&*panic).contains("the states differ"), "{}", message(&*panic));
+}
+
+/// Defines a version of a program that counts its commands in this field, and adds a number to its replies.
+macro_rules! counter {
+    ($program:ident, $field:ident, $added:literal) => {
+        #[derive(Clone, Default, Serialize, Deserialize)]
+        struct $program {
+            #[serde(default)]
+            $field: u64,
+        }
+
+        impl Typed for $program {
+            const NAME: &str = "counter";
+            type Command = ();
+            type Reply = u64;
+            type Query = ();
+            type Answer = ();
+
+            fn apply(&mut self, (): (), _version: u32) -> u64 {
+                self.$field += 1;
+                self.$field + $added
+            }
+
+            fn query(&self, (): ()) {}
+        }
+    };
+}
+
+counter!(Released, count, 0);
+counter!(Renamed, total, 0);
+counter!(OtherReplies, count, 1);
+
+#[tokio::test]
+async fn rolling_update_finds_unsafe_changes() {
+    async fn error_of<New: Typed>() -> String {
+        let cluster = Cluster::<Released>::start(3).await.unwrap();
+        cluster.client().propose(()).await.unwrap();
+        cluster.rolling_update::<New>().await.map(drop).unwrap_err().to_string()
+    }
+    let (renamed, other) = tokio::join!(error_of::<Renamed>(), error_of::<OtherReplies>());
+    assert!(renamed.ends_with("it loses or changes `state.count`"), "{renamed}");
+    assert!(other.contains("gave different replies"), "{other}");
 }
 
 #[tokio::test]
