@@ -88,6 +88,8 @@ fn shipped_files_match_their_schemas() {
     let mut file = json!({"version": 1, "name": "a", "ports": ["A"], "start": "b", "client": "c"});
     assert_eq!(schema::faults(&system, &file), Vec::<String>::new());
     file["client"] = json!({"builtin": "redis"});
+    let bank = parsed(include_str!("../../../raft-server/examples/bank/bank.yaml"));
+    assert_eq!(schema::faults(&system, &bank), Vec::<String>::new());
     let scenario = load("scenario");
     let plan =
         |fault: Value| json!({"version": 1, "name": "a", "shows": "b.", "schedule": [fault]});
@@ -95,6 +97,7 @@ fn shipped_files_match_their_schemas() {
     assert_eq!(schema::faults(&scenario, &right), Vec::<String>::new());
     for (schema, wrong) in [
         (&system, file),
+        (&system, json!({"version": 1, "name": "a", "client": "c"})),
         (&cluster, json!({})),
         (&cluster, json!({"nodes": [{"id": 0}]})),
         (&cluster, json!({"nodes": [{"id": 1}], "raft": {"hartbeat": "50ms"}})),

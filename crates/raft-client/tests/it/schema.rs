@@ -63,6 +63,16 @@ impl<'a> Check<'a> {
                     self.members(schema, json, at, keyword == "properties");
                     true
                 }
+                "patternProperties" => {
+                    for (pattern, known) in wanted.as_object().unwrap() {
+                        let name = pattern.strip_prefix('^').and_then(|it| it.strip_suffix('$'));
+                        let name = name.expect("only whole names are known here");
+                        if let Some(value) = json.get(name) {
+                            self.check(known, value, &format!("{at}/{name}"));
+                        }
+                    }
+                    true
+                }
                 other => panic!("{other} is not known here"),
             };
             if !holds {
