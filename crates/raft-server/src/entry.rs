@@ -8,7 +8,8 @@ use raft_replica::StateMachine;
 
 #[cfg(feature = "mimalloc")]
 pub use crate::allocator::Allocator;
-use crate::{cli, program};
+use crate::cli;
+use crate::program;
 
 /// Defines the function `main` of a program that replicates this state machine. The macro stands at the
 /// top level of `main.rs`:

@@ -135,7 +135,7 @@ impl TemplateClient {
         };
         let reply = String::from_utf8_lossy(&answer.result).into_owned();
         match answer.refusal() {
-            _ if answer.success && content(&reply) == Content::Error => {
+            _ if answer.success && content(&reply) == Payload::Error => {
                 Err(misfit(format!("the command of `append` got the reply {}", quote(&reply))))
             }
             _ if answer.success => Ok(reply),
@@ -159,7 +159,7 @@ impl TemplateClient {
         let (header, text) =
             (answer.header.unwrap_or_default(), String::from_utf8_lossy(&answer.result));
         match (header.refusal(), content(&text)) {
-            (_, Content::Values(values)) if header.success => Ok(values),
+            (_, Payload::Values(values)) if header.success => Ok(values),
             _ if header.success => Err(misfit(format!(
                 "the query of `list` got the answer {}, which is no array of strings",
                 quote(&text)
@@ -196,7 +196,7 @@ async fn call<T>(
 
 /// What a reply or an answer of the state machine contains.
 #[derive(Debug, PartialEq, Eq)]
-enum Content {
+enum Payload {
     Values(Vec<String>),
     /// The `Err` of a `Result`.
     Error,
@@ -204,15 +204,15 @@ enum Content {
 }
 
 /// Looks inside the variants of enums, which serde writes as objects with one key.
-fn content(text: &str) -> Content {
+fn content(text: &str) -> Payload {
     let mut json = serde_json::from_str(text).unwrap_or(Value::Null);
     while let Some(object) = json.as_object_mut().filter(|object| object.len() == 1) {
         if object.contains_key("Err") {
-            return Content::Error;
+            return Payload::Error;
         }
         json = object.values_mut().next().expect("it has one key").take();
     }
-    serde_json::from_value(json).map_or(Content::Other, Content::Values)
+    serde_json::from_value(json).map_or(Payload::Other, Payload::Values)
 }
 
 /// Checks that a command has added its value to the end of the list, once, and nothing else. At the
@@ -253,16 +253,16 @@ mod tests {
 
     #[test]
     fn values_and_errors_are_found_inside_variants() {
-        let values = || Content::Values(vec!["a".to_owned()]);
+        let values = || Payload::Values(vec!["a".to_owned()]);
         for (text, expected) in [
             (r#"["a"]"#, values()),
             (r#"{"Ok":{"Notes":["a"]}}"#, values()),
-            (r#"{"Err":["a"]}"#, Content::Error),
-            (r#"{"Deposit":{"Err":"Overdrawn"}}"#, Content::Error),
-            (r#"{"new":["a"],"old":[]}"#, Content::Other),
-            (r#"["a",1]"#, Content::Other),
-            ("null", Content::Other),
-            ("a\n", Content::Other),
+            (r#"{"Err":["a"]}"#, Payload::Error),
+            (r#"{"Deposit":{"Err":"Overdrawn"}}"#, Payload::Error),
+            (r#"{"new":["a"],"old":[]}"#, Payload::Other),
+            (r#"["a",1]"#, Payload::Other),
+            ("null", Payload::Other),
+            ("a\n", Payload::Other),
         ] {
             assert_eq!(content(text), expected, "{text}");
         }
