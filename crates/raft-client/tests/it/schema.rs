@@ -64,14 +64,11 @@ impl<'a> Check<'a> {
                     true
                 }
                 "patternProperties" => {
-                    for (pattern, known) in wanted.as_object().unwrap() {
+                    wanted.as_object().unwrap().iter().all(|(pattern, known)| {
                         let name = pattern.strip_prefix('^').and_then(|it| it.strip_suffix('$'));
-                        let name = name.expect("only whole names are known here");
-                        if let Some(value) = json.get(name) {
-                            self.check(known, value, &format!("{at}/{name}"));
-                        }
-                    }
-                    true
+                        let value = json.get(name.expect("only whole names are known here"));
+                        value.is_none_or(|value| self.apart(known, value) == 0)
+                    })
                 }
                 other => panic!("{other} is not known here"),
             };
