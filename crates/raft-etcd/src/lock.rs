@@ -115,8 +115,8 @@ impl Waiter {
         };
         let is_acquired = waited.is_ok();
         let is_told = reply.send(waited.map(|header| Acquired { header, ..acquired })).is_ok();
-        // A lock that the client held before this call stays its own.
-        if !(is_acquired && is_told) && (is_new || !holds) {
+        // The call that has created an existing key may report the lock as held at any time.
+        if is_new && !(is_acquired && is_told) {
             self.withdraw(&claim, written).await;
         }
     }
@@ -176,8 +176,8 @@ impl Waiter {
         }
     }
 
-    /// Removes the key, unless it has been written after this revision. The client may have repeated
-    /// its call at another member, and may hold the lock with the same key by now.
+    /// Removes the key that this call has created at this revision, unless it has been written since. The
+    /// client may have repeated its call at another member, and may hold the lock with the same key by now.
     async fn withdraw(&self, claim: &Claim, written: i64) {
         let unchanged = Compare {
             target: CompareTarget::Mod.into(),

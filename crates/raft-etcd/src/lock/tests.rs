@@ -36,6 +36,16 @@ async fn ended(mut call: Call) -> Result<LockResponse, Status> {
     ended.unwrap().unwrap().unwrap().map(Response::into_inner)
 }
 
+/// A waiting call has two watchers.
+async fn until_watchers(fixture: &Fixture, count: u64) {
+    let reached = async {
+        while fixture.backend.watchers().load(std::sync::atomic::Ordering::Relaxed) != count {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(1), reached).await.unwrap();
+}
+
 fn revoke(fixture: &Fixture, id: i64) {
     fixture.node.apply(&request::Request::Revoke(Revoke::new(id))).unwrap();
 }
@@ -68,10 +78,7 @@ async fn waiter_outlasts_a_compaction_of_the_deletion() {
     let fixture = with_leases(Fixture::start());
     ended(enqueued(&fixture, 1).await).await.unwrap();
     let second = enqueued(&fixture, 2).await;
-    let watchers = fixture.backend.watchers();
-    while watchers.load(std::sync::atomic::Ordering::Relaxed) < 2 {
-        tokio::task::yield_now().await;
-    }
+    until_watchers(&fixture, 2).await;
     revoke(&fixture, 1);
     let compact = CompactionRequest { revision: fixture.node.put("other", ""), physical: false };
     fixture.node.apply(&request::Request::Compact(compact)).unwrap();
@@ -97,6 +104,21 @@ async fn cancelled_call_keeps_the_key_of_its_repetition() {
     applied.changed().await.unwrap();
     revoke(&fixture, 1);
     assert_eq!(ended(repeated).await.unwrap().key, "job/2");
+}
+
+/// A stalled member can begin a call after the client has repeated it at another member.
+#[tokio::test]
+async fn late_call_keeps_the_key_of_its_repetition() {
+    let fixture = with_leases(Fixture::start());
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    let (repeated, late) = (enqueued(&fixture, 2).await, enqueued(&fixture, 2).await);
+    until_watchers(&fixture, 4).await;
+    drop(late);
+    until_watchers(&fixture, 2).await;
+    let _next = enqueued(&fixture, 3).await;
+    revoke(&fixture, 1);
+    assert_eq!(ended(repeated).await.unwrap().key, "job/2");
+    assert!(fixture.node.store().get(b"job/2").is_some());
 }
 
 #[tokio::test]
