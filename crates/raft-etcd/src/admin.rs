@@ -41,11 +41,11 @@ pub fn unsupported(path: &str) -> Option<Status> {
 
 impl AdminService {
     /// Begins a call, and returns the header of its response and the size of the data. These calls
-    /// describe a node in trouble, too, so they need neither a leader nor version 2 of the rules.
+    /// describe a node in trouble, too, so they need neither a leader nor version 2 of the rules. The
+    /// header has no revision until the node has caught up, because it may have shown a later one.
     async fn begin<T: Sync>(
         &self,
         request: &Request<T>,
-        freshness: Freshness,
     ) -> Result<(ResponseHeader, u64), NodeError> {
         let until = self.0.admit(request).await?.until;
         // A new cluster gets its id together with its rules.
@@ -53,15 +53,15 @@ impl AdminService {
             self.0.upgraded(until).await?;
         }
         let numbers = |store: &Store| (store.revision(), store.bytes());
-        let (revision, bytes) = self.0.run(freshness, until, numbers).await?;
-        Ok((self.0.header(revision), bytes))
+        let (revision, bytes) = self.0.run(Freshness::Stale, until, numbers).await?;
+        Ok((self.0.header(if self.0.node().has_caught_up() { revision } else { 0 }), bytes))
     }
 
     async fn header<T: Sync>(
         &self,
         request: &Request<T>,
     ) -> Result<Option<ResponseHeader>, NodeError> {
-        Ok(Some(self.begin(request, Freshness::Serializable).await?.0))
+        Ok(Some(self.begin(request).await?.0))
     }
 
     async fn hash_at<T: Sync>(
@@ -105,7 +105,7 @@ impl Maintenance for AdminService {
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let (header, bytes) = self.begin(&request, Freshness::Serializable).await?;
+        let (header, bytes) = self.begin(&request).await?;
         let (status, leader) = (self.0.node().status().await?, self.0.view().leader);
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         let errors = leader.is_err().then(|| Status::from(NodeError::NoLeader));

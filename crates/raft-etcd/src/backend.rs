@@ -46,7 +46,7 @@ struct Shared {
 impl Backend {
     /// Creates the backend, and starts its thread for long reads.
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
-        let (reads, snapshots) = (LongReads::start()?, SnapshotSender::new(*node.view().borrow()));
+        let (reads, snapshots) = (LongReads::start()?, SnapshotSender::new());
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;

@@ -14,7 +14,7 @@ use raft_kv::request::{
     keys_of_txn,
 };
 use raft_kv::{KeyRange, ReadBudget, Store};
-use raft_rpc::server::UnaryHandler;
+use raft_rpc::server::{UnaryHandler, is_ours};
 use raft_rpc::{Reservation, ResponseBudget};
 use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderMap;
@@ -52,6 +52,8 @@ pub(crate) struct BegunCall {
     began: Instant,
     until: Instant,
     requires_leader: bool,
+    /// The meaning of `serializable` for this client.
+    local: Freshness,
 }
 
 /// A call of `KV`, without its message.
@@ -61,6 +63,8 @@ struct KvCall {
     rights: Rights,
     until: Instant,
     requires_leader: bool,
+    /// The meaning of `serializable` for this client.
+    local: Freshness,
 }
 
 /// Encodes responses within the limits for their memory.
@@ -112,7 +116,9 @@ impl Backend {
     ) -> BegunCall {
         let (backend, rights, began) = (self.clone(), rights.clone(), Instant::now());
         let (until, requires_leader) = (began + time_limit(headers), requires_leader(headers));
-        BegunCall { backend, method, rights, began, until, requires_leader }
+        // The project's own clients use `serializable` for their stale reads, which need no leader.
+        let local = if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
+        BegunCall { backend, method, rights, began, until, requires_leader, local }
     }
 }
 
@@ -123,9 +129,9 @@ impl BegunCall {
         message: Bytes,
         connection: ResponseBudget,
     ) -> Result<Bytes, Status> {
-        let Self { backend, method, rights, began, until, requires_leader } = self;
+        let Self { backend, method, rights, began, until, requires_leader, local } = self;
         let encoder = Encoder { backend, connection, reserved: None };
-        let call = KvCall { encoder, rights, until, requires_leader };
+        let call = KvCall { encoder, rights, until, requires_leader, local };
         let answer = call.serve(method, message).await.map_err(Status::from);
         let code = answer.as_ref().map_or_else(Status::code, |_| Code::Ok);
         call.encoder.backend.counters().count_kv(method, code, began.elapsed());
@@ -190,8 +196,7 @@ impl KvCall {
     where
         R: Fn(&Store, ReadBudget, &Encoder) -> Result<Encoded, StoreError> + Send + Sync + 'static,
     {
-        let freshness =
-            if is_serializable { Freshness::Serializable } else { Freshness::Linearizable };
+        let freshness = if is_serializable { self.local } else { Freshness::Linearizable };
         let (read, mut encoder) = (Arc::new(read), self.encoder.clone());
         loop {
             let read = Arc::clone(&read);

@@ -93,7 +93,8 @@ impl LeaseService {
                 Ok(request::Response::Renew(response)) => response,
                 Ok(_) => return Err(UNEXPECTED),
                 Err(CallError::Store(StoreError::LeaseNotFound)) => {
-                    let revision = backend.peek(Store::revision).await?;
+                    let revision =
+                        backend.inspect(Freshness::Serializable, until, Store::revision).await?;
                     LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
                 }
                 Err(error) => return Err(error),

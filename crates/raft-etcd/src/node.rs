@@ -31,6 +31,9 @@ pub trait Node: Debug + Send + Sync + 'static {
         inspection: Inspection,
     ) -> Result<(), NodeError>;
 
+    /// Whether the store has all writes that were committed at the node's start.
+    fn has_caught_up(&self) -> bool;
+
     /// The index of the last applied entry. A receiver costs the node a little time for each change.
     fn applied(&self) -> watch::Receiver<u64>;
 
@@ -64,9 +67,12 @@ pub type Inspection = Box<dyn FnOnce(&Store) + Send>;
 /// Which writes a read must see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Freshness {
-    /// Any state that this node has applied. Successive reads never go back.
+    /// Any state that this node has applied. After a start, it may be that of an old snapshot.
     Applied,
-    /// Also the writes that this node has answered, unless it has no leader.
+    /// Like `Serializable` while the node has a leader, and otherwise like `Applied`.
+    Stale,
+    /// All that this node has shown and the writes that it has answered, also before its start. A node
+    /// that lacks any of this waits for a leader.
     Serializable,
     /// All writes that any node has answered.
     Linearizable,

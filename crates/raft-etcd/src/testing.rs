@@ -1,6 +1,7 @@
 //! A node in memory, for the tests of the services.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -29,6 +30,7 @@ pub(crate) struct MemoryNode {
     store: Mutex<Store>,
     applied: watch::Sender<u64>,
     view: (watch::Sender<View>, watch::Receiver<View>),
+    has_caught_up: AtomicBool,
     /// The errors of the next writes, which have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
 }
@@ -67,8 +69,15 @@ impl MemoryNode {
         self.store.lock().unwrap().clone()
     }
 
+    /// Forgets the leader, and which entries are committed.
+    pub(crate) fn restart(&self) {
+        self.has_caught_up.store(false, Ordering::Relaxed);
+        self.set_leader(None);
+    }
+
     /// Begins a new term with this leader, or without one.
     pub(crate) fn set_leader(&self, leader: Option<u64>) {
+        self.has_caught_up.fetch_or(leader.is_some(), Ordering::Relaxed);
         self.view.0.send_modify(|view| {
             *view = View { leader: leader.ok_or_else(Instant::now), term: view.term + 1 };
         });
@@ -99,13 +108,18 @@ impl Node for MemoryNode {
         until: Instant,
         inspection: Inspection,
     ) -> Result<(), NodeError> {
-        if freshness == Freshness::Linearizable {
+        let is_behind = freshness == Freshness::Serializable && !self.has_caught_up();
+        if freshness == Freshness::Linearizable || is_behind {
             self.leader(until).await?;
         }
         // A real node also lets other tasks run.
         tokio::task::yield_now().await;
         inspection(&self.store.lock().unwrap());
         Ok(())
+    }
+
+    fn has_caught_up(&self) -> bool {
+        self.has_caught_up.load(Ordering::Relaxed)
     }
 
     fn applied(&self) -> watch::Receiver<u64> {
@@ -174,6 +188,7 @@ impl Fixture {
             store: Mutex::default(),
             applied: watch::Sender::new(0),
             view: watch::channel(View { leader: Ok(MEMBER_ID), term: 1 }),
+            has_caught_up: AtomicBool::new(true),
             refusals: Mutex::default(),
         });
         let backend = Backend::start(Arc::<MemoryNode>::clone(&node), settings).unwrap();

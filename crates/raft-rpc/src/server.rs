@@ -37,6 +37,8 @@ use self::connection::{Connection, until_revoked};
 #[doc(hidden)]
 pub use self::http_handler::{HttpBody, HttpHandler, HttpRequest};
 #[doc(hidden)]
+pub use self::unary::is_ours;
+#[doc(hidden)]
 pub use self::unary_handler::UnaryHandler;
 use crate::KeepAlive;
 use crate::budget::Budget;

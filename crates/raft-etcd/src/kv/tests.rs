@@ -22,7 +22,13 @@ fn call(fixture: &Fixture) -> KvCall {
     let connection = ResponseBudget::shared(1 << 20);
     let encoder = Encoder { backend: fixture.backend.clone(), connection, reserved: None };
     let until = Instant::now() + Duration::from_mins(1);
-    KvCall { encoder, rights: Rights::All, until, requires_leader: false }
+    KvCall {
+        encoder,
+        rights: Rights::All,
+        until,
+        requires_leader: false,
+        local: Freshness::Serializable,
+    }
 }
 
 impl KvCall {

@@ -17,7 +17,7 @@ use tonic::Status;
 use super::export::Export;
 use crate::errors::status_of;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, NodeError, View};
+use crate::{Backend, Freshness, NodeError};
 
 /// The size of a part of the file.
 const PART_BYTES: usize = 256 << 10;
@@ -44,8 +44,6 @@ pub(crate) type SnapshotParts = Responses<SnapshotResponse>;
 pub(crate) struct SnapshotSender {
     running: Arc<Semaphore>,
     pub(super) delay_max: Duration,
-    /// The leader at the node's start, or since when it knew none.
-    first_leader: Result<u64, Instant>,
 }
 
 /// Cuts the file into parts.
@@ -57,10 +55,8 @@ struct PartWriter {
 }
 
 impl SnapshotSender {
-    /// `view` is that of the node at its start.
-    pub(crate) fn new(view: View) -> Self {
-        let running = Arc::new(Semaphore::new(1));
-        Self { running, delay_max: DELAY_MAX, first_leader: view.leader }
+    pub(crate) fn new() -> Self {
+        Self { running: Arc::new(Semaphore::new(1)), delay_max: DELAY_MAX }
     }
 
     /// Waits for the end of an earlier snapshot, and begins the next.
@@ -73,7 +69,7 @@ impl SnapshotSender {
         caller.rights.check_all().map_err(status_of)?;
         let permit = timeout_at(caller.until, Arc::clone(&self.running).acquire_owned()).await;
         let permit = permit.or(Err(NodeError::Overloaded))?.expect("the semaphore is never closed");
-        let store = self.state(backend, caller.until).await?;
+        let store = Self::state(backend, caller.until).await?;
         let ((parts, received), delay_max) = (mpsc::channel(1), self.delay_max);
         // The thread ends at its next part if the task has ended.
         let writing = spawn_blocking(move || {
@@ -89,15 +85,14 @@ impl SnapshotSender {
 
     /// The state for a snapshot. As in etcd, the last member of a broken cluster still gives its data, but
     /// only if a leader has told it since its start which entries are committed.
-    async fn state(&self, backend: &Backend, until: Instant) -> Result<Store, Status> {
-        let has_had_leader =
-            self.first_leader.is_ok() || backend.view().leader != self.first_leader;
+    async fn state(backend: &Backend, until: Instant) -> Result<Store, Status> {
         if backend.require_leader(until).await.is_ok() {
             let until = Instant::now() + crate::caller::TIME_LIMIT;
             return Ok(backend.inspect(Freshness::Linearizable, until, Store::clone).await?);
         }
+        let has_caught_up = backend.node().has_caught_up();
         let store = backend.peek(Store::clone).await?;
-        if !has_had_leader || store.check_upgraded().is_err() {
+        if !has_caught_up || store.check_upgraded().is_err() {
             // Clients repeat a call that ends as unavailable.
             return Err(Status::failed_precondition(STATE_UNKNOWN));
         }

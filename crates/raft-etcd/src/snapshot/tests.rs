@@ -384,7 +384,8 @@ async fn call_without_a_leader_is_refused_until_the_node_has_learnt_what_is_comm
     assert!(is_refused(backend.snapshots()).await, "the node has applied nothing");
 
     fixture.node.change(|store| *store = random_store(6, 5));
-    let restarted = SnapshotSender::new(backend.view());
+    fixture.node.restart();
+    let restarted = SnapshotSender::new();
     assert!(is_refused(&restarted).await, "the node has only its old snapshot");
     for leader in [Some(2), None] {
         fixture.node.set_leader(leader);
@@ -405,7 +406,7 @@ async fn client_that_does_not_read_or_leaves_makes_way_for_the_next() {
     let fixture = Fixture::start();
     fixture.node.change(|store| *store = random_store(7, 1000));
     let (backend, request) = (&fixture.backend, fixture.request(()));
-    let mut sender = SnapshotSender::new(backend.view());
+    let mut sender = SnapshotSender::new();
     sender.delay_max = Duration::from_millis(10);
     let unread = sender.send(backend, &request).await.unwrap();
     drop(sender.send(backend, &request).await.unwrap());

@@ -22,6 +22,8 @@ pub(crate) struct StoreSignals {
     pub(crate) view: watch::Sender<View>,
     /// Whether the replica awaited newer rules at the last inspection.
     pub(crate) awaits_rules: AtomicBool,
+    /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
+    pub(crate) has_caught_up: AtomicBool,
 }
 
 impl SharedInspection {
@@ -45,7 +47,8 @@ impl StoreSignals {
     pub(super) fn new(view: NodeView) -> Self {
         let leader = view.leader.map(|id| id.0).ok_or_else(Instant::now);
         let view = watch::Sender::new(View { leader, term: view.term.0 });
-        Self { applied: watch::Sender::new(0), view, awaits_rules: AtomicBool::new(false) }
+        let (awaits_rules, has_caught_up) = Default::default();
+        Self { applied: watch::Sender::new(0), view, awaits_rules, has_caught_up }
     }
 
     /// Publishes the leader and the term. The time without a leader continues across terms.

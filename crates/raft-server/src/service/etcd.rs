@@ -1,7 +1,7 @@
 //! This node, as etcd's services in raft-etcd need it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,12 +13,12 @@ use raft_etcd::{
 };
 use raft_replica::{Consistency, Refused, RequestKind};
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::forwarding::{ForwardError, Forwarder};
 use super::owners::NODES;
 use super::{ServiceContext, members};
-use crate::handle::{OperationKind, Rejection, SharedInspection};
+use crate::handle::{Handle, OperationKind, Rejection, SharedInspection};
 
 /// The pause before a refused read is tried again. It ends early when the leader changes.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -36,8 +36,6 @@ struct EtcdNode {
     view: watch::Receiver<View>,
     /// The highest index of a write that this node has answered. A follower answers before it applies.
     answered: AtomicU64,
-    /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
-    has_caught_up: AtomicBool,
 }
 
 /// Starts the backend of etcd's services.
@@ -48,9 +46,20 @@ pub(super) fn start(forwarder: &Arc<Forwarder>) -> std::io::Result<Backend> {
         forwarder: Arc::clone(forwarder),
         view: context.handle.signals().view.subscribe(),
         answered: AtomicU64::new(0),
-        has_caught_up: AtomicBool::new(false),
     };
     Backend::start(Arc::new(node), settings(context))
+}
+
+/// Makes a linearizable read as soon as there is a leader, so that the node can serve reads by itself if it
+/// loses this leader before any client has read.
+pub(super) async fn catch_up(handle: Handle) {
+    let (mut view, nothing) = (handle.watch(), || SharedInspection::new(Box::new(|_store| ())));
+    while view.wait_for(|view| view.leader.is_some()).await.is_ok() {
+        if handle.inspect(nothing(), Consistency::Linearizable, OperationKind::Own).await.is_ok() {
+            return handle.signals().has_caught_up.store(true, Ordering::Relaxed);
+        }
+        sleep(PAUSE).await;
+    }
 }
 
 fn settings(context: &ServiceContext) -> Settings {
@@ -101,6 +110,10 @@ impl Node for EtcdNode {
         });
         // The inspection must not run after an error.
         if inspection.take().is_some() { result } else { Ok(()) }
+    }
+
+    fn has_caught_up(&self) -> bool {
+        self.context.handle.signals().has_caught_up.load(Ordering::Relaxed)
     }
 
     fn applied(&self) -> watch::Receiver<u64> {
@@ -158,25 +171,24 @@ impl EtcdNode {
         let mut view = handle.watch();
         loop {
             let now = *view.borrow_and_update();
-            let consistency = match freshness {
-                Freshness::Linearizable if now.removed => return Err(NodeError::Stopped),
-                Freshness::Linearizable if now.leader.is_none() => {
-                    view.changed().await.or(Err(NodeError::Stopped))?;
-                    continue;
-                }
-                Freshness::Linearizable => Consistency::Linearizable,
-                Freshness::Serializable
-                    if now.leader.is_some() && now.is_member && self.may_be_behind() =>
-                {
-                    Consistency::Linearizable
-                }
-                Freshness::Serializable | Freshness::Applied => Consistency::Stale,
+            let needs_leader = match freshness {
+                Freshness::Applied => false,
+                Freshness::Stale => now.leader.is_some() && now.is_member && self.may_be_behind(),
+                Freshness::Serializable => self.may_be_behind(),
+                Freshness::Linearizable => true,
             };
+            if needs_leader && now.removed {
+                return Err(NodeError::Stopped);
+            }
+            if needs_leader && now.leader.is_none() {
+                view.changed().await.or(Err(NodeError::Stopped))?;
+                continue;
+            }
+            let consistency =
+                if needs_leader { Consistency::Linearizable } else { Consistency::Stale };
             match handle.inspect(inspection.clone(), consistency, kind).await {
                 Ok(_) => {
-                    if consistency == Consistency::Linearizable {
-                        self.has_caught_up.store(true, Ordering::Relaxed);
-                    }
+                    handle.signals().has_caught_up.fetch_or(needs_leader, Ordering::Relaxed);
                     return Ok(());
                 }
                 Err(Rejection::Replica(Refused::Overloaded)) => return Err(NodeError::Overloaded),
@@ -189,8 +201,7 @@ impl EtcdNode {
     /// Whether the state may lack a write that this node has answered, also before its start.
     fn may_be_behind(&self) -> bool {
         let applied = *self.context.handle.signals().applied.borrow();
-        applied < self.answered.load(Ordering::Relaxed)
-            || !self.has_caught_up.load(Ordering::Relaxed)
+        applied < self.answered.load(Ordering::Relaxed) || !self.has_caught_up()
     }
 }
 

@@ -156,6 +156,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         names.push(kv_server::SERVICE_NAME);
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
         names.extend(raft_etcd::add_services(etcd, &mut routes, tasks));
+        tasks.spawn(etcd::catch_up(context.handle.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
     }
     names.extend([REFLECTION, REFLECTION_ALPHA]);

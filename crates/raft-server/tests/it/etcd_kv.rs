@@ -194,6 +194,34 @@ async fn node_without_a_leader_serves_only_serializable_reads() {
     assert_error(kv.range(strict).await, Code::Unavailable, "etcdserver: no leader");
 }
 
+/// The node has only an old snapshot, and does not know which of its later entries are committed.
+#[tokio::test]
+async fn restarted_node_shows_no_older_state_than_before() {
+    let (mut cluster, leader, [left, other]) = started("raft: {snapshot: {entries: 20}}\n").await;
+    for number in 0..50 {
+        put(&kv(&cluster, left).await, "key", number.to_string()).await;
+    }
+    until("a snapshot", async || cluster.status(left).await.snapshot_index > 0).await;
+    let last = put(&kv(&cluster, left).await, "key", "last").await;
+    for id in [leader, other, left] {
+        cluster.kill(id);
+    }
+    cluster.start(left);
+    let mut kv = kv(&cluster, left).await;
+    let mut impatient = Request::new(serializable("key"));
+    impatient.set_timeout(std::time::Duration::from_millis(200));
+    assert!(kv.range(impatient).await.is_err());
+    let mut maintenance = MaintenanceClient::new(channel(&cluster, left).await);
+    let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
+    assert_eq!((status.leader, status.header.unwrap().revision), (0, 0));
+    let own = raft_sdk::Client::new(raft_sdk::Options::new([cluster.client_address(left)]));
+    let stale = own.read(raft_sdk::Read::new(raft_sdk::Keys::prefix("key")).stale()).await;
+    assert_eq!(stale.unwrap().count, 1);
+
+    let (found, ()) = tokio::join!(range(&kv, serializable("key")), async { cluster.start(other) });
+    assert_eq!((found.header.unwrap().revision, &*found.kvs[0].value), (last, &b"last"[..]));
+}
+
 #[tokio::test]
 async fn large_requests_are_refused_and_large_responses_are_not() {
     let (cluster, _, [follower, _]) = started("etcd: {request_max: 1536KiB}\n").await;
