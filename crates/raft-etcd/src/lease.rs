@@ -97,6 +97,8 @@ impl LeaseService {
                         backend.inspect(Freshness::Serializable, until, Store::revision).await?;
                     LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
                 }
+                // Only a stream with `hasleader` ends with "no leader".
+                Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
                 Err(error) => return Err(error),
             };
         backend.fill(&mut response.header);

@@ -216,9 +216,7 @@ pub(crate) async fn read_patiently<R: Send + 'static>(
     loop {
         let until = Instant::now() + TIME_LIMIT;
         match backend.read(Freshness::Linearizable, until, read.clone()).await {
-            Err(CallError::Node(
-                NodeError::TimedOut | NodeError::NoLeader | NodeError::Overloaded,
-            )) => (),
+            Err(CallError::Node(error)) if error.is_temporary() => (),
             ended => return ended,
         }
         sleep(PAUSE).await;

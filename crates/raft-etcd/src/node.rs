@@ -117,6 +117,13 @@ pub enum NodeError {
     Stopped,
 }
 
+impl NodeError {
+    /// Whether a read can succeed after an election, or under a lower load.
+    pub(crate) fn is_temporary(self) -> bool {
+        matches!(self, Self::TimedOut | Self::NoLeader | Self::Overloaded)
+    }
+}
+
 /// The settings of the services.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {

@@ -33,6 +33,8 @@ pub(crate) struct MemoryNode {
     has_caught_up: AtomicBool,
     /// The errors of the next writes, which have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
+    /// The errors of the next reads of clients.
+    pub(crate) read_errors: Mutex<VecDeque<NodeError>>,
 }
 
 /// The services on a [`MemoryNode`]. A generated client works directly on `routes`.
@@ -108,6 +110,9 @@ impl Node for MemoryNode {
         until: Instant,
         inspection: Inspection,
     ) -> Result<(), NodeError> {
+        if freshness != Freshness::Applied {
+            self.read_errors.lock().unwrap().pop_front().map_or(Ok(()), Err)?;
+        }
         let is_behind = freshness == Freshness::Serializable && !self.has_caught_up();
         if freshness == Freshness::Linearizable || is_behind {
             self.leader(until).await?;
@@ -190,6 +195,7 @@ impl Fixture {
             view: watch::channel(View { leader: Ok(MEMBER_ID), term: 1 }),
             has_caught_up: AtomicBool::new(true),
             refusals: Mutex::default(),
+            read_errors: Mutex::default(),
         });
         let backend = Backend::start(Arc::<MemoryNode>::clone(&node), settings).unwrap();
         let (mut routes, mut tasks) = (Routes::builder(), JoinSet::new());

@@ -71,9 +71,12 @@ async fn keep_alive_answers_in_order_in_spite_of_overload() {
 async fn renewal_with_unknown_outcome_is_not_confirmed() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
-    fixture.node.refusals.lock().unwrap().push_back(NodeError::TimedOut);
-    let error = fixture.renewals(Rights::All, vec![1]).await.unwrap_err();
-    assert_eq!(error.code(), Code::Unavailable);
+    for refusal in [NodeError::TimedOut, NodeError::NoLeader] {
+        fixture.node.refusals.lock().unwrap().push_back(refusal);
+        let error = fixture.renewals(Rights::All, vec![1]).await.unwrap_err();
+        assert_eq!(error.code(), Code::Unavailable);
+        assert_eq!(error.message(), "etcdserver: request timed out");
+    }
 }
 
 #[tokio::test]

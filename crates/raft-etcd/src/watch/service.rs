@@ -158,13 +158,13 @@ impl OpenStream {
 
     /// Waits until the store has the writes that this node has answered. Otherwise a new watcher could get
     /// the event of an earlier write, and a progress answer could lie before this write.
+    ///
+    /// The stream outlasts any outage, because clients give up all its watchers after most errors.
     async fn await_fresh_store(&self) -> Result<(), NodeError> {
-        let until = Instant::now() + TIME_LIMIT;
         loop {
+            let until = Instant::now() + TIME_LIMIT;
             match self.watches.0.backend.inspect(Freshness::Serializable, until, |_| ()).await {
-                // After this error, clients would give up all watchers of the stream.
-                Err(NodeError::Overloaded) if Instant::now() < until => sleep(PAUSE).await,
-                Err(NodeError::Overloaded) => return Err(NodeError::TimedOut),
+                Err(error) if error.is_temporary() => sleep(PAUSE).await,
                 result => return result,
             }
         }

@@ -66,6 +66,16 @@ async fn stream_gets_small_and_large_events_after_its_last_request() {
 }
 
 #[tokio::test]
+async fn new_watcher_outlasts_an_outage() {
+    let fixture = Fixture::start();
+    let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::Overloaded];
+    fixture.node.read_errors.lock().unwrap().extend(errors);
+    let request = fixture.request(stream::iter([create(prefix("a", 0))]));
+    let stream = WatchClient::new(fixture.routes.clone()).watch(request).await.unwrap();
+    assert!(next(&mut stream.into_inner()).await.unwrap().created);
+}
+
+#[tokio::test]
 async fn flood_of_requests_is_answered_in_order_with_little_memory() {
     let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000);
     let mut requests = vec![create(prefix("a", 0)); 500];
