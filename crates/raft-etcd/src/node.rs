@@ -34,6 +34,10 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Whether the store has all writes that were committed at the node's start.
     fn has_caught_up(&self) -> bool;
 
+    /// Keeps the history from this revision on, as far as the memory allows. After a call in an inspection,
+    /// this holds for the next entry already.
+    fn keep_history_from(&self, revision: i64);
+
     /// The index of the last applied entry. A receiver costs the node a little time for each change.
     fn applied(&self) -> watch::Receiver<u64>;
 

@@ -127,6 +127,8 @@ impl Node for MemoryNode {
         self.has_caught_up.load(Ordering::Relaxed)
     }
 
+    fn keep_history_from(&self, _revision: i64) {}
+
     fn applied(&self) -> watch::Receiver<u64> {
         self.applied.subscribe()
     }

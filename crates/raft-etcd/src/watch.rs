@@ -122,7 +122,7 @@ impl Watches {
         loop {
             if ticked.elapsed() >= TICK / 2 {
                 ticked = Instant::now();
-                self.state().tick(ticked - start);
+                self.tick(ticked - start);
             }
             if self.state().needs_store() {
                 applied.get_or_insert_with(|| backend.node().applied()).mark_unchanged();
@@ -158,9 +158,21 @@ impl Watches {
         while has_work && start.elapsed() < SLICE {
             has_work = state.watchers.advance(store, WORK);
         }
+        self.publish(&mut state);
+        has_work
+    }
+
+    fn tick(&self, now: Duration) {
+        let mut state = self.state();
+        state.watchers.tick(now);
+        self.publish(&mut state);
+    }
+
+    /// Passes the work of the watchers on to their readers and to the node.
+    fn publish(&self, state: &mut WatchState) {
         state.wake_readers();
         self.0.backend.watchers().store(state.watchers.watchers() as u64, Ordering::Relaxed);
-        has_work
+        self.0.backend.node().keep_history_from(state.watchers.unread_from());
     }
 
     fn open(&self) -> Result<OpenStream, NodeError> {
@@ -188,11 +200,6 @@ impl Watches {
 impl WatchState {
     fn needs_store(&self) -> bool {
         self.watchers.watchers() > 0 || self.watchers.has_work()
-    }
-
-    fn tick(&mut self, now: Duration) {
-        self.watchers.tick(now);
-        self.wake_readers();
     }
 
     fn wake_readers(&mut self) {

@@ -26,7 +26,7 @@ use bytes::Bytes;
 use imbl::OrdMap;
 
 use self::history::History;
-pub use self::history::WINDOW_BYTES;
+pub use self::history::{HistoryLimits, WINDOW_BYTES};
 pub use self::image::StoreImage;
 pub use self::leases::Lease;
 use self::leases::Leases;

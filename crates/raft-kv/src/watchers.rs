@@ -5,7 +5,8 @@
 //!
 //! Watchers that are up to date share one position in the history, so each change is read once. A
 //! watcher whose stream is full is *behind*: it keeps only the revision that it needs next, and later
-//! catches up from the history. If the history has moved on by then, the watcher is cancelled.
+//! catches up from the history. The node keeps the history for watchers that read in time: see
+//! [`Watchers::unread_from`]. Any other watcher is cancelled if the history has moved on.
 //!
 //! The work is done in rounds. A round sends the new changes, answers requests, and lets one stream
 //! catch up. It can pause after each change and each event.
@@ -38,8 +39,11 @@ const WATCHERS_MAX: usize = 100_000;
 /// The memory that an open stream counts for.
 const STREAM_BYTES: usize = 4 << 10;
 
-/// If memory is short, a stream ends when its client has read nothing for this time.
+/// A stream is *stalled* when its client has read nothing for this time. It ends if memory is short.
 const STALL_MAX: Duration = Duration::from_secs(1);
+
+/// The node keeps history for a stream that is behind for up to this time, unless the stream is stalled.
+const BEHIND_MAX: Duration = Duration::from_secs(10);
 
 /// The maximum number of requests that a round answers.
 const ROUND_JOBS_MAX: usize = 256;
@@ -90,6 +94,8 @@ pub struct Watchers {
     closed: Vec<(StreamId, BTreeMap<i64, Watcher>)>,
     /// The first revision that the up-to-date watchers have not got.
     position: i64,
+    /// No watcher that is behind and reads in time needs an earlier revision.
+    oldest_behind: i64,
     round: Round,
     /// No watcher is created or cancelled by a request while a pass is unfinished.
     pass: Option<Pass>,
@@ -139,6 +145,7 @@ struct Stream {
     owes_progress: bool,
     notify_at: Option<Duration>,
     stalled_since: Option<Duration>,
+    behind_since: Option<Duration>,
 }
 
 #[derive(Debug)]
@@ -187,6 +194,7 @@ impl Watchers {
             index: WatcherIndex::default(),
             closed: Vec::new(),
             position: 1,
+            oldest_behind: i64::MAX,
             round: Round::default(),
             pass: None,
             jobs: VecDeque::new(),
@@ -209,6 +217,12 @@ impl Watchers {
     /// The memory of all streams, watchers and unsent responses.
     pub fn bytes(&self) -> usize {
         self.memory.watchers + self.memory.unsent
+    }
+
+    /// The first revision that the store must keep, even if it is compacted or exceeds the usual limit.
+    /// Otherwise the node would cancel a watcher that reads in time.
+    pub fn unread_from(&self) -> i64 {
+        if self.index.len() == 0 { i64::MAX } else { self.position.min(self.oldest_behind) }
     }
 
     /// Opens a stream, unless there is no memory for it.
@@ -240,6 +254,7 @@ impl Watchers {
     pub fn tick(&mut self, now: Duration) {
         let (mut stalled, mut quiet) = (Vec::new(), Vec::new());
         let next = now.saturating_add(self.memory.limits.progress_interval);
+        self.oldest_behind = i64::MAX;
         for (&id, stream) in &mut self.streams {
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
             if *stream.notify_at.get_or_insert(next) <= now {
@@ -250,6 +265,14 @@ impl Watchers {
                 stream.stalled_since = None;
             } else if *stream.stalled_since.get_or_insert(now) + STALL_MAX <= now {
                 stalled.push((stream.unsent, id));
+                continue;
+            }
+            if !stream.is_behind {
+                stream.behind_since = None;
+            } else if now < *stream.behind_since.get_or_insert(now) + BEHIND_MAX {
+                let behind =
+                    stream.watchers.values().filter(|it| it.state != WatcherState::UpToDate);
+                self.oldest_behind = behind.map(|it| it.next).fold(self.oldest_behind, i64::min);
             }
         }
         for id in quiet {
@@ -332,7 +355,7 @@ impl Watchers {
             stream.is_behind = true;
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
         }
-        self.work = 0;
+        (self.oldest_behind, self.work) = (self.oldest_behind.min(old), 0);
     }
 
     /// The streams that have got responses or were ended since the last call.

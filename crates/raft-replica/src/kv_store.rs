@@ -7,9 +7,9 @@ use raft_core::pack::SMALL_MAX;
 use raft_kv::messages::TxnRequest;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::request::Request;
-use raft_kv::{LongCommands, RULES_MAX, Store, StoreImage};
+use raft_kv::{HistoryLimits, LongCommands, RULES_MAX, Store, StoreImage};
 
-use crate::{Image, Invalid, StateMachine};
+use crate::{Image, Invalid, MachineLimits, StateMachine};
 
 /// The key-value store of raft-kv as a replicated state machine.
 #[derive(Debug, Default)]
@@ -127,10 +127,11 @@ impl StateMachine for KvStore {
         self.long_commands.history_bytes(&self.store)
     }
 
-    fn limit_history(&mut self, bytes: u64, saved_bytes: u64) {
-        self.store.limit_history(bytes);
+    fn limit_memory(&mut self, limits: MachineLimits) {
+        let MachineLimits { history: bytes, unread_from, unread_bytes, .. } = limits;
+        self.store.limit_history(HistoryLimits { bytes, unread_from, unread_bytes });
         self.long_commands.free_some();
-        self.history_saved = saved_bytes;
+        self.history_saved = limits.history_saved;
     }
 
     fn on_new_cluster(&mut self) {

@@ -77,6 +77,8 @@ pub use restore::{BackupError, BackupInspection, inspect_backup, restore_backup}
 pub use sessions::Owner;
 pub use snapshot::{SnapshotReader, SnapshotStore, Staged, check_snapshot};
 pub use state::LEVEL_MAX;
+#[doc(hidden)]
+pub use state_machine::MachineLimits;
 pub use state_machine::{Image, Invalid, StateMachine};
 pub use status::{PeerStatus, Status};
 pub use wal::inspection::{LogInspection, SegmentInspection};

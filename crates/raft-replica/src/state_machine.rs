@@ -172,17 +172,30 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
-    /// Limits the history in memory and in images. The limits differ between nodes, so no result may
-    /// depend on them. The replica calls this method in every turn. Internal.
+    /// Limits the memory besides the state. The limits differ between nodes, so no result may depend on
+    /// them. The replica calls this method in every turn. Internal.
     #[doc(hidden)]
-    fn limit_history(&mut self, bytes: u64, saved_bytes: u64) {
-        let _ = (bytes, saved_bytes);
+    fn limit_memory(&mut self, limits: MachineLimits) {
+        let _ = limits;
     }
 
     /// Prepares a restored or recovered state for its new cluster. Only the first member calls this
     /// method, and the others receive the result in a snapshot. Internal.
     #[doc(hidden)]
     fn on_new_cluster(&mut self) {}
+}
+
+/// The limits for [`StateMachine::limit_memory`]. Internal.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct MachineLimits {
+    /// The most bytes of history in memory, and in an image.
+    pub history: u64,
+    pub history_saved: u64,
+    /// The history from this revision on stays for watchers, as long as it fits into `unread_bytes`
+    /// together with the data.
+    pub unread_from: i64,
+    pub unread_bytes: u64,
 }
 
 /// A frozen copy of a state.

@@ -339,6 +339,7 @@ impl<S: StateMachine> Driver<S> {
             self.inspect(&answer);
             self.requests.answer(answer, took, &self.outputs.stages);
         }
+        self.keep_unread_history();
         for job in snapshots {
             self.counters.count_received(job.received_bytes());
             assert!(

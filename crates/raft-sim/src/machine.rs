@@ -5,7 +5,7 @@ use std::io::{self, Read, Write};
 use bytes::Bytes;
 use raft_kv::request::{Request, Response};
 use raft_kv::{ReadBudget, Store};
-use raft_replica::{Image, Invalid, KvImage, KvStore, StateMachine};
+use raft_replica::{Image, Invalid, KvImage, KvStore, MachineLimits, StateMachine};
 
 use crate::scenario::Workload;
 
@@ -145,8 +145,8 @@ impl StateMachine for SimStore {
         self.store.history_bytes()
     }
 
-    fn limit_history(&mut self, bytes: u64, saved_bytes: u64) {
-        self.store.limit_history(bytes, saved_bytes);
+    fn limit_memory(&mut self, limits: MachineLimits) {
+        self.store.limit_memory(limits);
     }
 
     fn on_new_cluster(&mut self) {

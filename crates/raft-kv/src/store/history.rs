@@ -43,8 +43,27 @@ pub(super) struct History {
     start: u64,
     /// All changes from this revision on are there.
     complete_from: i64,
-    /// The size above which the oldest blocks are dropped.
-    pub(super) limit: u64,
+    pub(super) limits: HistoryLimits,
+}
+
+/// How much history a node keeps. The shared window and the last revision stay in any case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HistoryLimits {
+    /// The size above which the oldest changes are dropped.
+    pub bytes: u64,
+    /// The first revision that watchers have yet to read. These changes stay despite `bytes` and
+    /// compactions...
+    pub unread_from: i64,
+    /// ...unless the history would then exceed this size after a deletion of all keys. So a deletion itself
+    /// never makes the node drop them.
+    pub unread_bytes: u64,
+}
+
+impl HistoryLimits {
+    /// The limits of a node without watchers.
+    pub fn of(bytes: u64) -> Self {
+        Self { bytes, unread_from: i64::MAX, unread_bytes: 0 }
+    }
 }
 
 /// Consecutive changes. The position of a change is the size of all changes before it.
@@ -67,7 +86,7 @@ impl History {
     /// An empty history, which will get all changes from this revision on.
     pub(super) fn from_revision(complete_from: i64) -> Self {
         let (closed, open) = (Vector::new(), Block::default());
-        Self { closed, open, start: 0, complete_from, limit: LIMIT_DEFAULT }
+        Self { closed, open, start: 0, complete_from, limits: HistoryLimits::of(LIMIT_DEFAULT) }
     }
 
     /// Whether the history refers to this value instead of copying it.
@@ -103,15 +122,18 @@ impl History {
     }
 
     /// Drops the blocks that are compacted or above the limit, but little more than `bytes`, so that
-    /// no call causes a pause. The changes of the revision `newest` stay.
-    pub(super) fn trim(&mut self, compacted: i64, newest: i64, bytes: u64) {
-        let stop = self.start + bytes + 2 * BLOCK_BYTES;
-        while (self.limit < self.bytes() || self.complete_from < compacted) && self.start < stop {
+    /// no call causes a pause. The changes of the revision `newest` stay. A deletion of all keys would add
+    /// `deletable` bytes.
+    pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
+        let (stop, limits) = (self.start + bytes + 2 * BLOCK_BYTES, self.limits);
+        while (limits.bytes < self.bytes() || self.complete_from < compacted) && self.start < stop {
             let Some(first) = self.closed.front() else { return };
-            let is_surplus = self.limit < self.bytes()
+            let is_surplus = limits.bytes < self.bytes()
                 && WINDOW_BYTES <= self.open.end - first.end
                 && first.last_revision < newest;
-            if !is_surplus && compacted <= first.last_revision {
+            let is_unread = limits.unread_from <= first.last_revision
+                && self.bytes() + deletable <= limits.unread_bytes;
+            if is_unread || !is_surplus && compacted <= first.last_revision {
                 return;
             }
             (self.start, self.complete_from) = (first.end, first.last_revision + 1);
@@ -164,7 +186,7 @@ impl History {
         let first = self.partition_point(|block| block.last_revision < revision);
         let closed = (first..self.closed.len()).map(|at| Arc::clone(&self.closed[at])).collect();
         let start = self.closed.get(first).map_or(self.open.start, |block| block.start);
-        Self { closed, open: self.open.clone(), start, complete_from: revision, limit: self.limit }
+        Self { closed, open: self.open.clone(), start, complete_from: revision, ..*self }
     }
 
     /// The blocks after those that are too old. The last is always the open block.

@@ -80,6 +80,7 @@ impl LongCommands {
             return None;
         };
         if result.is_ok() {
+            changed.history.limits = store.history.limits;
             changed.end_command(store.history.bytes().min(changed.history.bytes()));
             *store = changed;
             self.unused.extend(maps);

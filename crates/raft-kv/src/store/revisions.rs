@@ -4,8 +4,8 @@
 use bytes::Bytes;
 
 use super::execution::Execution;
-use super::history::{History, WINDOW_BYTES};
-use super::version::{Change, KeyInfo};
+use super::history::{History, HistoryLimits, WINDOW_BYTES};
+use super::version::{CHANGE_OVERHEAD, Change, KeyInfo};
 use super::{RULES_MAX, Store, mix};
 use crate::messages::request_op::Request as Op;
 use crate::messages::{CompactionResponse, PutRequest, ResponseHeader, TxnRequest};
@@ -36,9 +36,9 @@ impl Store {
         if self.rules > 1 && count > 0 {
             self.revision += count;
             (self.base_revision, self.compacted) = (self.revision, self.revision);
-            let limit = self.history.limit;
+            let limits = self.history.limits;
             self.history = History::from_revision(self.revision);
-            self.history.limit = limit;
+            self.history.limits = limits;
         }
     }
 
@@ -77,11 +77,11 @@ impl Store {
         self.history.bytes()
     }
 
-    /// Limits the history of this node. The shared window and the last revision stay in any case. The
-    /// store drops a large surplus in steps, during further commands and calls of this method.
-    pub fn limit_history(&mut self, bytes: u64) {
-        self.history.limit = bytes;
-        self.history.trim(self.compacted, self.revision, TRIMMED_BYTES_MAX);
+    /// Limits the history of this node. The store drops a large surplus in steps, during further commands
+    /// and calls of this method.
+    pub fn limit_history(&mut self, limits: HistoryLimits) {
+        self.history.limits = limits;
+        self.trim_history(TRIMMED_BYTES_MAX);
     }
 
     /// The number of things that need memory besides their data: keys, leases, and the links from leases
@@ -149,7 +149,13 @@ impl Store {
     #[inline]
     pub(super) fn end_command(&mut self, history_before: u64) {
         self.base_revision = self.revision;
-        self.history.trim(self.compacted, self.revision, self.history.bytes() - history_before);
+        self.trim_history(self.history.bytes() - history_before);
+    }
+
+    #[inline]
+    fn trim_history(&mut self, bytes: u64) {
+        let deletable = self.bytes + (CHANGE_OVERHEAD * self.len()) as u64;
+        self.history.trim(self.compacted, self.revision, deletable, bytes);
     }
 
     pub(super) fn apply_request(

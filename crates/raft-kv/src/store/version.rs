@@ -5,6 +5,9 @@ use bytes::Bytes;
 use crate::messages::event::EventType;
 use crate::messages::{Event, KeyValue};
 
+/// More than the numbers of a change need in a block. The rules depend on this number.
+pub(super) const CHANGE_OVERHEAD: usize = 96;
+
 /// What the store knows of a key besides its value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KeyInfo {
@@ -123,9 +126,7 @@ impl Change<'_> {
 
     /// The memory that the change counts for. The rules depend on this number.
     pub fn size(&self) -> u64 {
-        /// More than the numbers of a change need in a block.
-        const OVERHEAD: usize = 96;
         let len = |version: Option<Version<'_>>| version.map_or(0, |it| it.value().len());
-        (OVERHEAD + self.key.len() + len(self.old) + len(self.new)) as u64
+        (CHANGE_OVERHEAD + self.key.len() + len(self.old) + len(self.new)) as u64
     }
 }

@@ -240,6 +240,7 @@ impl Watchers {
             self.cancel((id, watch_id), response);
         } else if is_stopped && pass.stream.is_none() {
             (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
+            self.oldest_behind = self.oldest_behind.min(next);
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
         }
     }

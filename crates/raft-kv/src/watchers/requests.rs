@@ -154,6 +154,7 @@ impl Watchers {
         let is_compacted = watcher.next < store.oldest_revision();
         if watcher.next < self.position && !is_compacted {
             (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
+            self.oldest_behind = self.oldest_behind.min(watcher.next);
         }
         self.index.insert((id, watch_id), &watcher);
         stream.watchers.insert(watch_id, watcher);

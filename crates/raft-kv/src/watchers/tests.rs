@@ -11,7 +11,7 @@ use crate::messages::{
     WatchProgressRequest, WatchRequest,
 };
 use crate::request::Request;
-use crate::{Command, prefix_end};
+use crate::{Command, HistoryLimits, prefix_end};
 
 /// A store with its watchers, and an open stream.
 struct Member {
@@ -98,9 +98,25 @@ impl Member {
         }
     }
 
-    /// Does all work, and returns the number of calls.
+    /// Does all work, and returns the number of calls. The store keeps only what the watchers need.
     fn advance(&mut self) -> usize {
-        (1..100_000).find(|_| !self.watchers.advance(&self.store, WORK)).expect("the work ends")
+        let calls = (1..100_000).find(|_| !self.watchers.advance(&self.store, WORK));
+        let unread_from = self.watchers.unread_from();
+        self.store.limit_history(HistoryLimits { bytes: 0, unread_from, unread_bytes: 20 << 20 });
+        calls.expect("the work ends")
+    }
+
+    /// Writes more than a stream takes at a time, and compacts it.
+    fn write_and_compact(&mut self) {
+        self.put(&["a"; 30], 100_000);
+        let revision = self.store.revision();
+        compact(&mut self.store, revision);
+    }
+
+    /// The number of events that the client gets, unless its watcher is cancelled.
+    fn event_count(&mut self) -> Option<usize> {
+        let responses = self.receive_from(self.stream);
+        responses.iter().map(|it| (!it.canceled).then_some(it.events.len())).sum()
     }
 
     fn send(&mut self, request: WatchRequest) {
@@ -219,6 +235,45 @@ fn compaction_right_after_a_write_does_not_cancel_a_watcher() {
     member.put(&["a", "a"], 1);
     compact(&mut member.store, 3);
     assert_eq!(member.receive(), ["0@2 +a2", "0@3 +a3"]);
+}
+
+#[test]
+fn watcher_that_reads_in_time_outlasts_compactions_and_large_deletions() {
+    let mut member = member();
+    member.ask(create(prefix("a", 0)));
+    member.write_and_compact();
+    member.advance();
+    member.tick(0);
+    assert_eq!(member.event_count(), Some(30));
+    for number in 0..150 {
+        member.put(&[&format!("b{number}")], 100_000);
+        member.advance();
+    }
+    delete_prefix(&mut member.store, "b");
+    member.put(&["a"; 30], 20_000);
+    assert_eq!(member.event_count(), Some(30));
+    member.tick(1);
+    (0..5).for_each(|_| _ = member.advance());
+    assert!(member.store.history_bytes() < 2 << 20);
+}
+
+#[test]
+fn history_is_not_kept_for_a_late_stream_or_beyond_its_limit() {
+    let started = || {
+        let mut member = member();
+        member.ask(create(prefix("a", 0)));
+        member.write_and_compact();
+        member.advance();
+        member.tick(0);
+        member
+    };
+    let (mut stalled, mut slow, mut flooded) = (started(), started(), started());
+    stalled.tick(1);
+    slow.watchers.receive(slow.stream).unwrap();
+    slow.tick(10);
+    (0..4).for_each(|_| flooded.write_and_compact());
+    assert!(flooded.store.history_bytes() <= 20 << 20);
+    assert_eq!([stalled, slow, flooded].map(|mut it| it.event_count()), [None; 3]);
 }
 
 #[test]

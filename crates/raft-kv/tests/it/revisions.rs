@@ -12,7 +12,7 @@ use raft_kv::messages::{
     CompactionRequest, DeleteRangeRequest, KeyValue, LeaseGrantRequest, PutRequest, RangeRequest,
 };
 use raft_kv::request::{Request, Revoke, StoreError};
-use raft_kv::{LongCommands, ReadBudget, Store, WINDOW_BYTES};
+use raft_kv::{HistoryLimits, LongCommands, ReadBudget, Store, WINDOW_BYTES};
 
 use crate::requests::{put, range, run, txn, upgraded};
 use crate::{commands, keys};
@@ -122,7 +122,7 @@ proptest! {
         let (mut full, mut short) = (upgraded(), upgraded());
         let mut states = BTreeMap::from([(1, Vec::new())]);
         for step in steps {
-            short.limit_history(0);
+            short.limit_history(HistoryLimits::of(0));
             let ago = |back: i64| (full.revision() - back).max(1);
             let command = match step {
                 Step::Command(command) => command,
@@ -188,7 +188,7 @@ fn command_reads_only_the_shared_window_and_a_query_reads_more() {
 #[test]
 fn history_stays_within_its_limit_but_keeps_the_last_revision() {
     let mut store = upgraded();
-    store.limit_history(2 << 20);
+    store.limit_history(HistoryLimits::of(2 << 20));
     for number in 0..8000 {
         run(&mut store, &Request::Put(put(&number.to_string(), vec![0; 1000]))).unwrap();
         assert!(store.history_bytes() <= 2 << 20);
@@ -201,7 +201,7 @@ fn history_stays_within_its_limit_but_keeps_the_last_revision() {
     assert_eq!(restored.changes(store.revision()).err(), Some(StoreError::Compacted));
     assert_eq!(read(&restored, store.revision()), Ok(Vec::new()));
     run(&mut store, &Request::Put(put("a", ""))).unwrap();
-    (0..2).for_each(|_| store.limit_history(2 << 20));
+    (0..2).for_each(|_| store.limit_history(HistoryLimits::of(2 << 20)));
     assert!(store.history_bytes() <= 2 << 20);
 }
 

@@ -17,7 +17,7 @@ use super::Replica;
 use crate::envelope::Content;
 use crate::jobs::{Job, SnapshotJob};
 use crate::request::RequestKind;
-use crate::state_machine::StateMachine;
+use crate::state_machine::{MachineLimits, StateMachine};
 
 /// The memory that a replica uses, in bytes. The parts are estimates: they contain the data and a
 /// typical overhead for each item.
@@ -51,6 +51,8 @@ pub(super) struct Memory<S> {
     /// The limits of the history in memory and in snapshots.
     history: u64,
     history_saved: u64,
+    /// The first revision that the node's watchers have yet to read.
+    unread_from: i64,
     /// For each batch of a leader's entries that is not applied yet: its last index, and the most bytes
     /// by which it can enlarge any state.
     unapplied: VecDeque<(Index, u64)>,
@@ -96,6 +98,7 @@ impl<S> Default for Memory<S> {
             quota: u64::MAX,
             history: HISTORY_DEFAULT,
             history_saved: 0,
+            unread_from: i64::MAX,
             unapplied: VecDeque::new(),
             frozen: None,
             empty: None,
@@ -122,6 +125,15 @@ impl<S: StateMachine> Replica<S> {
     pub fn set_history_limits(&mut self, bytes: u64, saved_bytes: u64) {
         (self.memory.history, self.memory.history_saved) = (bytes, saved_bytes);
         self.limit_history();
+    }
+
+    /// Keeps the history from this revision on for the node's watchers, as long as the log has its least
+    /// memory. Internal.
+    #[doc(hidden)]
+    pub fn keep_history_from(&mut self, revision: i64) {
+        if std::mem::replace(&mut self.memory.unread_from, revision) != revision {
+            self.limit_history();
+        }
     }
 
     /// Lets the replica free its state before it loads a snapshot from the leader, so that it never
@@ -178,9 +190,14 @@ impl<S: StateMachine> Replica<S> {
 
     /// Tells the state machine how much history it may keep beside the present state.
     pub(super) fn limit_history(&mut self) {
-        let free = self.memory.budget.saturating_sub(self.state_bytes());
-        let bytes = self.memory.history.min(free / HISTORY_PART);
-        self.state.machine.limit_history(bytes, self.memory.history_saved);
+        let Memory { budget, history, history_saved, unread_from, .. } = self.memory;
+        let history = history.min(budget.saturating_sub(self.state_bytes()) / HISTORY_PART);
+        self.state.machine.limit_memory(MachineLimits {
+            history,
+            history_saved: history_saved.min(history),
+            unread_from,
+            unread_bytes: budget - budget / SPARE_PART_MIN,
+        });
     }
 
     /// The size of the entries after `index` in the log, if each has `overhead` more bytes.

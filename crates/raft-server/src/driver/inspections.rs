@@ -29,6 +29,11 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
+    /// Keeps the history that the watchers need. This must follow the inspections of a turn.
+    pub(super) fn keep_unread_history(&mut self) {
+        self.replica.keep_history_from(self.inbox.ends.signals.unread_from.load(Ordering::Relaxed));
+    }
+
     /// Publishes the applied index. This must precede the answers of a turn.
     pub(super) fn publish_applied(&self) {
         let is_awaited = self.inbox.ends.signals.publish_applied(self.replica.applied().0);

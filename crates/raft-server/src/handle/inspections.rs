@@ -1,7 +1,7 @@
 //! Lets etcd's services look at the key-value store, which the driver owns.
 
 use std::fmt;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicI64};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_etcd::{Inspection, View};
@@ -14,7 +14,7 @@ use super::NodeView;
 #[derive(Clone)]
 pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
 
-/// What the driver publishes for etcd's services.
+/// What the driver and etcd's services tell each other.
 #[derive(Debug)]
 pub(crate) struct StoreSignals {
     /// The index of the last applied entry.
@@ -24,6 +24,8 @@ pub(crate) struct StoreSignals {
     pub(crate) awaits_rules: AtomicBool,
     /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
     pub(crate) has_caught_up: AtomicBool,
+    /// The first revision that the watchers have yet to read.
+    pub(crate) unread_from: AtomicI64,
 }
 
 impl SharedInspection {
@@ -48,7 +50,8 @@ impl StoreSignals {
         let leader = view.leader.map(|id| id.0).ok_or_else(Instant::now);
         let view = watch::Sender::new(View { leader, term: view.term.0 });
         let (awaits_rules, has_caught_up) = Default::default();
-        Self { applied: watch::Sender::new(0), view, awaits_rules, has_caught_up }
+        let (applied, unread_from) = (watch::Sender::new(0), AtomicI64::new(i64::MAX));
+        Self { applied, view, awaits_rules, has_caught_up, unread_from }
     }
 
     /// Publishes the leader and the term. The time without a leader continues across terms.

@@ -116,6 +116,10 @@ impl Node for EtcdNode {
         self.context.handle.signals().has_caught_up.load(Ordering::Relaxed)
     }
 
+    fn keep_history_from(&self, revision: i64) {
+        self.context.handle.signals().unread_from.store(revision, Ordering::Relaxed);
+    }
+
     fn applied(&self) -> watch::Receiver<u64> {
         self.context.handle.signals().applied.subscribe()
     }

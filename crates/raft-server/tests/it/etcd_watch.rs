@@ -5,7 +5,9 @@ use nix::sys::signal::Signal;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::watch_request::RequestUnion;
-use raft_api::etcd::{PutRequest, WatchCreateRequest, WatchRequest, WatchResponse};
+use raft_api::etcd::{
+    CompactionRequest, PutRequest, WatchCreateRequest, WatchRequest, WatchResponse,
+};
 use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
@@ -103,6 +105,25 @@ async fn watch_at_a_follower_survives_the_leader_and_resumes_at_another_node() {
     watcher.expect(&written[15..]).await;
 }
 
+/// The follower applies the writes and the compaction at once.
+#[tokio::test]
+async fn watcher_outlasts_a_compaction_during_a_stall_of_its_node() {
+    let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-3s}\n");
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    let (follower, writer) = (leader % 3 + 1, connect(&cluster.client_address(leader)).await);
+    let mut watcher = Watcher::at(&cluster, follower, 0).await;
+    for _ in 0..3 {
+        cluster.signal(follower, Signal::SIGSTOP);
+        let written = put(&writer, "key", 20_000, 4).await;
+        let compaction = CompactionRequest { revision: written[3], physical: false };
+        KvClient::new(writer.clone()).compact(compaction).await.unwrap();
+        put(&writer, "other", 1, 1).await;
+        cluster.signal(follower, Signal::SIGCONT);
+        watcher.expect(&written).await;
+    }
+}
+
 /// The events have 80 MiB, which the node must not keep for the slow watchers.
 #[tokio::test]
 async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
@@ -127,6 +148,10 @@ async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
     assert!(needed < 140 << 20, "{} MiB", needed >> 20);
 
     // A slow watcher gets its events without a gap, and then learns that the others are gone.
+    until("the node to drop the history of the stalled streams", || async {
+        Scrape::of(&cluster, 1).await.count("raft_history_bytes", &[]) <= 4 << 20
+    })
+    .await;
     let mut received = Vec::new();
     let last = loop {
         let response = slow[0].next().await.unwrap();
