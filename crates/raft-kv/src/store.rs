@@ -25,7 +25,7 @@ mod version;
 use bytes::Bytes;
 use imbl::OrdMap;
 
-use self::history::History;
+pub(crate) use self::history::History;
 pub use self::history::{HistoryLimits, WINDOW_BYTES};
 pub use self::image::StoreImage;
 pub use self::leases::Lease;

@@ -54,7 +54,7 @@ pub struct WatchLimits {
     /// The memory for streams and watchers. Beyond it, new ones are refused.
     pub watchers_bytes_max: usize,
     /// The memory for the unsent responses of all streams. The events of one revision for one watcher
-    /// may need half of it.
+    /// are encoded in parts if they need more than half of it.
     pub unsent_bytes_max: usize,
     /// A stream with more unsent bytes gets no events of further revisions.
     pub stream_bytes_max: usize,
@@ -180,7 +180,8 @@ enum WatcherState {
     Behind,
     /// The watcher is behind, and the running pass has had no space for one of its events.
     Stopped,
-    /// The events of the revision `next` can never fit in memory. The running pass cancels the watcher.
+    /// The events of the revision `next` can never fit in memory together. The running pass only adds up
+    /// their lengths, and the response encodes them as the client reads.
     Oversized,
 }
 

@@ -5,7 +5,7 @@
 
 use std::task::{Context, Poll};
 
-use bytes::{Buf as _, BufMut as _, Bytes};
+use bytes::{BufMut as _, Bytes};
 use prost::Message as _;
 use raft_api::etcd::ResponseHeader;
 use raft_kv::watchers::{EncodedResponse, StreamId};
@@ -54,7 +54,7 @@ impl WatchState {
         if let Some(response) = &mut reader.sending {
             data.reserve(CHUNK_BYTES);
             put_events(response, &mut data);
-            cost = reader.sending.take_if(|it| it.events.is_empty()).map_or(0, |it| it.cost());
+            cost = reader.sending.take_if(|it| !it.has_events()).map_or(0, |it| it.cost());
             return (data, cost);
         }
         while data.len() < CHUNK_BYTES
@@ -62,10 +62,10 @@ impl WatchState {
         {
             put_head(&mut response, header, &mut data);
             put_events(&mut response, &mut data);
-            if response.events.is_empty() {
-                cost += response.cost();
-            } else {
+            if response.has_events() {
                 reader.sending = Some(response);
+            } else {
+                cost += response.cost();
             }
         }
         (data, cost)
@@ -75,26 +75,21 @@ impl WatchState {
 /// Appends gRPC's prefix and the fields before the events.
 fn put_head(response: &mut EncodedResponse, header: ResponseHeader, data: &mut Vec<u8>) {
     const PREFIX_BYTES: usize = 5;
-    let head = &mut response.head;
+    let (events_len, head) = (response.events_len(), &mut response.head);
     head.header = head.header.map(|it| ResponseHeader { revision: it.revision, ..header });
-    let len = head.encoded_len() + response.events.iter().map(Bytes::len).sum::<usize>();
+    let len = head.encoded_len() + events_len;
     data.reserve(PREFIX_BYTES + len.min(CHUNK_BYTES));
     data.put_u8(0);
-    data.put_u32(u32::try_from(len).expect("a response has at most half of the watchers' memory"));
+    data.put_u32(u32::try_from(len).expect("a response has at most 2 GiB"));
     head.encode(data).expect("a vector grows");
 }
 
 /// Moves bytes from the events to the chunk, until it is full.
 fn put_events(response: &mut EncodedResponse, data: &mut Vec<u8>) {
     while data.len() < CHUNK_BYTES
-        && let Some(event) = response.events.front_mut()
+        && let Some(part) = response.take_events(CHUNK_BYTES - data.len())
     {
-        let len = event.len().min(CHUNK_BYTES - data.len());
-        data.extend_from_slice(&event[..len]);
-        event.advance(len);
-        if event.is_empty() {
-            response.events.pop_front();
-        }
+        data.extend_from_slice(&part);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use futures_util::stream;
 use raft_api::etcd::watch_client::WatchClient;
-use raft_api::etcd::{CompactionRequest, WatchProgressRequest, WatchResponse};
+use raft_api::etcd::{CompactionRequest, DeleteRangeRequest, WatchProgressRequest, WatchResponse};
 use raft_kv::prefix_end;
 use raft_kv::request::Request;
 use tokio::time::timeout;
@@ -63,6 +63,22 @@ async fn stream_gets_small_and_large_events_after_its_last_request() {
         assert_eq!((header.revision, revisions(&response.events)), (revision, vec![revision]));
         assert_eq!(response.events[0].kv.as_ref().unwrap().value, value);
     }
+}
+
+#[tokio::test]
+async fn deletion_that_exceeds_the_memory_for_watches_arrives_in_one_response() {
+    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000);
+    let value = "v".repeat(1000);
+    (0..1000).for_each(|number| _ = fixture.node.put(&format!("a{number:03}"), &value));
+    let request = WatchCreateRequest { prev_kv: true, ..prefix("a", 0) };
+    let mut stream = watching(&fixture, request).await;
+    let delete = DeleteRangeRequest { key: "a".into(), range_end: "b".into(), prev_kv: false };
+    fixture.node.apply(&Request::DeleteRange(delete)).unwrap();
+    let later = fixture.node.put("a", "");
+    let events = next(&mut stream).await.unwrap().events;
+    let deleted = events.into_iter().map(|event| event.prev_kv.unwrap().key);
+    assert!(deleted.eq((0..1000).map(|number| format!("a{number:03}"))));
+    assert_eq!(revisions(&next(&mut stream).await.unwrap().events), [later]);
 }
 
 #[tokio::test]

@@ -36,7 +36,7 @@ const ABSENT: u32 = u32::MAX;
 
 /// Changes in the order of their revisions. A clone copies only the open block.
 #[derive(Clone, Debug)]
-pub(super) struct History {
+pub(crate) struct History {
     closed: Vector<Arc<Block>>,
     open: Block,
     /// The position of the first change that is still there.
@@ -149,7 +149,7 @@ impl History {
 
     /// Like [`History::changes`], without the first changes, whose size is `skipped`. The time for the
     /// search does not depend on this size.
-    pub(super) fn changes_after(
+    pub(crate) fn changes_after(
         &self,
         from: i64,
         skipped: u64,

@@ -126,6 +126,11 @@ impl Store {
         self.history.changes_after(from, skipped)
     }
 
+    /// The history from a revision on that the store keeps. It shares its memory with the store.
+    pub(crate) fn history_since(&self, revision: i64) -> History {
+        self.history.since(revision)
+    }
+
     /// The first revision that a command may read. It is the same on all nodes.
     pub(super) fn window_start(&self) -> i64 {
         self.history.start_of_newest(WINDOW_BYTES).max(self.compacted)

@@ -8,8 +8,10 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use super::response::{EncodedResponse, RESPONSE_BYTES, cost_of_event, encode_event};
-use super::{Memory, Stream, StreamId, Watcher, WatcherId, WatcherState, Watchers};
+use super::response::{
+    ENCODED_AT_ONCE, EncodedResponse, RESPONSE_BYTES, cost_of_event, encode_event,
+};
+use super::{Memory, Stream, StreamId, WatchOptions, Watcher, WatcherId, WatcherState, Watchers};
 use crate::messages::WatchResponse;
 use crate::{Change, Store};
 
@@ -24,7 +26,11 @@ const FIRST_RESPONSE_FACTOR: usize = 16;
 /// Encoding this many bytes is a unit of work.
 const WORK_BYTES: usize = 1 << 10;
 
-const OVERSIZED: &str = "the events of a revision exceed the member's memory for watches";
+/// gRPC's clients accept no larger message.
+const MESSAGE_BYTES_MAX: usize = i32::MAX as usize - RESPONSE_BYTES;
+
+const TOO_LARGE: &str =
+    "the events of a revision exceed 2 GiB, and the watcher allows no fragments";
 
 #[derive(Debug, Default)]
 pub(super) struct Pass {
@@ -55,11 +61,19 @@ pub(super) struct Batch {
     revision: i64,
     /// The number of events and the cost before this revision.
     before: (usize, usize),
+    /// The length of all events of this revision, also of those that did not fit, and of the longest.
+    revision_len: usize,
+    event_len_max: usize,
 }
 
 impl Pass {
     pub(super) fn shared(revision: i64, last_revision: i64) -> Self {
         Self { revision, last_revision, ..Self::default() }
+    }
+
+    /// The state of the watchers that get events from this pass.
+    fn served(&self) -> WatcherState {
+        if self.stream.is_some() { WatcherState::Behind } else { WatcherState::UpToDate }
     }
 }
 
@@ -99,7 +113,7 @@ impl Watchers {
     /// Continues a pass. Returns it if it is not finished.
     pub(super) fn resume(&mut self, mut pass: Pass, store: &Store) -> Option<Pass> {
         pass.is_read = pass.is_read || self.read(&mut pass, store);
-        if !(pass.is_read && self.flush(&mut pass)) {
+        if !(pass.is_read && self.flush(&mut pass, store)) {
             return Some(pass);
         }
         match pass.stream {
@@ -119,7 +133,7 @@ impl Watchers {
                 (pass.revision, pass.skipped) = (change.revision, 0);
                 let pauses = match pass.stream {
                     Some(_) => pass.has_stopped_watcher || pass.changes >= CATCH_UP_CHANGES,
-                    None => !self.flush(pass),
+                    None => !self.flush(pass, store),
                 };
                 if pauses || pass.revision > pass.last_revision {
                     return true;
@@ -160,9 +174,8 @@ impl Watchers {
             return 0;
         };
         let watcher = watchers.get_mut(&watch_id).expect("the index has only existing watchers");
-        let served =
-            if pass.stream.is_some() { WatcherState::Behind } else { WatcherState::UpToDate };
-        if watcher.state != served || !watcher.wants(change) {
+        let served = pass.served();
+        if ![served, WatcherState::Oversized].contains(&watcher.state) || !watcher.wants(change) {
             return 0;
         }
         let (memory, batch) = (&mut self.memory, &mut watcher.batch);
@@ -172,6 +185,7 @@ impl Watchers {
         let mut fits = true;
         if batch.revision != change.revision {
             (batch.revision, batch.before) = (change.revision, (batch.events.len(), batch.cost));
+            (batch.revision_len, batch.event_len_max) = (0, 0);
             let is_first =
                 watcher.is_new && (1..FIRST_RESPONSE_EVENTS).contains(&batch.events.len());
             fits = *unsent <= memory.limit_of_stream(is_first);
@@ -184,9 +198,11 @@ impl Watchers {
                 work = 2 + event.len() / WORK_BYTES;
                 event
             });
+            batch.revision_len += event.len();
+            batch.event_len_max = batch.event_len_max.max(event.len());
             let cost = cost_of_event(event) + if batch.cost == 0 { RESPONSE_BYTES } else { 0 };
             let of_revision = batch.cost - batch.before.1 + cost;
-            if of_revision > memory.limits.unsent_bytes_max / 2 {
+            if watcher.state != served || of_revision > memory.limits.unsent_bytes_max / 2 {
                 state = WatcherState::Oversized;
             } else if cost > memory.free() {
                 *needed = of_revision;
@@ -204,17 +220,17 @@ impl Watchers {
     }
 
     /// Turns batches into responses. Returns whether none is left.
-    fn flush(&mut self, pass: &mut Pass) -> bool {
+    fn flush(&mut self, pass: &mut Pass, store: &Store) -> bool {
         while self.work > 0
             && let Some(id) = pass.batched.pop_front()
         {
             self.spend(1);
-            self.flush_batch(pass, id);
+            self.flush_batch(pass, id, store);
         }
         pass.batched.is_empty()
     }
 
-    fn flush_batch(&mut self, pass: &Pass, (id, watch_id): WatcherId) {
+    fn flush_batch(&mut self, pass: &Pass, (id, watch_id): WatcherId, store: &Store) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let watcher = stream.watchers.get_mut(&watch_id).expect("no request interrupts a pass");
         let mut batch = std::mem::take(&mut watcher.batch);
@@ -230,15 +246,35 @@ impl Watchers {
             (watcher.is_new, watcher.is_quiet) = (false, false);
             let revision = if is_stopped { next } else { pass.revision } - 1;
             let head = WatchResponse { watch_id, ..WatchResponse::at(revision) };
-            let response = EncodedResponse { head, events: batch.events.into(), cost: batch.cost };
+            let response = EncodedResponse::new(head, batch.events.into(), batch.cost);
             stream.responses.push_back((response, watcher.options.fragment));
             self.ready.insert(id);
         }
-        if state == WatcherState::Oversized {
-            let cancel_reason = OVERSIZED.to_owned();
-            let response = WatchResponse { cancel_reason, ..WatchResponse::compacted(next + 1) };
-            self.cancel((id, watch_id), response);
-        } else if is_stopped && pass.stream.is_none() {
+        // The store may have been replaced since the pass has read the revision.
+        let is_whole = next < pass.revision && next <= store.revision() && store.keeps(next);
+        if state == WatcherState::Oversized && is_whole {
+            let (len, fragment) = (batch.revision_len, watcher.options.fragment);
+            if MESSAGE_BYTES_MAX < len && !fragment {
+                let (cancel_reason, head) =
+                    (TOO_LARGE.to_owned(), WatchResponse::compacted(next + 1));
+                return self.cancel((id, watch_id), WatchResponse { cancel_reason, ..head });
+            }
+            let cost = self.memory.cost_of_large_revision(batch.event_len_max, fragment);
+            if cost <= self.memory.free() {
+                let head = WatchResponse { watch_id, ..WatchResponse::at(next) };
+                let response =
+                    EncodedResponse::of_large_revision(head, (store, watcher), len, cost);
+                stream.responses.push_back((response, fragment));
+                stream.unsent += cost;
+                self.memory.unsent += cost;
+                self.ready.insert(id);
+                (watcher.next, watcher.state) = (next + 1, pass.served());
+                (watcher.is_new, watcher.is_quiet) = (false, false);
+                return;
+            }
+            stream.needed = cost;
+        }
+        if is_stopped && pass.stream.is_none() {
             (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
             self.oldest_behind = self.oldest_behind.min(next);
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
@@ -267,6 +303,12 @@ impl Watchers {
 }
 
 impl Memory {
+    /// The memory for the events of a large revision that are encoded at a time.
+    fn cost_of_large_revision(&self, event_len_max: usize, has_fragments: bool) -> usize {
+        let fragment = if has_fragments { self.limits.fragment_bytes } else { 0 };
+        (2 * (ENCODED_AT_ONCE + fragment + event_len_max)).min(self.limits.unsent_bytes_max / 2)
+    }
+
     fn limit_of_stream(&self, is_first_response: bool) -> usize {
         if is_first_response {
             self.limits.stream_bytes_max.saturating_mul(FIRST_RESPONSE_FACTOR).min(self.free() / 2)
@@ -278,7 +320,13 @@ impl Memory {
 
 impl Watcher {
     fn wants(&self, change: &Change<'_>) -> bool {
-        let passes = if change.new.is_some() { self.options.puts } else { self.options.deletes };
+        let passes = self.options.passes(change);
         passes && self.next <= change.revision
+    }
+}
+
+impl WatchOptions {
+    pub(super) fn passes(&self, change: &Change<'_>) -> bool {
+        if change.new.is_some() { self.puts } else { self.deletes }
     }
 }

@@ -5,8 +5,10 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use prost::Message as _;
 
-use crate::Change;
+use super::{WatchOptions, Watcher};
 use crate::messages::WatchResponse;
+use crate::store::History;
+use crate::{Change, KeyRange, Store};
 
 /// The memory of a response besides its events.
 pub(super) const RESPONSE_BYTES: usize = 256;
@@ -17,19 +19,62 @@ const EVENT_BYTES: usize = 64;
 /// More than the encoding of a response without its events.
 const HEAD_BYTES_MAX: usize = 64;
 
-/// A response of a watch stream. Its encoding is that of `head`, followed by all `events`.
+/// A response encodes about this many bytes of a large revision at a time.
+pub(super) const ENCODED_AT_ONCE: usize = 32 << 10;
+
+/// A response of a watch stream. Its encoding is that of `head`, followed by all events.
 #[derive(Debug)]
 pub struct EncodedResponse {
     /// The response without its events. The header has only the revision.
     pub head: WatchResponse,
-    /// Each event, encoded as a field of the response.
-    pub events: VecDeque<Bytes>,
-    pub(super) cost: usize,
+    /// The next events, each encoded as a field of the response. Empty only if no event is left.
+    events: VecDeque<Bytes>,
+    rest: Option<Box<LargeRevision>>,
+    cost: usize,
+}
+
+/// The events of a revision that are too many to encode at once. They stay in the history's form.
+#[derive(Debug)]
+struct LargeRevision {
+    history: History,
+    revision: i64,
+    /// The size of the changes that have been read.
+    skipped: u64,
+    key: Bytes,
+    range_end: Bytes,
+    options: WatchOptions,
+    /// The length of the events that are not encoded yet.
+    len: usize,
 }
 
 impl EncodedResponse {
+    pub(super) fn new(head: WatchResponse, events: VecDeque<Bytes>, cost: usize) -> Self {
+        Self { head, events, rest: None, cost }
+    }
+
     pub(super) fn without_events(head: WatchResponse) -> Self {
-        Self { head, events: VecDeque::new(), cost: RESPONSE_BYTES }
+        Self::new(head, VecDeque::new(), RESPONSE_BYTES)
+    }
+
+    /// The response with the events of the watcher's next revision, whose encoding has `len` bytes.
+    pub(super) fn of_large_revision(
+        head: WatchResponse,
+        (store, watcher): (&Store, &Watcher),
+        len: usize,
+        cost: usize,
+    ) -> Self {
+        let rest = LargeRevision {
+            history: store.history_since(watcher.next),
+            revision: watcher.next,
+            skipped: 0,
+            key: watcher.key.clone(),
+            range_end: watcher.range_end.clone(),
+            options: watcher.options,
+            len,
+        };
+        let mut response = Self { head, events: VecDeque::new(), rest: Some(Box::new(rest)), cost };
+        response.encode_more();
+        response
     }
 
     /// The memory that the response counts for until it is sent.
@@ -37,9 +82,32 @@ impl EncodedResponse {
         self.cost
     }
 
+    /// The length of the encoding of the events that are left.
+    pub fn events_len(&self) -> usize {
+        self.events.iter().map(Bytes::len).sum::<usize>() + self.unencoded_len()
+    }
+
+    /// Whether any bytes of events are left.
+    pub fn has_events(&self) -> bool {
+        !self.events.is_empty()
+    }
+
+    /// Takes the next bytes of the events, up to the end of an event.
+    pub fn take_events(&mut self, len_max: usize) -> Option<Bytes> {
+        let first = self.events.front_mut()?;
+        if len_max < first.len() {
+            return Some(first.split_to(len_max));
+        }
+        let last_part = self.events.pop_front();
+        if self.events.is_empty() {
+            self.encode_more();
+        }
+        last_part
+    }
+
     /// The response as the client sees it.
     pub fn decode(mut self) -> WatchResponse {
-        for event in self.events {
+        while let Some(event) = self.take_events(usize::MAX) {
             self.head.merge(event).expect("`encode_event` has encoded it");
         }
         self.head
@@ -48,18 +116,46 @@ impl EncodedResponse {
     /// Takes the first events, at least one, as a fragment of less than `bytes`. Returns `None` if the
     /// whole response needs no more than that.
     pub(super) fn split_fragment(&mut self, bytes: usize) -> Option<Self> {
-        let mut len = HEAD_BYTES_MAX;
-        let fitting = self.events.iter().take_while(|event| {
-            len += event.len();
-            len < bytes
-        });
-        let count = fitting.count().max(1);
-        (count < self.events.len()).then(|| {
-            let events: VecDeque<Bytes> = self.events.drain(..count).collect();
-            let cost = events.iter().map(|event| cost_of_event(event)).sum();
-            self.cost -= cost;
-            Self { head: WatchResponse { fragment: true, ..self.head.clone() }, events, cost }
-        })
+        let (mut count, mut len) = (0, HEAD_BYTES_MAX);
+        loop {
+            if count == self.events.len() {
+                self.encode_more();
+            }
+            len += self.events.get(count)?.len();
+            if count > 0 && bytes <= len {
+                break;
+            }
+            count += 1;
+        }
+        let events: VecDeque<Bytes> = self.events.drain(..count).collect();
+        // The cost of a large revision lasts until its last fragment is sent.
+        let counted = events.iter().filter(|_| self.rest.is_none());
+        let cost = counted.map(|event| cost_of_event(event)).sum();
+        self.cost -= cost;
+        Some(Self::new(WatchResponse { fragment: true, ..self.head.clone() }, events, cost))
+    }
+
+    fn unencoded_len(&self) -> usize {
+        self.rest.as_ref().map_or(0, |rest| rest.len)
+    }
+
+    /// Encodes further events of a large revision, if any are left.
+    fn encode_more(&mut self) {
+        let Some(rest) = self.rest.as_mut().filter(|rest| rest.len > 0) else { return };
+        let left = rest.len.saturating_sub(ENCODED_AT_ONCE);
+        for change in rest.history.changes_after(rest.revision, rest.skipped) {
+            rest.skipped += change.size();
+            if KeyRange::new(&rest.key, &rest.range_end).contains(change.key)
+                && rest.options.passes(&change)
+            {
+                let event = encode_event(&change, rest.options.prev_kv);
+                rest.len -= event.len();
+                self.events.push_back(event);
+            }
+            if rest.len <= left {
+                return;
+            }
+        }
     }
 }
 

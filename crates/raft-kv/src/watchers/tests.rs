@@ -366,13 +366,33 @@ fn work_for_a_change_does_not_depend_on_the_watchers_of_other_keys() {
 }
 
 #[test]
-fn revision_that_cannot_fit_in_memory_cancels_its_watcher() {
-    let mut member = Member::new(WatchLimits { unsent_bytes_max: 100_000, ..Default::default() });
-    member.put(&["a1", "a2", "a3"], 20_000);
-    member.ask(create(WatchCreateRequest { prev_kv: true, ..prefix("a", 0) }));
-    member.ask(create(prefix("a", 0)));
-    delete_prefix(&mut member.store, "a");
-    assert_eq!(member.receive(), ["0@0 canceled compacted=6", "1@5 -a15 -a25 -a35"]);
+fn revision_that_cannot_fit_in_memory_is_encoded_as_the_client_reads() {
+    let limits =
+        WatchLimits { unsent_bytes_max: 100_000, fragment_bytes: 50_000, ..Default::default() };
+    let mut member = Member::new(limits);
+    member.put(&["a1", "a2", "a3", "b"], 20_000);
+    for (prev_kv, fragment) in [(true, false), (false, false), (true, true)] {
+        member.ask(create(WatchCreateRequest { prev_kv, fragment, ..prefix("a", 0) }));
+    }
+    let idle = member.watchers.bytes();
+    let delete = DeleteRangeRequest { key: "a".into(), range_end: "c".into(), prev_kv: false };
+    member.store.apply_bytes(&Request::DeleteRange(delete).encode());
+    member.put(&["a"], 200_000);
+    member.advance();
+    assert!(member.watchers.bytes() <= idle + 100_000);
+    let mut responses = member.receive();
+    responses.sort_by_key(|it| it.as_bytes()[0]);
+    let expected = [
+        "0@6 -a16<2 -a26<3 -a36<4",
+        "0@7 +a7",
+        "1@6 -a16 -a26 -a36",
+        "1@7 +a7",
+        "2@6 fragment -a16<2 -a26<3",
+        "2@6 -a36<4",
+        "2@7 +a7",
+    ];
+    assert_eq!(responses, expected);
+    assert_eq!(member.watchers.bytes(), idle);
 }
 
 #[test]

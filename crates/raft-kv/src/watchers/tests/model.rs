@@ -170,12 +170,9 @@ impl Run {
             if compacted == 0 {
                 assert!(client.cancelling.contains(&id));
                 "canceled"
-            } else if response.cancel_reason.is_empty() {
+            } else {
                 assert!(watch.next < compacted && compacted <= self.oldest);
                 "compacted"
-            } else {
-                assert!(self.limits.unsent_bytes_max < 20_000);
-                "oversized"
             }
         } else if id == -1 {
             client.watches.values_mut().for_each(|it| it.advance(revision, &[], &self.log));
@@ -184,7 +181,11 @@ impl Run {
         } else {
             let events = std::mem::take(&mut client.fragments);
             client.watches.get_mut(&id).unwrap().advance(revision, &events, &self.log);
-            if events.is_empty() { "notification" } else { "events" }
+            match events.iter().map(prost::Message::encoded_len).sum::<usize>() {
+                0 => "notification",
+                len if self.limits.unsent_bytes_max / 2 < len => "oversized",
+                _ => "events",
+            }
         };
         assert!(response.fragment || client.fragments.is_empty());
         self.seen.insert(kind);
