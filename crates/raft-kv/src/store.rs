@@ -265,31 +265,38 @@ impl Store {
             info = KeyInfo::after_put(old.map(|old| old.info), revision, lease);
             let value = kept.as_ref().map_or(Value::Copied(value), Value::Shared);
             self.history.push(&Change { revision, key, old, new: Some(Version { info, value }) });
-            self.leases.reattach(key, old.map_or(0, |old| old.info.lease), lease);
             self.revision = revision;
         }
         self.bytes += (key.len() + value.len()) as u64;
         let Some(place) = place else {
             let value = kept.unwrap_or_else(|| Bytes::copy_from_slice(value));
-            self.pairs.insert(Key::from_slice(key), Entry { value, info });
+            self.insert(Key::from_slice(key), Entry { value, info });
             return false;
         };
         self.bytes -= (key.len() + place.value.len()) as u64;
         let value = kept.unwrap_or_else(|| copied_over(std::mem::take(&mut place.value), value));
-        *place = Entry { value, info };
+        let former = std::mem::replace(place, Entry { value, info }).info.lease;
+        if former != info.lease {
+            let (key, _) = self.pairs.get_key_value(key).expect("the key is set");
+            self.leases.reattach(key, former, info.lease);
+        }
         true
+    }
+
+    /// Adds a new key to the map and to its lease.
+    fn insert(&mut self, key: Key, entry: Entry) {
+        self.leases.reattach(&key, 0, entry.info.lease);
+        self.pairs.insert(key, entry);
     }
 
     /// Removes a key. Returns whether it had a value.
     fn remove(&mut self, key: &[u8]) -> bool {
-        let Some(old) = self.pairs.remove(key) else { return false };
-        self.bytes -= (key.len() + old.value.len()) as u64;
+        let Some((key, old)) = self.pairs.remove_with_key(key) else { return false };
+        self.bytes -= (key.as_slice().len() + old.value.len()) as u64;
         if self.rules > 1 {
             self.revision = self.base_revision + 1;
-            let change =
-                Change { revision: self.revision, key, old: Some(old.version()), new: None };
-            self.history.push(&change);
-            self.leases.reattach(key, old.info.lease, 0);
+            self.history.push_deletion(self.revision, &key, &old);
+            self.leases.reattach(&key, old.info.lease, 0);
         }
         true
     }

@@ -1,6 +1,5 @@
 //! Writes the state of a store as a snapshot that is compacted at its revision.
 
-use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use bytes::Bytes;
@@ -12,13 +11,13 @@ use ring::digest::{Context, SHA256};
 use super::bolt::{self, Bucket, Layout};
 use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease};
 
-/// The content of a snapshot. It shares the values with the store, and keeps nothing else of it.
-pub(super) struct Export {
-    revision: i64,
-    /// The keys in the order of their last puts.
-    keys: Vec<KeyValue>,
+/// The content of a snapshot. It copies no key and no value of the store.
+pub(super) struct Export<'a> {
+    store: &'a Store,
+    /// The keys after the revisions of their last puts, in ascending order.
+    keys: Vec<(i64, &'a [u8])>,
     /// The keys that the last revision has deleted. etcd lets a watcher begin at that revision.
-    deleted: BTreeSet<Bytes>,
+    deleted: Vec<&'a [u8]>,
     /// The leases in the order of their keys in the database.
     leases: Vec<Lease>,
 }
@@ -26,27 +25,23 @@ pub(super) struct Export {
 /// Computes the checksum of what it writes.
 struct Hashing<'a>(&'a mut dyn Write, Context);
 
-impl Export {
-    pub(super) fn of(store: &Store) -> Self {
+impl<'a> Export<'a> {
+    pub(super) fn of(store: &'a Store) -> Self {
         let revision = store.revision();
         let mut keys = Vec::with_capacity(store.len());
-        keys.extend(store.iter().map(|(key, value)| {
-            let KeyInfo { create_revision, mod_revision, version, lease } =
-                store.key_info(key).expect("the key is set");
-            let (key, value) = (Bytes::copy_from_slice(key), value.clone());
-            KeyValue { key, create_revision, mod_revision, version, value, lease }
-        }));
-        keys.sort_unstable_by(|a, b| (a.mod_revision, &a.key).cmp(&(b.mod_revision, &b.key)));
+        keys.extend(store.iter().map(|(key, _)| (info_of(store, key).mod_revision, key)));
+        keys.sort_unstable();
         let changed = store.changes(revision).into_iter().flatten().map(|change| change.key);
-        let mut deleted: BTreeSet<_> =
-            changed.filter(|key| store.get(key).is_none()).map(Bytes::copy_from_slice).collect();
+        let mut deleted: Vec<_> = changed.filter(|key| store.get(key).is_none()).collect();
+        deleted.sort_unstable();
+        deleted.dedup();
         // etcdutl takes the revision from the last change. No client can see the empty key.
-        if deleted.is_empty() && keys.last().is_none_or(|last| last.mod_revision < revision) {
-            deleted.insert(Bytes::new());
+        if deleted.is_empty() && keys.last().is_none_or(|(last, _)| *last < revision) {
+            deleted.push(&[]);
         }
         let mut leases: Vec<_> = store.leases_after(0).collect();
         leases.sort_unstable_by_key(|lease| lease.id.to_be_bytes());
-        Self { revision, keys, deleted, leases }
+        Self { store, keys, deleted, leases }
     }
 
     /// Places all pages. The file begins with the result.
@@ -65,17 +60,23 @@ impl Export {
 
     fn buckets(&self) -> Vec<Bucket<'_>> {
         // The number after the revision only has to be unique and to ascend.
-        let puts = self.keys.iter().enumerate();
-        let puts = puts.map(|(at, put)| (place(put.mod_revision, at, ""), put.encode_to_vec()));
+        let puts = self.keys.iter().enumerate().map(|(at, &(_, key))| {
+            let KeyInfo { create_revision, mod_revision, version, lease } =
+                info_of(self.store, key);
+            let value = self.store.get(key).expect("the key is set").clone();
+            let key = Bytes::copy_from_slice(key);
+            let put = KeyValue { key, create_revision, mod_revision, version, value, lease };
+            (place(mod_revision, at, ""), put.encode_to_vec())
+        });
         let deletions = self.deleted.iter().zip(self.keys.len()..).map(|(key, at)| {
-            let deletion = KeyValue { key: key.clone(), ..KeyValue::default() };
-            (place(self.revision, at, "t"), deletion.encode_to_vec())
+            let deletion = KeyValue { key: Bytes::copy_from_slice(key), ..KeyValue::default() };
+            (place(self.store.revision(), at, "t"), deletion.encode_to_vec())
         });
         let leases = self.leases.iter().map(|&Lease { id, ttl, .. }| {
             (id.to_be_bytes().to_vec(), StoredLease { id, ttl }.encode_to_vec())
         });
         let meta = [FINISHED_COMPACTION, SCHEDULED_COMPACTION];
-        let meta = meta.map(|name| (name.to_vec(), place(self.revision, 0, "")));
+        let meta = meta.map(|name| (name.to_vec(), place(self.store.revision(), 0, "")));
         let mut buckets: Vec<Bucket<'_>> = vec![
             ("key", Box::new(puts.chain(deletions))),
             ("lease", Box::new(leases)),
@@ -89,6 +90,10 @@ impl Export {
         buckets.sort_by_key(|(name, _)| *name);
         buckets
     }
+}
+
+fn info_of(store: &Store, key: &[u8]) -> KeyInfo {
+    store.key_info(key).expect("the key is set")
 }
 
 /// The key of a change in the database.

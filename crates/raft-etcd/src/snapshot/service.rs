@@ -101,9 +101,9 @@ impl SnapshotSender {
     }
 }
 
-fn write(store: Store, parts: mpsc::Sender<SnapshotResponse>) -> io::Result<()> {
+fn write(mut store: Store, parts: mpsc::Sender<SnapshotResponse>) -> io::Result<()> {
+    store.drop_older_history();
     let export = Export::of(&store);
-    drop(store);
     let layout = export.layout();
     let mut out = PartWriter { parts, part: Vec::new(), remaining: layout.bytes() };
     let checksum = export.write(layout, &mut out)?;

@@ -4,12 +4,15 @@
 //! on them. Older changes are a cache, which each node limits by itself.
 //!
 //! The changes are copied into blocks of bytes. This uses memory in order, and lets a put overwrite the
-//! old value in place. A block refers to large values instead of copying them.
+//! old value in place. A block refers to large values instead of copying them. A deletion can concern the
+//! whole store, so it also refers to all keys and values that are longer than a reference.
 //!
 //! ```text
 //! change   revision i64 · key length u32 · key · old version · new version
-//! version  `ABSENT`, or length u32 · create revision, mod revision, version, lease i64 · small value
+//! version  `ABSENT`, or length u32 · create revision, mod revision, version, lease i64 · value
 //! ```
+//!
+//! If a length has the bit `SHARED`, the key or value is the next one in a list beside the bytes.
 
 use std::cmp::Ordering::{Greater, Less};
 use std::sync::Arc;
@@ -17,7 +20,8 @@ use std::sync::Arc;
 use bytes::{Buf as _, Bytes};
 use imbl::Vector;
 
-use super::version::{Change, KeyInfo, Value, Version};
+use super::version::{Change, Entry, KeyInfo, Value, Version};
+use crate::key::Key;
 
 /// The size of the history that every node keeps. The rules depend on this number.
 pub const WINDOW_BYTES: u64 = 1 << 20;
@@ -28,8 +32,12 @@ const LIMIT_DEFAULT: u64 = 64 << 20;
 /// A block is closed when its changes have this size.
 const BLOCK_BYTES: u64 = 32 << 10;
 
-/// The longest value that a block contains directly.
+/// The longest value that a block contains directly: for a put, and for a deletion.
 const COPIED_MAX: usize = 2 << 10;
+const DELETED_COPIED_MAX: usize = 64;
+
+/// Marks the length of a key or value that the block refers to.
+const SHARED: u32 = 1 << 31;
 
 /// The length of a version that does not exist.
 const ABSENT: u32 = u32::MAX;
@@ -73,7 +81,8 @@ struct Block {
     end: u64,
     last_revision: i64,
     data: Vec<u8>,
-    large_values: Vec<Bytes>,
+    shared_keys: Vec<Arc<[u8]>>,
+    shared_values: Vec<Bytes>,
 }
 
 impl Default for History {
@@ -104,18 +113,35 @@ impl History {
     }
 
     pub(super) fn push(&mut self, change: &Change<'_>) {
+        self.push_sharing(change, None, COPIED_MAX);
+    }
+
+    pub(super) fn push_deletion(&mut self, revision: i64, key: &Key, old: &Entry) {
+        let change = Change { revision, key: key.as_slice(), old: Some(old.version()), new: None };
+        let shared_key = if let Key::Long(key) = key { Some(key) } else { None };
+        self.push_sharing(&change, shared_key, DELETED_COPIED_MAX);
+    }
+
+    fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>, copied_max: usize) {
         let open = &mut self.open;
         open.data.extend_from_slice(&change.revision.to_le_bytes());
-        open.put_len(change.key);
-        open.data.extend_from_slice(change.key);
-        open.put_version(change.old);
-        open.put_version(change.new);
+        open.put_len(change.key, key.is_some());
+        match key {
+            Some(key) => open.shared_keys.push(Arc::clone(key)),
+            None => open.data.extend_from_slice(change.key),
+        }
+        open.put_version(change.old, copied_max);
+        open.put_version(change.new, copied_max);
         open.last_revision = change.revision;
         open.end += change.size();
         if open.end - open.start >= BLOCK_BYTES {
             // The copy has the exact size, and the open block stays in the processor's cache.
-            let (data, large_values) = (open.data.clone(), open.large_values.drain(..).collect());
-            self.closed.push_back(Arc::new(Block { data, large_values, ..*open }));
+            self.closed.push_back(Arc::new(Block {
+                data: open.data.clone(),
+                shared_keys: open.shared_keys.drain(..).collect(),
+                shared_values: open.shared_values.drain(..).collect(),
+                ..*open
+            }));
             open.data.clear();
             open.start = open.end;
         }
@@ -207,40 +233,50 @@ impl History {
 }
 
 impl Block {
-    fn put_len(&mut self, bytes: &[u8]) {
-        let len = u32::try_from(bytes.len()).expect("keys and values are far below 4 GiB");
-        self.data.extend_from_slice(&len.to_le_bytes());
+    fn put_len(&mut self, bytes: &[u8], is_shared: bool) {
+        let len = u32::try_from(bytes.len()).expect("keys and values are far below 2 GiB");
+        self.data.extend_from_slice(&(len | if is_shared { SHARED } else { 0 }).to_le_bytes());
     }
 
-    fn put_version(&mut self, version: Option<Version<'_>>) {
+    fn put_version(&mut self, version: Option<Version<'_>>, copied_max: usize) {
         let Some(version) = version else {
             return self.data.extend_from_slice(&ABSENT.to_le_bytes());
         };
         let (value, info) = (version.value(), version.info);
-        self.put_len(value);
+        let is_shared = copied_max < value.len();
+        self.put_len(value, is_shared);
         let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
         self.data.extend_from_slice(numbers.map(i64::to_le_bytes).as_flattened());
-        if History::shares(value) {
-            self.large_values.push(version.to_bytes());
+        if is_shared {
+            self.shared_values.push(version.to_bytes());
         } else {
             self.data.extend_from_slice(value);
         }
     }
 
     fn changes(&self) -> BlockReader<'_> {
-        BlockReader { data: &self.data, large_values: self.large_values.iter() }
+        let (keys, values) = (self.shared_keys.iter(), self.shared_values.iter());
+        BlockReader { data: &self.data, keys, values }
     }
 }
 
 /// Reads the changes of a block.
 struct BlockReader<'a> {
     data: &'a [u8],
-    large_values: std::slice::Iter<'a, Bytes>,
+    keys: std::slice::Iter<'a, Arc<[u8]>>,
+    values: std::slice::Iter<'a, Bytes>,
 }
 
 impl<'a> BlockReader<'a> {
     fn bytes(&mut self, len: u32) -> &'a [u8] {
         self.data.split_off(..len as usize).expect("a block contains whole changes")
+    }
+
+    fn key(&mut self) -> &'a [u8] {
+        match self.data.get_u32_le() {
+            len @ ..SHARED => self.bytes(len),
+            _ => self.keys.next().expect("a block has all its shared keys"),
+        }
     }
 
     fn version(&mut self) -> Option<Version<'a>> {
@@ -251,10 +287,10 @@ impl<'a> BlockReader<'a> {
             version: self.data.get_i64_le(),
             lease: self.data.get_i64_le(),
         };
-        let value = if len as usize <= COPIED_MAX {
+        let value = if len < SHARED {
             Value::Copied(self.bytes(len))
         } else {
-            Value::Shared(self.large_values.next().expect("a block has all its large values"))
+            Value::Shared(self.values.next().expect("a block has all its shared values"))
         };
         Some(Version { info, value })
     }
@@ -265,7 +301,6 @@ impl<'a> Iterator for BlockReader<'a> {
 
     fn next(&mut self) -> Option<Change<'a>> {
         let revision = self.data.try_get_i64_le().ok()?;
-        let len = self.data.get_u32_le();
-        Some(Change { revision, key: self.bytes(len), old: self.version(), new: self.version() })
+        Some(Change { revision, key: self.key(), old: self.version(), new: self.version() })
     }
 }

@@ -85,9 +85,8 @@ impl Store {
             if entry.info.lease != 0 && store.lease(entry.info.lease).is_none() {
                 return Err(damaged("a key has a lease that does not exist"));
             }
-            store.leases.reattach(&key, 0, entry.info.lease);
             store.bytes += (key.len() + entry.value.len()) as u64;
-            store.pairs.insert(Key::from_slice(&key), entry);
+            store.insert(Key::from_slice(&key), entry);
             previous = key;
         }
         if rules > 1 {

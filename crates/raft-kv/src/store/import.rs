@@ -39,10 +39,9 @@ impl Store {
         if let Some((_, error)) = refusals.into_iter().find(|(applies, _)| *applies) {
             return Err(error);
         }
-        self.leases.reattach(key, 0, info.lease);
         self.bytes += (key.len() + value.len()) as u64;
         let entry = Entry { value: Bytes::copy_from_slice(value), info };
-        self.pairs.insert(Key::from_slice(key), entry);
+        self.insert(Key::from_slice(key), entry);
         Ok(())
     }
 }

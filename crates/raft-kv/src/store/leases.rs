@@ -48,15 +48,21 @@ impl Leases {
         self.insert(Lease { id, ttl, serial: self.serial });
     }
 
-    /// Moves a key from one lease to another. 0 stands for no lease.
+    /// Moves a key from one lease to another. 0 stands for no lease. The link shares the key's memory.
     #[inline]
-    pub(super) fn reattach(&mut self, key: &[u8], from: i64, to: i64) {
+    pub(super) fn reattach(&mut self, key: &Key, from: i64, to: i64) {
         if from != to && from != 0 {
-            self.keys.remove(&(from, Key::from_slice(key)));
+            self.keys.remove(&(from, key.clone()));
         }
         if from != to && to != 0 {
-            self.keys.insert((to, Key::from_slice(key)));
+            self.keys.insert((to, key.clone()));
         }
+    }
+
+    /// The keys of a lease from `first` on, in ascending order.
+    fn keys_from(&self, id: i64, first: &[u8]) -> impl Iterator<Item = &Key> + use<'_> {
+        let keys = self.keys.range((id, Key::from_slice(first))..);
+        keys.take_while(move |(lease, _)| *lease == id).map(|(_, key)| key)
     }
 
     /// The number of leases and of their keys.
@@ -85,8 +91,7 @@ impl Store {
 
     /// The keys of a lease, in ascending order.
     pub fn lease_keys(&self, id: i64) -> impl Iterator<Item = &[u8]> {
-        let keys = self.leases.keys.range((id, Key::from_slice(&[]))..);
-        keys.take_while(move |(lease, _)| *lease == id).map(|(_, key)| key.as_slice())
+        self.leases.keys_from(id, &[]).map(Key::as_slice)
     }
 }
 
@@ -120,8 +125,7 @@ impl Store {
             return Err(StoreError::LeaseRenewed);
         }
         let is_allowed = |key: &[u8]| revoke.prefixes.iter().any(|it: &Bytes| key.starts_with(it));
-        let keys: Vec<Key> =
-            self.lease_keys(lease.id).take(keys_max).map(Key::from_slice).collect();
+        let keys: Vec<Key> = self.leases.keys_from(lease.id, &[]).take(keys_max).cloned().collect();
         if !keys.iter().map(Key::as_slice).all(is_allowed) {
             return Err(StoreError::PermissionDenied);
         }

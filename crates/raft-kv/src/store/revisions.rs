@@ -84,6 +84,11 @@ impl Store {
         self.trim_history(TRIMMED_BYTES_MAX);
     }
 
+    /// Keeps only the changes of the last revision, in a clone that applies no further command.
+    pub fn drop_older_history(&mut self) {
+        self.history = self.history.since(self.revision.max(self.history.complete_from()));
+    }
+
     /// The number of things that need memory besides their data: keys, leases, and the links from leases
     /// to their keys.
     pub fn items(&self) -> usize {

@@ -238,3 +238,24 @@ fn damaged_image_of_rules_2_never_panics() {
         );
     }
 }
+
+/// A copy would let one short command double the memory of the store.
+#[test]
+fn lease_and_history_share_the_keys_and_values_of_the_store() {
+    let mut store = upgraded();
+    let key = "k".repeat(100);
+    run(&mut store, &Request::Grant(LeaseGrantRequest { ttl: 1, id: 7 })).unwrap();
+    for lease in [0, 7] {
+        run(&mut store, &Request::Put(PutRequest { lease, ..put(&key, vec![0; 100]) })).unwrap();
+    }
+    let restored = Store::restore(&mut &image_of(&store, 0)[..]).unwrap();
+    for mut store in [store, restored] {
+        let before = store.clone();
+        let (key, value) = before.iter().next().unwrap();
+        assert_eq!(store.lease_keys(7).next().unwrap().as_ptr(), key.as_ptr());
+        run(&mut store, &Request::Revoke(Revoke::new(7))).unwrap();
+        let change = store.changes(store.revision()).unwrap().next().unwrap();
+        assert_eq!(change.key.as_ptr(), key.as_ptr());
+        assert_eq!(change.old.unwrap().value().as_ptr(), value.as_ptr());
+    }
+}
