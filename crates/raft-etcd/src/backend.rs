@@ -16,6 +16,7 @@ use crate::errors::CallError;
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::metrics::CallCounters;
 use crate::reads::LongReads;
+use crate::rights::require;
 use crate::services::MESSAGE_SLACK;
 use crate::snapshot::SnapshotSender;
 use crate::{Freshness, Node, NodeError, Rights, Settings, View};
@@ -85,6 +86,19 @@ impl Backend {
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
         self.run(Freshness::Applied, Instant::now() + TIME_LIMIT, function).await
+    }
+
+    /// Whether a client may write all keys that these leases have now.
+    pub async fn allows_leases(
+        &self,
+        rights: &Rights,
+        leases: Vec<i64>,
+        until: Instant,
+    ) -> Result<bool, NodeError> {
+        let prefixes = rights.write_prefixes();
+        let check =
+            move |store: &Store| leases.iter().all(|&id| store.lease_lies_in(id, &prefixes));
+        self.run(Freshness::Linearizable, until, check).await
     }
 
     pub(crate) fn node(&self) -> &dyn Node {
@@ -191,6 +205,10 @@ impl Backend {
             return Err(NodeError::TooLarge.into());
         }
         self.upgraded(until).await?;
+        let leases = rights.leases_to_check(request);
+        if !leases.is_empty() {
+            require(Box::pin(self.allows_leases(rights, leases, until)).await?)?;
+        }
         let written = self.node().write(command, until).await;
         Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
     }

@@ -48,7 +48,7 @@ impl Rights {
         !matches!(self, Self::Limited { write, .. } if write.is_empty())
     }
 
-    /// Whether the client may append this request to the log.
+    /// Whether the client may append this request to the log, apart from [`Rights::leases_to_check`].
     pub fn allows_request(&self, request: &Request) -> bool {
         let Self::Limited { write, .. } = self else { return true };
         // Each entry takes space on every node, even if it changes no key.
@@ -65,6 +65,12 @@ impl Rights {
                 }
                 Request::Compact(_) => false,
             }
+    }
+
+    /// The leases of a request for which the client needs the right to write all their keys, as for a
+    /// revocation. Otherwise it could keep the keys of others alive, or prevent their revocation.
+    pub fn leases_to_check(&self, request: &Request) -> Vec<i64> {
+        if *self == Self::All { Vec::new() } else { request.leases() }
     }
 
     /// Fails unless the client may use the whole range.
@@ -91,7 +97,7 @@ impl Rights {
     }
 }
 
-fn require(is_allowed: bool) -> Result<(), StoreError> {
+pub(crate) fn require(is_allowed: bool) -> Result<(), StoreError> {
     if is_allowed {
         return Ok(());
     }

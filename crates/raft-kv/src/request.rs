@@ -217,6 +217,31 @@ impl Request {
         }
         keys
     }
+
+    /// The leases that the request may renew or attach a key to, in both branches of a transaction.
+    pub fn leases(&self) -> Vec<i64> {
+        let mut leases = Vec::new();
+        match self {
+            Self::Put(put) => leases.push(put.lease),
+            Self::Renew(renew) => leases.push(renew.id),
+            Self::Txn(txn) => leases_of_txn(txn, &mut leases),
+            Self::DeleteRange(_) | Self::Compact(_) | Self::Grant(_) | Self::Revoke(_) => (),
+        }
+        leases.retain(|&id| id != 0);
+        leases.sort_unstable();
+        leases.dedup();
+        leases
+    }
+}
+
+fn leases_of_txn(txn: &TxnRequest, leases: &mut Vec<i64>) {
+    for op in txn.success.iter().chain(&txn.failure).filter_map(|op| op.request.as_ref()) {
+        match op {
+            Op::RequestPut(put) => leases.push(put.lease),
+            Op::RequestTxn(nested) => leases_of_txn(nested, leases),
+            Op::RequestRange(_) | Op::RequestDeleteRange(_) => (),
+        }
+    }
 }
 
 /// The keys that a transaction may read or write, in both branches.

@@ -8,6 +8,7 @@ pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
 mod leader_channel;
+mod lease_rights;
 pub(crate) mod lifecycle;
 pub(crate) mod management;
 pub(crate) mod members;

@@ -118,6 +118,8 @@ async fn restricted_client_learns_and_deletes_only_its_own_keys() {
     assert_eq!((shared.keys, shared.granted_ttl), (vec![Bytes::from("web/a")], 60));
     assert!((1..60).contains(&shared.ttl), "{}", shared.ttl);
     assert_eq!(revoke(1).await, Err(Code::PermissionDenied));
+    assert_eq!(fixture.renewals(web(), vec![1]).await.unwrap_err().code(), Code::PermissionDenied);
+    assert_eq!(fixture.renewals(web(), vec![2, 3]).await.unwrap(), [(2, 60), (3, 0)]);
     assert_eq!([revoke(2).await, revoke(2).await], [Ok(()), Err(Code::NotFound)]);
     assert_eq!((time_to_live(2).await.ttl, fixture.node.store().len()), (-1, 2));
 }

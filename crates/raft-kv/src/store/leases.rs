@@ -11,6 +11,7 @@ use crate::messages::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveResponse, LeaseRevokeResponse,
     ResponseHeader,
 };
+use crate::prefix_end;
 use crate::request::{Revoke, StoreError};
 
 /// A lease in the store.
@@ -92,6 +93,22 @@ impl Store {
     /// The keys of a lease, in ascending order.
     pub fn lease_keys(&self, id: i64) -> impl Iterator<Item = &[u8]> {
         self.leases.keys_from(id, &[]).map(Key::as_slice)
+    }
+
+    /// Whether each key of a lease begins with one of these prefixes. This takes a search for each prefix,
+    /// however many keys the lease has.
+    pub fn lease_lies_in(&self, id: i64, prefixes: &[Bytes]) -> bool {
+        let mut next = self.leases.keys_from(id, &[]).next();
+        while let Some(key) = next {
+            let Some(prefix) = prefixes.iter().find(|it| key.as_slice().starts_with(it)) else {
+                return false;
+            };
+            next = match &*prefix_end(prefix) {
+                [0] => None,
+                end => self.leases.keys_from(id, end).next(),
+            };
+        }
+        true
     }
 }
 

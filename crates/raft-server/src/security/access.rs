@@ -206,6 +206,12 @@ pub(crate) fn denied_so_far() -> u64 {
     REFUSALS.load(Ordering::Relaxed) + raft_etcd::denials()
 }
 
+/// Counts the refusal of a command with a lease, and returns its message.
+pub(crate) fn denied_lease() -> String {
+    REFUSALS.fetch_add(1, Ordering::Relaxed);
+    format!("{DENIED}: the lease has a key that the client may not write")
+}
+
 fn denied(reason: Reason, why: String) -> Status {
     REFUSALS.fetch_add(1, Ordering::Relaxed);
     reason.attach(Status::permission_denied(why))

@@ -17,6 +17,7 @@ use tonic::Status;
 use tonic::codegen::http::{Extensions, HeaderMap, Version};
 
 use super::forwarding::Forwarder;
+use super::lease_rights::LeaseRights;
 use super::owners::{Forwarded, NODES};
 use super::pages::{self, PageQueries};
 use super::proposals::Proposals;
@@ -63,8 +64,8 @@ impl Handler for Calls {
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
             let Self { context, client, stop, .. } = self.clone();
-            let stop = stop.cancelled_owned();
-            StreamHandler::new(|stream| Proposals::new(context, client, stream, stop).serve())
+            let (stop, rights) = (stop.cancelled_owned(), self.lease_rights());
+            StreamHandler::new(|it| Proposals::new(context, client, rights, it, stop).serve())
         })
     }
 
@@ -99,6 +100,9 @@ impl Handler for Calls {
     fn describe(&self, call: &mut Extensions) {
         call.insert(self.client.clone());
         call.insert(Arc::clone(&self.forwarder));
+        if let Some(rights) = self.lease_rights() {
+            call.insert(rights);
+        }
         if let Some(rights) = self.access.rights().cloned() {
             call.insert(Client { rights, stop: self.stop.clone() });
         }
@@ -110,7 +114,10 @@ impl Handler for Calls {
 
     fn method(&self, path: &str) -> Option<Method> {
         match path {
-            "/raft.v1.ManagementRpc/Propose" => Some(Method::Propose),
+            // The check of leases must wait, which only tonic's services can do.
+            "/raft.v1.ManagementRpc/Propose" if self.lease_rights().is_none() => {
+                Some(Method::Propose)
+            }
             "/raft.v1.ManagementRpc/Query" => Some(Method::Query),
             "/raft.v1.ManagementRpc/OpenSession" if self.client == NODES => {
                 Some(Method::ForwardedOpening)
@@ -189,6 +196,11 @@ impl Handler for Calls {
 }
 
 impl Calls {
+    fn lease_rights(&self) -> Option<LeaseRights> {
+        let Access::Keys(keys) = &self.access else { return None };
+        Some(LeaseRights { etcd: self.etcd.clone()?, rights: keys.rights.clone() })
+    }
+
     fn count(&self, kind: OperationKind, ended: &RequestResult) {
         self.context.handle.answers().count(kind, ended.as_ref().err());
     }

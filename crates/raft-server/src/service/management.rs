@@ -5,10 +5,12 @@ use raft_api::pb::management_rpc_server::ManagementRpc;
 use std::sync::atomic::Ordering;
 
 use raft_api::contact::{NodeAddresses, members_from_wire, members_to_wire, roles_from_wire};
+use raft_api::reason::Reason;
 use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tonic::{Request, Response, Status, Streaming};
 
+use super::lease_rights::LeaseRights;
 use super::{
     ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
 };
@@ -115,6 +117,16 @@ impl ManagementRpc for Management {
     }
 
     async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
+        let rights = request.extensions().get::<LeaseRights>();
+        if let Some(check) = rights.and_then(|rights| rights.check(&request.get_ref().data)) {
+            match check.await {
+                Ok(()) => (),
+                Err(Rejection::Denied(why)) => {
+                    return Err(Reason::Denied.attach(Status::permission_denied(why)));
+                }
+                Err(rejection) => return self.context.proposed(Err(rejection)).map(Response::from),
+            }
+        }
         if let Some(forwarder) = relay::forwarder_of(&request) {
             return Ok(relay::propose(&forwarder, request).await.into());
         }

@@ -70,7 +70,7 @@ impl Handler for PeerService {
             };
             let (context, sender) = (self.context.clone(), self.sender());
             return Some(StreamHandler::new(|it| {
-                Proposals::new(context, sender, it, stop).serve()
+                Proposals::new(context, sender, None, it, stop).serve()
             }));
         }
         if path == CHANGE_MEMBERS {

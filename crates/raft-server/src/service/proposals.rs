@@ -8,9 +8,10 @@ use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
+use futures_util::TryFutureExt as _;
 use futures_util::future::BoxFuture;
 use prost::Message as _;
 use raft_api::reason::ProposeAnswer;
@@ -19,6 +20,7 @@ use raft_rpc::{BidiStream, Disconnected};
 use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Code, Status};
 
+use super::lease_rights::LeaseRights;
 use super::owners::Forwarded;
 use super::{ServiceContext, command};
 use crate::handle::{
@@ -47,6 +49,9 @@ pub(crate) struct Proposals {
     context: ServiceContext,
     /// The sender of the writes.
     client: Owner,
+    rights: Option<LeaseRights>,
+    /// The write whose leases are being checked. No later request is read meanwhile.
+    checking: Option<BoxFuture<'static, Result<Write, Rejection>>>,
     /// The number of the stream.
     id: u64,
     stream: BidiStream,
@@ -71,6 +76,7 @@ impl Proposals {
     pub(super) fn new(
         context: ServiceContext,
         client: Owner,
+        rights: Option<LeaseRights>,
         stream: BidiStream,
         stop: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
@@ -80,6 +86,8 @@ impl Proposals {
         Self {
             context,
             client,
+            rights,
+            checking: None,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
             read_all: false,
@@ -200,13 +208,20 @@ impl Proposals {
         while !self.read_all
             && self.read.len() < BATCH_WRITES.min(IN_FLIGHT_MAX - self.in_flight)
             && bytes < BATCH_BYTES
+            && self.poll_check(context).is_ready()
             && let Poll::Ready(message) = self.stream.poll_message(context)
         {
             let decode = |it| Forwarded::decode(it).map_err(|it| Status::internal(it.to_string()));
             match message.map(|message| message.and_then(decode)) {
                 Some(Ok(request)) => {
                     bytes += request.data.len();
-                    self.read.push_back(self.check(request));
+                    let check = self.rights.as_ref().and_then(|it| it.check(&request.data));
+                    match (check, self.check(request)) {
+                        (Some(check), Ok(write)) => {
+                            self.checking = Some(Box::pin(check.map_ok(|()| write)));
+                        }
+                        (_, write) => self.read.push_back(write),
+                    }
                 }
                 // An error status would end the stream, and the outcome of the earlier writes would be unknown.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
@@ -219,6 +234,15 @@ impl Proposals {
         !self.read.is_empty()
     }
 
+    /// Ready if no write waits for the check of its leases.
+    fn poll_check(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if let Some(checking) = &mut self.checking {
+            self.read.push_back(ready!(checking.as_mut().poll(context)));
+            self.checking = None;
+        }
+        Poll::Ready(())
+    }
+
     fn check(&self, request: Forwarded) -> Result<Write, Rejection> {
         let (client, bytes) = (request.owner(&self.client), request.data.len());
         let kind = command(request.data, request.session)?;
@@ -226,7 +250,7 @@ impl Proposals {
     }
 
     fn read_no_more(&mut self) {
-        self.read_all = true;
+        (self.read_all, self.checking) = (true, None);
         self.read.clear();
     }
 }

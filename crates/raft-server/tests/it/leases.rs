@@ -168,7 +168,8 @@ async fn restricted_client_reaches_only_its_own_keys_through_leases() {
     ];
     assert_eq!(refusals, [Code::PermissionDenied; 5]);
     assert_eq!(keys(&admin, lease).await.unwrap(), ["secret", "web/a"]);
-    locks.lock(lock("web/job")).await.unwrap();
+    assert_eq!(locks.lock(lock("web/job")).await.unwrap_err().code(), Code::PermissionDenied);
+    locks.lock(LockRequest { lease: 0, ..lock("web/job") }).await.unwrap();
 }
 
 #[tokio::test]

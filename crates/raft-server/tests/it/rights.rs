@@ -240,6 +240,44 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
     assert_eq!(call(&admin, "/etcdserverpb.KV/Compact", compact).await, Ok(()));
 }
 
+/// Otherwise a client could keep the lock of a dead client alive, or prevent a revocation.
+#[tokio::test]
+async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
+    let cluster = started().await;
+    let (admin, web) = (connect(&cluster, "admin").await, connect(&cluster, "web").await);
+    let proposal = |it: StoreRequest| pb::ProposeRequest { data: it.encode(), session: None };
+    let put = |key: &'static str, lease| etcd::PutRequest {
+        key: key.into(),
+        lease,
+        ..Default::default()
+    };
+    for (id, key, may) in [(1, "web/own", true), (2, "secret", false), (3, "x", false)] {
+        let grant = etcd::LeaseGrantRequest { ttl: 600, id };
+        call(&admin, "/etcdserverpb.Lease/LeaseGrant", grant).await.unwrap();
+        for key in [key, "web/first"] {
+            call(&admin, "/etcdserverpb.KV/Put", put(key, id)).await.unwrap();
+        }
+        let failure = Some(etcd::request_op::Request::RequestPut(put("web/a", id)));
+        let failure = vec![etcd::RequestOp { request: failure }];
+        let txn = etcd::TxnRequest { failure, ..Default::default() };
+        let expected = if may { Ok(()) } else { Err(Code::PermissionDenied) };
+        assert_eq!(call(&web, "/etcdserverpb.KV/Put", put("web/a", id)).await, expected);
+        assert_eq!(call(&web, "/etcdserverpb.KV/Txn", txn.clone()).await, expected);
+        let renew = StoreRequest::Renew(etcd::LeaseKeepAliveRequest { id });
+        let other = StoreRequest::Put(put("web/b", 0));
+        let requests = [StoreRequest::Put(put("web/a", id)), StoreRequest::Txn(txn), renew];
+        for request in requests.clone() {
+            assert_eq!(call(&web, "ManagementRpc/Propose", proposal(request)).await, expected);
+        }
+        let writes: Vec<_> = requests.into_iter().chain([other]).map(proposal).collect();
+        let writes = Request::new(stream::iter(writes));
+        let answers: Vec<ProposeAnswer> =
+            exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
+        let done: Vec<_> = answers.iter().map(|it| it.response.success).collect();
+        assert_eq!(done, [may, may, may, true]);
+    }
+}
+
 #[tokio::test]
 async fn builder_sets_tls_rights_and_limits_without_a_file() {
     let cluster = Cluster::new(1);
