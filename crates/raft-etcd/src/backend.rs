@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::CallError;
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
+use crate::lease::expiry::SharedClock;
 use crate::metrics::CallCounters;
 use crate::reads::LongReads;
 use crate::rights::require;
@@ -35,6 +36,7 @@ struct Shared {
     settings: Settings,
     reads: LongReads,
     snapshots: SnapshotSender,
+    lease_clock: SharedClock,
     /// The memory for the calls of `KV`.
     calls: Semaphore,
     large_responses: ResponseBudget,
@@ -60,6 +62,7 @@ impl Backend {
             settings,
             reads,
             snapshots,
+            lease_clock: SharedClock::new(),
             calls,
             large_responses,
             is_upgraded,
@@ -107,6 +110,10 @@ impl Backend {
 
     pub(crate) fn snapshots(&self) -> &SnapshotSender {
         &self.0.snapshots
+    }
+
+    pub(crate) fn lease_clock(&self) -> &SharedClock {
+        &self.0.lease_clock
     }
 
     pub(crate) fn settings(&self) -> &Settings {

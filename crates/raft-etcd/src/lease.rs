@@ -1,6 +1,6 @@
 //! The service `Lease`. A renewal is a write, so every member serves every call.
 
-mod expiry;
+pub(crate) mod expiry;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -20,11 +20,10 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status, Streaming};
 
-use self::expiry::SharedClock;
 use crate::caller::TIME_LIMIT;
 use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, NodeError, Rights};
+use crate::{Backend, Freshness, LeaderQuery, NodeError, Rights};
 
 /// The maximum number of renewals of one stream that are in progress or have an unsent response.
 const STREAM_RENEWALS_MAX: usize = 128;
@@ -40,21 +39,16 @@ const PAUSE_MAX: Duration = Duration::from_millis(50);
 /// More than a key or a lease in a list needs, besides the bytes of the key.
 const ITEM_OVERHEAD: u64 = 48;
 
-/// The service, and the state that it shares with the task for expiries.
+/// The service.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaseService {
     backend: Backend,
-    clock: Arc<SharedClock>,
     renewals: Arc<Semaphore>,
 }
 
 impl LeaseService {
-    /// Creates the service, and the task that ends leases.
-    pub(crate) fn new(backend: &Backend) -> (Self, impl Future<Output = ()> + use<>) {
-        let clock = Arc::new(SharedClock::new());
-        let task = expiry::run(backend.clone(), Arc::clone(&clock));
-        let renewals = Arc::new(Semaphore::new(RENEWALS_MAX));
-        (Self { backend: backend.clone(), clock, renewals }, task)
+    pub(crate) fn new(backend: &Backend) -> Self {
+        Self { backend: backend.clone(), renewals: Arc::new(Semaphore::new(RENEWALS_MAX)) }
     }
 
     /// Answers the requests of a stream in their order, until the client has closed its half.
@@ -200,13 +194,16 @@ impl Lease for LeaseService {
         };
         let (revision, lease, keys) =
             self.backend.read(Freshness::Linearizable, caller.until, read).await?;
-        Ok(Response::new(LeaseTimeToLiveResponse {
-            header: Some(self.backend.header(revision)),
-            id,
-            ttl: lease.map_or(-1, |lease| self.clock.remaining_seconds(lease)),
-            granted_ttl: lease.map_or(0, |lease| lease.ttl),
-            keys,
-        }))
+        let header = Some(self.backend.header(revision));
+        let mut response = LeaseTimeToLiveResponse { header, id, ttl: -1, ..Default::default() };
+        // The timer of a node that has started or caught up since the last renewal is too long.
+        if let Some(lease) = lease
+            && let query = (LeaderQuery { lease: id })
+            && let Some(ttl) = self.backend.ask_leader(query, caller.until).await?.lease_seconds
+        {
+            (response.ttl, response.granted_ttl, response.keys) = (ttl, lease.ttl, keys);
+        }
+        Ok(Response::new(response))
     }
 
     async fn lease_leases(

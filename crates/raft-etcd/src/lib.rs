@@ -15,6 +15,7 @@ mod errors;
 pub mod flags;
 mod json;
 mod kv;
+mod leader;
 mod lease;
 mod lock;
 mod members;
@@ -34,6 +35,7 @@ pub use self::admin::unsupported;
 pub use self::backend::Backend;
 pub use self::caller::{Client, until_of};
 pub use self::json::json_error;
+pub use self::leader::{LeaderAnswer, LeaderQuery};
 pub use self::members::{
     ChangeKind, ChangedMembers, ClusterMember, ClusterMembers, MemberChange, MemberError, split_url,
 };

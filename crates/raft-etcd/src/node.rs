@@ -10,7 +10,7 @@ use raft_kv::Store;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::{ChangedMembers, MemberChange, MemberError};
+use crate::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError};
 
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
@@ -30,6 +30,14 @@ pub trait Node: Debug + Send + Sync + 'static {
         until: Instant,
         inspection: Inspection,
     ) -> Result<(), NodeError>;
+
+    /// Waits for a leader, and passes a question to its [`crate::Backend::answer_as_leader`]. `None` if this
+    /// node must answer, because it leads, or because the leader runs an older program.
+    async fn ask_other_leader(
+        &self,
+        query: LeaderQuery,
+        until: Instant,
+    ) -> Result<Option<LeaderAnswer>, NodeError>;
 
     /// Whether the store has all writes that were committed at the node's start.
     fn has_caught_up(&self) -> bool;

@@ -13,7 +13,7 @@ use tonic::service::RoutesBuilder;
 
 use crate::Backend;
 use crate::admin::AdminService;
-use crate::lease::LeaseService;
+use crate::lease::{LeaseService, expiry};
 use crate::lock::LockService;
 use crate::members::MemberService;
 use crate::metrics::CountedService;
@@ -48,9 +48,8 @@ pub fn add_services(
     names.push(WatchService::NAME);
     routes.add_service(CountedService(WatchService(watches.clone()), backend.clone()));
     tasks.spawn(watches.clone().run());
-    let (leases, expiries) = LeaseService::new(backend);
-    add!(LeaseServer::new(leases));
-    tasks.spawn(expiries);
+    add!(LeaseServer::new(LeaseService::new(backend)));
+    tasks.spawn(expiry::run(backend.clone()));
     let locks = LockService::new(backend, &watches);
     add!(LockServer::new(locks.clone()));
     add!(ElectionServer::new(locks));

@@ -16,8 +16,8 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
 use crate::{
-    Backend, ChangedMembers, Client, Freshness, Inspection, MemberChange, MemberError, Node,
-    NodeError, NodeStatus, Rights, Settings, View, add_services,
+    Backend, ChangedMembers, Client, Freshness, Inspection, LeaderAnswer, LeaderQuery,
+    MemberChange, MemberError, Node, NodeError, NodeStatus, Rights, Settings, View, add_services,
 };
 
 /// The id of the node, and of its cluster.
@@ -121,6 +121,14 @@ impl Node for MemoryNode {
         tokio::task::yield_now().await;
         inspection(&self.store.lock().unwrap());
         Ok(())
+    }
+
+    async fn ask_other_leader(
+        &self,
+        _query: LeaderQuery,
+        until: Instant,
+    ) -> Result<Option<LeaderAnswer>, NodeError> {
+        self.leader(until).await.map(|()| None)
     }
 
     fn has_caught_up(&self) -> bool {

@@ -520,11 +520,12 @@ impl<S: StateMachine> Running<S> {
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
         let security = self.context.node.security.clone();
+        let services = (self.context, self.services.etcd.clone());
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
         let mut network = JoinSet::new();
         network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
-        network.spawn(routes::serve_peers(self.context, inbound, ports.peers, frame_bytes_max));
+        network.spawn(routes::serve_peers(services, inbound, ports.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
         let mut driver = JoinSet::new();

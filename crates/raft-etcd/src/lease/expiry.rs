@@ -1,6 +1,6 @@
 //! Runs the clock of the leases on every node, and proposes its expiries on the leader.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use raft_kv::lease_clock::{EXPIRIES_MAX, LeaseClock, RETRY, TICK};
@@ -14,18 +14,18 @@ use crate::{Backend, NodeError};
 
 /// The clock of this node, with the origin of its time.
 #[derive(Debug)]
-pub(super) struct SharedClock {
+pub(crate) struct SharedClock {
     clock: Mutex<LeaseClock>,
     origin: Instant,
 }
 
 impl SharedClock {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { clock: Mutex::default(), origin: Instant::now() }
     }
 
     /// The whole seconds that a lease has left. As in etcd, they are fewer than its TTL from the start.
-    pub(super) fn remaining_seconds(&self, lease: Lease) -> i64 {
+    pub(crate) fn remaining_seconds(&self, lease: Lease) -> i64 {
         let remaining = self.lock().remaining(self.origin.elapsed(), lease);
         let seconds = remaining.saturating_sub(Duration::from_nanos(1)).as_secs();
         seconds.try_into().expect("a lease has no more time than its TTL")
@@ -37,7 +37,7 @@ impl SharedClock {
 }
 
 /// Runs until the node stops. The task follows a timer and not the log, so it costs a write nothing.
-pub(super) async fn run(backend: Backend, clock: Arc<SharedClock>) {
+pub(crate) async fn run(backend: Backend) {
     let mut proposals = JoinSet::new();
     loop {
         while let Some(ended) = proposals.try_join_next() {
@@ -46,16 +46,18 @@ pub(super) async fn run(backend: Backend, clock: Arc<SharedClock>) {
         let view = backend.view();
         let leads = view.leader == Ok(backend.settings().member_id);
         let room = if leads { EXPIRIES_MAX - proposals.len() } else { 0 };
-        let (shared, term) = (Arc::clone(&clock), view.leader.ok().map(|_| view.term));
+        let (shared, term) = (backend.clone(), view.leader.ok().map(|_| view.term));
         // The time must be later than the state of the store, so the inspection itself reads it.
-        let tick =
-            move |store: &Store| shared.lock().tick(shared.origin.elapsed(), store, term, room);
+        let tick = move |store: &Store| {
+            let clock = shared.lease_clock();
+            clock.lock().tick(clock.origin.elapsed(), store, term, room)
+        };
         let is_behind = match backend.peek(tick).await {
             Ok(expiries) => {
                 for expiry in expiries {
                     proposals.spawn(propose(backend.clone(), expiry));
                 }
-                clock.lock().is_behind()
+                backend.lease_clock().lock().is_behind()
             }
             Err(NodeError::Stopped) => return,
             Err(error) => error == NodeError::Overloaded,

@@ -1,5 +1,6 @@
 //! This node, as etcd's services in raft-etcd need it.
 
+use std::error::Error;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -8,16 +9,19 @@ use bytes::Bytes;
 use raft_api::pb;
 use raft_core::NodeId;
 use raft_etcd::{
-    Backend, ChangedMembers, Freshness, Inspection, MemberChange, MemberError, Node, NodeError,
-    NodeStatus, Settings, View,
+    Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
+    MemberError, Node, NodeError, NodeStatus, Settings, View,
 };
 use raft_replica::{Consistency, Refused, RequestKind};
+use raft_rpc::client::Broken;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tonic::Code;
+use tonic::codegen::http::uri::PathAndQuery;
 
 use super::forwarding::{ForwardError, Forwarder};
 use super::owners::NODES;
-use super::{ServiceContext, members};
+use super::{ServiceContext, members, peer};
 use crate::handle::{Handle, OperationKind, Rejection, SharedInspection};
 
 /// The pause before a refused read is tried again. It ends early when the leader changes.
@@ -104,12 +108,38 @@ impl Node for EtcdNode {
     ) -> Result<(), NodeError> {
         let inspection = SharedInspection::new(inspection);
         let result = timeout_at(until, self.repeat(freshness, &inspection)).await;
-        let result = result.unwrap_or_else(|_elapsed| {
-            let has_leader = self.context.handle.view().leader.is_some();
-            Err(if has_leader { NodeError::TimedOut } else { NodeError::NoLeader })
-        });
+        let result = result.unwrap_or_else(|_elapsed| Err(self.out_of_time()));
         // The inspection must not run after an error.
         if inspection.take().is_some() { result } else { Ok(()) }
+    }
+
+    async fn ask_other_leader(
+        &self,
+        query: LeaderQuery,
+        until: Instant,
+    ) -> Result<Option<LeaderAnswer>, NodeError> {
+        let asking = async {
+            let mut view = self.context.handle.watch();
+            loop {
+                let known = view.wait_for(|view| view.leader.is_some() || view.removed).await;
+                let leader = known.ok().and_then(|view| view.leader).ok_or(NodeError::Stopped)?;
+                if leader == self.context.node.id {
+                    return Ok(None);
+                }
+                let replaced =
+                    async { view.wait_for(|it| it.leader != Some(leader)).await.is_ok() };
+                let answer = tokio::select! {
+                    answer = self.ask(leader, query) => answer,
+                    true = replaced => continue,
+                };
+                match answer {
+                    Ok(answer) => return Ok(Some(answer)),
+                    Err(Code::Unimplemented) => return Ok(None),
+                    Err(_) => sleep(PAUSE).await,
+                }
+            }
+        };
+        timeout_at(until, asking).await.unwrap_or_else(|_elapsed| Err(self.out_of_time()))
     }
 
     fn has_caught_up(&self) -> bool {
@@ -200,6 +230,26 @@ impl EtcdNode {
                 Err(_no_leader) => drop(timeout(PAUSE, view.changed()).await),
             }
         }
+    }
+
+    async fn ask(&self, leader: NodeId, query: LeaderQuery) -> Result<LeaderAnswer, Code> {
+        let Forwarder { leader: channel, message_bytes_max, .. } = &*self.forwarder;
+        let open = channel.get(&self.context, leader, *message_bytes_max).await;
+        let open = open.or(Err(Code::Unavailable))?;
+        let path = PathAndQuery::from_static(peer::ASK_LEADER);
+        let status = match open.channel.unary(path, &query, peer::QUERY_BYTES_MAX).await {
+            Ok(answer) => return Ok(answer),
+            Err(status) => status,
+        };
+        if status.source().is_some_and(<dyn Error>::is::<Broken>) {
+            channel.discard(&open).await;
+        }
+        Err(status.code())
+    }
+
+    fn out_of_time(&self) -> NodeError {
+        let has_leader = self.context.handle.view().leader.is_some();
+        if has_leader { NodeError::TimedOut } else { NodeError::NoLeader }
     }
 
     /// Whether the state may lack a write that this node has answered, also before its start.

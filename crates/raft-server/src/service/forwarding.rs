@@ -49,13 +49,13 @@ const OVERHEAD: usize = 1 << 10;
 #[derive(Debug)]
 pub(crate) struct Forwarder {
     pub(super) context: ServiceContext,
-    leader: LeaderChannel,
+    pub(super) leader: LeaderChannel,
     sessions: OwnSessions,
     /// Locked while a session is being opened, because many simultaneous writes need only one
     /// session.
     opening: tokio::sync::Mutex<()>,
     room: Arc<Semaphore>,
-    message_bytes_max: usize,
+    pub(super) message_bytes_max: usize,
     stop: CancellationToken,
     /// When this node began to stop.
     ending: OnceLock<Instant>,

@@ -3,15 +3,20 @@
 //! The calls of `raft.v1.Forward` for writes have the messages of the calls with the same names on the port for
 //! clients. Their paths differ, so that a client at the wrong port still gets an explanation.
 
+use std::time::Duration;
+
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
+use raft_etcd::{Backend, LeaderQuery};
 use raft_replica::{Outcome, Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Handler, Responder};
+use raft_rpc::server::{Handler, Responder, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
+use tonic::codegen::http::HeaderMap;
 
 use super::owners::{Forwarded, NODES};
 use super::proposals::Proposals;
@@ -27,12 +32,18 @@ pub(super) const OPEN_SESSION: &str = "/raft.v1.Forward/OpenSession";
 pub(super) const GET_IDENTITY: &str = "/raft.v1.Forward/GetIdentity";
 pub(super) const CHANGE_MEMBERS: &str = "/raft.v1.Forward/ChangeMembers";
 pub(super) const LIST_MEMBERS: &str = "/raft.v1.Forward/ListMembers";
+pub(super) const ASK_LEADER: &str = "/raft.v1.Forward/AskLeader";
+
+/// The limits for a call of [`ASK_LEADER`]: the size of its messages, and the time for its answer.
+pub(super) const QUERY_BYTES_MAX: usize = 1 << 10;
+const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The services for one connection of a peer.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerService {
     pub(crate) context: ServiceContext,
     pub(crate) inbound: Inbound,
+    pub(crate) etcd: Option<Backend>,
     pub(crate) remote: Remote,
     /// Ends the stream, so that the peer opens a new connection.
     pub(crate) stop: CancellationToken,
@@ -85,6 +96,18 @@ impl Handler for PeerService {
             let Self { inbound, remote, stop, .. } = self.clone();
             StreamHandler::new(move |stream| inbound.receive(stream, remote, stop))
         })
+    }
+
+    fn unary_handler(&self, path: &str, _headers: &HeaderMap) -> Option<UnaryHandler> {
+        let etcd = self.etcd.as_ref().filter(|_| path == ASK_LEADER)?.clone();
+        Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
+            let query =
+                LeaderQuery::decode(message).map_err(|it| Status::internal(it.to_string()))?;
+            let answer = etcd.answer_as_leader(query, Instant::now() + QUERY_TIMEOUT).await?;
+            let mut out = BytesMut::new();
+            raft_rpc::put(&answer, &mut out);
+            Ok(out.freeze())
+        }))
     }
 
     /// Any node of the cluster may open a stream and list the members, because it may have to learn

@@ -183,7 +183,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
 
 /// Serves peers until the node stops, with a limited number of connections.
 pub(crate) async fn serve_peers(
-    context: ServiceContext,
+    (context, etcd): (ServiceContext, Option<Backend>),
     inbound: Inbound,
     port: LimitedPort,
     frame_bytes_max: usize,
@@ -207,6 +207,7 @@ pub(crate) async fn serve_peers(
     let service = |socket: &Socket| PeerService {
         context: context.clone(),
         inbound: inbound.clone(),
+        etcd: etcd.clone(),
         remote: socket.remote().clone(),
         stop: generation.token(),
     };

@@ -98,6 +98,24 @@ async fn lease_is_not_confirmed_without_a_majority_and_survives_a_restart() {
     assert_eq!(renew(&node, long, true).await.unwrap(), 600);
 }
 
+/// The follower's own timer begins again at the full TTL.
+#[tokio::test]
+async fn restarted_follower_reports_the_time_of_the_leader() {
+    let (mut cluster, [_, follower, _], [leader, ..]) =
+        started("raft: {election_timeout: 2-3s}\n").await;
+    let id = grant(&leader, 600).await.unwrap();
+    let seconds = async |node: &Channel| {
+        let request = LeaseTimeToLiveRequest { id, keys: false };
+        LeaseClient::new(node.clone()).lease_time_to_live(request).await.unwrap().get_ref().ttl
+    };
+    until("the lease to age", async || seconds(&leader).await < 598).await;
+    cluster.kill(follower);
+    cluster.start(follower);
+    let restarted = connect(&cluster.client_address(follower)).await;
+    let times = [seconds(&leader).await, seconds(&restarted).await, seconds(&leader).await];
+    assert!(times.is_sorted_by(|earlier, later| later <= earlier), "{times:?}");
+}
+
 #[tokio::test]
 async fn lock_passes_to_a_waiter_at_another_node_after_a_killed_leader() {
     let (mut cluster, [leader, ..], [first, second, third]) = started("").await;

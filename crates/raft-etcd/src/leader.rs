@@ -1,0 +1,65 @@
+//! What only the leader knows, because it alone decides about it.
+
+use raft_kv::Store;
+use tokio::time::Instant;
+
+use crate::{Backend, Freshness, NodeError};
+
+/// A question for the leader.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct LeaderQuery {
+    /// The lease whose time is wanted.
+    #[prost(int64, tag = "1")]
+    pub lease: i64,
+}
+
+/// The leader's answer.
+#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+pub struct LeaderAnswer {
+    /// The whole seconds until the leader ends the lease, if the lease exists.
+    #[prost(int64, optional, tag = "1")]
+    pub lease_seconds: Option<i64>,
+}
+
+impl Backend {
+    /// Answers the question of another member. Fails unless this node leads.
+    pub async fn answer_as_leader(
+        &self,
+        query: LeaderQuery,
+        until: Instant,
+    ) -> Result<LeaderAnswer, NodeError> {
+        let leads = || self.view().leader == Ok(self.settings().member_id);
+        if leads()
+            && let answer = self.answer(query, until).await?
+            && leads()
+        {
+            return Ok(answer);
+        }
+        Err(NodeError::NoLeader)
+    }
+
+    /// Gets the answer from the leader, which may be this node.
+    pub(crate) async fn ask_leader(
+        &self,
+        query: LeaderQuery,
+        until: Instant,
+    ) -> Result<LeaderAnswer, NodeError> {
+        loop {
+            let view = self.view();
+            if let Some(answer) = self.node().ask_other_leader(query, until).await? {
+                return Ok(answer);
+            }
+            let answer = self.answer(query, until).await?;
+            if self.view() == view {
+                return Ok(answer);
+            }
+        }
+    }
+
+    async fn answer(&self, query: LeaderQuery, until: Instant) -> Result<LeaderAnswer, NodeError> {
+        let read = move |store: &Store| store.lease(query.lease);
+        let lease = self.run(Freshness::Linearizable, until, read).await?;
+        let lease_seconds = lease.map(|lease| self.lease_clock().remaining_seconds(lease));
+        Ok(LeaderAnswer { lease_seconds })
+    }
+}
