@@ -1,24 +1,30 @@
 //! The services `Maintenance` and `Auth`, as far as they exist here.
 
+use std::time::Duration;
+
 use raft_api::etcd::alarm_request::AlarmAction;
 use raft_api::etcd::auth_server::Auth;
 use raft_api::etcd::maintenance_server::Maintenance;
 use raft_api::etcd::{
-    AlarmRequest, AlarmResponse, AuthDisableRequest, AuthDisableResponse, AuthStatusRequest,
-    AuthStatusResponse, AuthenticateRequest, AuthenticateResponse, DefragmentRequest,
-    DefragmentResponse, HashKvRequest, HashKvResponse, HashRequest, HashResponse,
-    MoveLeaderRequest, MoveLeaderResponse, ResponseHeader, SnapshotRequest, StatusRequest,
-    StatusResponse,
+    AlarmMember, AlarmRequest, AlarmResponse, AlarmType, AuthDisableRequest, AuthDisableResponse,
+    AuthStatusRequest, AuthStatusResponse, AuthenticateRequest, AuthenticateResponse,
+    DefragmentRequest, DefragmentResponse, HashKvRequest, HashKvResponse, HashRequest,
+    HashResponse, MoveLeaderRequest, MoveLeaderResponse, ResponseHeader, SnapshotRequest,
+    StatusRequest, StatusResponse,
 };
 use raft_kv::{ReadBudget, Store};
+use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
 use crate::errors::known;
 use crate::snapshot::SnapshotParts;
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, Freshness, LeaderQuery, NodeError};
 
 /// The version of etcd whose API the services have. Clients choose their features by it.
 pub(crate) const VERSION: &str = "3.5.30";
+
+/// After this time, a node judges by its own quota instead of the leader's.
+const ALARM_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Serves the calls about the cluster and its nodes.
 #[derive(Clone, Debug)]
@@ -40,28 +46,32 @@ pub fn unsupported(path: &str) -> Option<Status> {
 }
 
 impl AdminService {
-    /// Begins a call, and returns the header of its response and the size of the data. These calls
-    /// describe a node in trouble, too, so they need neither a leader nor version 2 of the rules. The
-    /// header has no revision until the node has caught up, because it may have shown a later one.
-    async fn begin<T: Sync>(
+    /// Begins a call, and returns the header of its response. These calls describe a node in trouble, too,
+    /// so they need neither a leader nor version 2 of the rules. The header has no revision until the node has
+    /// caught up, because the node may have shown a later one.
+    async fn header<T: Sync>(
         &self,
         request: &Request<T>,
-    ) -> Result<(ResponseHeader, u64), NodeError> {
+    ) -> Result<Option<ResponseHeader>, NodeError> {
         let until = self.0.admit(request).await?.until;
         // A new cluster gets its id together with its rules.
         if self.0.node().cluster_id() == 0 {
             self.0.upgraded(until).await?;
         }
-        let numbers = |store: &Store| (store.revision(), store.bytes());
-        let (revision, bytes) = self.0.run(Freshness::Stale, until, numbers).await?;
-        Ok((self.0.header(if self.0.node().has_caught_up() { revision } else { 0 }), bytes))
+        let revision = self.0.run(Freshness::Stale, until, Store::revision).await?;
+        Ok(Some(self.0.header(if self.0.node().has_caught_up() { revision } else { 0 })))
     }
 
-    async fn header<T: Sync>(
-        &self,
-        request: &Request<T>,
-    ) -> Result<Option<ResponseHeader>, NodeError> {
-        Ok(Some(self.begin(request).await?.0))
+    /// The alarm for a full quota. Only the leader's quota applies, but the answer must not need a leader.
+    async fn alarm_now(&self) -> Option<AlarmMember> {
+        let (leader, me) = (self.0.view().leader, self.0.settings().member_id);
+        let mut is_full = self.0.node().quota().is_full;
+        if leader.is_ok_and(|leader| leader != me) {
+            let asked = self.0.ask_leader(LeaderQuery::default(), Instant::now() + ALARM_TIMEOUT);
+            is_full = asked.await.map_or(is_full, |answer| answer.is_full);
+        }
+        let alarm = AlarmType::Nospace.into();
+        is_full.then_some(AlarmMember { member_id: leader.unwrap_or(me), alarm })
     }
 
     async fn hash_at<T: Sync>(
@@ -95,20 +105,28 @@ impl Maintenance for AdminService {
         &self,
         request: Request<AlarmRequest>,
     ) -> Result<Response<AlarmResponse>, Status> {
-        if request.get_ref().action() == AlarmAction::Activate {
-            return Err(Status::unimplemented("raft-server has no alarms"));
+        let action = request.get_ref().action();
+        if action == AlarmAction::Activate {
+            return Err(Status::unimplemented("only a full quota raises an alarm in raft-server"));
         }
-        Ok(Response::new(AlarmResponse { header: self.header(&request).await?, alarms: vec![] }))
+        let header = self.header(&request).await?;
+        // The alarm ends by itself, so a client disarms none.
+        let alarm = if action == AlarmAction::Get { self.alarm_now().await } else { None };
+        Ok(Response::new(AlarmResponse { header, alarms: alarm.into_iter().collect() }))
     }
 
     async fn status(
         &self,
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
-        let (header, bytes) = self.begin(&request).await?;
+        let header = self.header(&request).await?.unwrap_or_default();
+        let alarm = self.alarm_now().await;
         let (status, leader) = (self.0.node().status().await?, self.0.view().leader);
-        let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
-        let errors = leader.is_err().then(|| Status::from(NodeError::NoLeader));
+        let bytes = i64::try_from(self.0.node().quota().bytes).unwrap_or(i64::MAX);
+        let errors = [
+            leader.is_err().then(|| Status::from(NodeError::NoLeader).message().to_owned()),
+            alarm.map(|alarm| format!("memberID:{} alarm:NOSPACE ", alarm.member_id)),
+        ];
         Ok(Response::new(StatusResponse {
             header: Some(header),
             version: VERSION.to_owned(),
@@ -118,7 +136,7 @@ impl Maintenance for AdminService {
             raft_index: status.committed,
             raft_term: header.raft_term,
             raft_applied_index: status.applied,
-            errors: errors.iter().map(|error| error.message().to_owned()).collect(),
+            errors: errors.into_iter().flatten().collect(),
             is_learner: status.members.iter().any(|it| it.id == header.member_id && it.is_learner),
         }))
     }

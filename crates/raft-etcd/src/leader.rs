@@ -8,7 +8,7 @@ use crate::{Backend, Freshness, NodeError};
 /// A question for the leader.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct LeaderQuery {
-    /// The lease whose time is wanted.
+    /// The lease whose time is wanted, or 0.
     #[prost(int64, tag = "1")]
     pub lease: i64,
 }
@@ -19,6 +19,9 @@ pub struct LeaderAnswer {
     /// The whole seconds until the leader ends the lease, if the lease exists.
     #[prost(int64, optional, tag = "1")]
     pub lease_seconds: Option<i64>,
+    /// Whether the leader's quota is full.
+    #[prost(bool, tag = "2")]
+    pub is_full: bool,
 }
 
 impl Backend {
@@ -58,8 +61,9 @@ impl Backend {
 
     async fn answer(&self, query: LeaderQuery, until: Instant) -> Result<LeaderAnswer, NodeError> {
         let read = move |store: &Store| store.lease(query.lease);
-        let lease = self.run(Freshness::Linearizable, until, read).await?;
+        let freshness = if query.lease == 0 { Freshness::Applied } else { Freshness::Linearizable };
+        let lease = self.run(freshness, until, read).await?;
         let lease_seconds = lease.map(|lease| self.lease_clock().remaining_seconds(lease));
-        Ok(LeaderAnswer { lease_seconds })
+        Ok(LeaderAnswer { lease_seconds, is_full: self.node().quota().is_full })
     }
 }

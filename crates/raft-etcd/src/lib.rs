@@ -40,6 +40,8 @@ pub use self::members::{
     ChangeKind, ChangedMembers, ClusterMember, ClusterMembers, MemberChange, MemberError, split_url,
 };
 pub use self::metrics::{CallCounters, MethodCounts};
-pub use self::node::{Freshness, Inspection, Node, NodeError, NodeStatus, Settings, View};
+pub use self::node::{
+    Freshness, Inspection, Node, NodeError, NodeStatus, QuotaUse, Settings, View,
+};
 pub use self::rights::{Rights, denials};
 pub use self::services::add_services;

@@ -49,6 +49,9 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// The index of the last applied entry. A receiver costs the node a little time for each change.
     fn applied(&self) -> watch::Receiver<u64>;
 
+    /// The use of this node's quota.
+    fn quota(&self) -> QuotaUse;
+
     /// The leader and the term, as far as this node knows.
     fn view(&self) -> &watch::Receiver<View>;
 
@@ -97,6 +100,15 @@ pub struct View {
     pub leader: Result<u64, Instant>,
     /// The current term.
     pub term: u64,
+}
+
+/// The use of a node's quota.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct QuotaUse {
+    /// The bytes that the quota counts.
+    pub bytes: u64,
+    /// Whether the node refuses writes for its quota if it leads.
+    pub is_full: bool,
 }
 
 /// A node's log and the members.

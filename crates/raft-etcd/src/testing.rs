@@ -17,7 +17,8 @@ use tonic::service::Routes;
 
 use crate::{
     Backend, ChangedMembers, Client, Freshness, Inspection, LeaderAnswer, LeaderQuery,
-    MemberChange, MemberError, Node, NodeError, NodeStatus, Rights, Settings, View, add_services,
+    MemberChange, MemberError, Node, NodeError, NodeStatus, QuotaUse, Rights, Settings, View,
+    add_services,
 };
 
 /// The id of the node, and of its cluster.
@@ -139,6 +140,10 @@ impl Node for MemoryNode {
 
     fn applied(&self) -> watch::Receiver<u64> {
         self.applied.subscribe()
+    }
+
+    fn quota(&self) -> QuotaUse {
+        QuotaUse::default()
     }
 
     fn view(&self) -> &watch::Receiver<View> {

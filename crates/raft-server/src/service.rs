@@ -224,6 +224,7 @@ impl ServiceContext {
         let reason = match rejection {
             Rejection::Denied(_) => Reason::Denied,
             Rejection::Replica(Refused::DiskFull) if self.node.stats.space() == Space::Enough => {
+                self.node.budget.note_refusal();
                 Reason::OverQuota
             }
             _ => Reason::Other,

@@ -39,6 +39,9 @@ const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
 /// Each kind of buffer for clients may have one part in this many of the budget.
 const BUFFER_PART: u64 = 8;
 
+/// A quota is full when less than one part in this many is left, and until as much has been freed.
+const QUOTA_MARGIN_PART: u64 = 100;
+
 /// The maximum size of the results of a turn.
 const RESULTS_MAX: usize = 8 << 20;
 
@@ -50,6 +53,8 @@ pub(crate) struct MemoryBudget {
     pub(crate) bytes: u64,
     /// The maximum number of bytes of the state.
     pub(crate) quota: u64,
+    /// The size of the state when the quota became full, or 0 if it is not full.
+    full_at: AtomicU64,
     data: AtomicU64,
     state: AtomicU64,
     history: AtomicU64,
@@ -120,6 +125,27 @@ impl MemoryBudget {
         set(&self.log, used.log);
         set(&self.snapshot, used.snapshot);
         set(&self.free, room);
+        let (margin, full_at) = (self.quota / QUOTA_MARGIN_PART, get(&self.full_at));
+        if self.quota - margin < used.state {
+            self.note_refusal();
+        } else if full_at != 0 && used.state + margin < full_at {
+            set(&self.full_at, 0);
+            tracing::info!("the quota has room for writes again");
+        }
+    }
+
+    /// Notes that the quota refuses a write. This says little about a state below half of the quota.
+    pub(crate) fn note_refusal(&self) {
+        let state = get(&self.state);
+        if self.quota / 2 < state && self.full_at.fetch_max(state, Ordering::Relaxed) == 0 {
+            let (state, quota) = (ByteSize(state), ByteSize(self.quota));
+            tracing::warn!(%state, %quota, "the quota is full, so the leader refuses writes that need space: delete keys, or give the nodes more memory and quota");
+        }
+    }
+
+    /// Whether the quota refuses writes.
+    pub(crate) fn is_quota_full(&self) -> bool {
+        get(&self.full_at) != 0
     }
 
     /// The number of bytes of the state machine's data.

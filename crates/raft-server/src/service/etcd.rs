@@ -10,7 +10,7 @@ use raft_api::pb;
 use raft_core::NodeId;
 use raft_etcd::{
     Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
-    MemberError, Node, NodeError, NodeStatus, Settings, View,
+    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, View,
 };
 use raft_replica::{Consistency, Refused, RequestKind};
 use raft_rpc::client::Broken;
@@ -152,6 +152,12 @@ impl Node for EtcdNode {
 
     fn applied(&self) -> watch::Receiver<u64> {
         self.context.handle.signals().applied.subscribe()
+    }
+
+    fn quota(&self) -> QuotaUse {
+        let budget = &self.context.node.budget;
+        let [bytes, ..] = budget.parts();
+        QuotaUse { bytes, is_full: budget.is_quota_full() }
     }
 
     fn view(&self) -> &watch::Receiver<View> {

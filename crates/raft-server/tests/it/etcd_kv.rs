@@ -105,7 +105,7 @@ async fn every_node_serves_and_describes_the_cluster() {
         assert_eq!((header.cluster_id, header.member_id, header.revision), expected);
         let mut maintenance = MaintenanceClient::new(channel(&cluster, id).await);
         let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
-        assert_eq!((&*status.version, status.db_size), ("3.5.30", 8));
+        assert_eq!((&*status.version, status.db_size), ("3.5.30", 8 + 264));
         let hash = maintenance.hash_kv(HashKvRequest { revision: 15 }).await.unwrap().into_inner();
         hashes.insert((hash.hash, hash.hash_revision));
         let scrape = Scrape::of(&cluster, id).await;
@@ -220,6 +220,33 @@ async fn restarted_node_shows_no_older_state_than_before() {
 
     let (found, ()) = tokio::join!(range(&kv, serializable("key")), async { cluster.start(other) });
     assert_eq!((found.header.unwrap().revision, &*found.kvs[0].value), (last, &b"last"[..]));
+}
+
+#[tokio::test]
+async fn full_quota_shows_at_every_node_until_keys_are_deleted() {
+    let (cluster, leader, [follower, _]) = started("  quota: 100KiB\n").await;
+    let mut kv = kv(&cluster, follower).await;
+    let alarms = async |id| {
+        let mut maintenance = MaintenanceClient::new(channel(&cluster, id).await);
+        let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
+        let alarms = maintenance.alarm(raft_api::etcd::AlarmRequest::default()).await.unwrap();
+        (status.errors, alarms.into_inner().alarms.len())
+    };
+    for key in ["a", "b", "c"] {
+        put(&kv, key, vec![0; 30_000]).await;
+    }
+    assert_eq!(alarms(leader).await, (vec![], 0));
+    let refused = kv.put(patient(put_of("d", vec![0; 30_000]))).await;
+    assert_error(refused, Code::ResourceExhausted, "etcdserver: mvcc: database space exceeded");
+    let full = (vec![format!("memberID:{leader} alarm:NOSPACE ")], 1);
+    for id in cluster.ids() {
+        until("the alarm", async || alarms(id).await == full).await;
+    }
+    until("the warning", async || cluster.log(leader).contains("the quota is full")).await;
+    put(&kv, "a", "").await;
+    for id in cluster.ids() {
+        assert_eq!(alarms(id).await, (vec![], 0));
+    }
 }
 
 #[tokio::test]
