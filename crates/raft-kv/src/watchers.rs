@@ -288,6 +288,17 @@ impl Watchers {
         }
     }
 
+    /// Ends all streams that were stalled at this time of the last tick, because the node needs their memory.
+    pub fn end_stalled(&mut self, now: Duration) {
+        let is_stalled =
+            |it: &Stream| it.stalled_since.is_some_and(|since| since + STALL_MAX <= now);
+        let stalled = self.streams.iter().filter(|(_, stream)| is_stalled(stream));
+        for id in stalled.map(|(&id, _)| id).collect::<Vec<_>>() {
+            self.close(id);
+            self.ready.insert(id);
+        }
+    }
+
     /// Whether [`Watchers::advance`] has work even if the store has not changed.
     pub fn has_work(&self) -> bool {
         self.pass.is_some()

@@ -18,6 +18,8 @@ pub struct KvStore {
     long_commands: LongCommands,
     /// The size of the history in an image, if it is larger than the window that all nodes share.
     history_saved: u64,
+    /// Whether long commands run at once. In parts, they would keep the old tree until their end.
+    is_short_of_memory: bool,
 }
 
 /// The memory that a key needs besides its data. A leaf of the tree takes 1792 bytes, and has 8 keys
@@ -54,6 +56,10 @@ impl StateMachine for KvStore {
     const NAME: &'static str = "raft-kv";
 
     fn prepare(&mut self, command: &Bytes) -> u64 {
+        if self.is_short_of_memory {
+            self.long_commands.abandon();
+            return 0;
+        }
         self.long_commands.prepare(&self.store, command, DELETED_AT_ONCE)
     }
 
@@ -131,7 +137,7 @@ impl StateMachine for KvStore {
         let MachineLimits { history: bytes, unread_from, unread_bytes, .. } = limits;
         self.store.limit_history(HistoryLimits { bytes, unread_from, unread_bytes });
         self.long_commands.free_some();
-        self.history_saved = limits.history_saved;
+        (self.history_saved, self.is_short_of_memory) = (limits.history_saved, limits.is_short);
     }
 
     fn on_new_cluster(&mut self) {

@@ -68,6 +68,8 @@ pub use open::{OpenError, OpenReport, Opened, Options, open, open_at_level, set_
 pub use recording::RecordSink;
 #[doc(hidden)]
 pub use replica::Reachability;
+#[doc(hidden)]
+pub use replica::Relief;
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
 #[cfg(feature = "kv")]

@@ -32,7 +32,7 @@ use self::founding::Founding;
 pub use self::founding::Reachability;
 use self::leading::Ahead;
 use self::memory::Memory;
-pub use self::memory::MemoryUse;
+pub use self::memory::{MemoryUse, Relief};
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use crate::backup::BackupRequest;
@@ -260,6 +260,9 @@ impl<S: StateMachine> Replica<S> {
                 Refused::Invalid(text)
             });
         }
+        if self.exceeds_memory(command) {
+            return Some(Refused::Overloaded);
+        }
         growth
             .is_some_and(|growth| self.exceeds_quota(command, growth))
             .then_some(Refused::DiskFull)
@@ -351,6 +354,7 @@ impl<S: StateMachine> Replica<S> {
                 self.node.step(now, input);
             }
             Done::Built(meta) => {
+                self.note_new_snapshot();
                 self.thaw();
                 self.failed_snapshots = FailedSnapshots::default();
                 self.node.limit_kept_bytes(self.kept_bytes_max());
@@ -362,6 +366,7 @@ impl<S: StateMachine> Replica<S> {
                 let checks = std::mem::take(&mut self.state.checks);
                 let old = std::mem::replace(&mut self.state, State { checks, ..*state });
                 self.discard(old.machine);
+                self.note_new_snapshot();
                 self.limit_history();
                 self.state.checks.restart(self.state.applied, self.state.fingerprint());
                 self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
@@ -417,6 +422,7 @@ impl<S: StateMachine> Replica<S> {
         self.turn.events = events;
         self.open_backups();
         self.follow_transfer();
+        self.reload_if_due();
         self.build_snapshot_if_due();
         let turn = std::mem::take(&mut self.turn);
         self.end_turn();

@@ -196,6 +196,8 @@ pub struct MachineLimits {
     /// together with the data.
     pub unread_from: i64,
     pub unread_bytes: u64,
+    /// Whether the state machine must rather delay heartbeats than need more memory.
+    pub is_short: bool,
 }
 
 /// A frozen copy of a state.

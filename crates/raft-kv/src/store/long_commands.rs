@@ -88,6 +88,11 @@ impl LongCommands {
         Some(Response::encode(&result))
     }
 
+    /// Forgets the work for the running command, and frees all that earlier commands have left.
+    pub fn abandon(&mut self) {
+        *self = Self::default();
+    }
+
     /// Frees some of the keys that long commands have deleted.
     pub fn free_some(&mut self) {
         self.unused.drain(..FREED_MAX.min(self.unused.len()));

@@ -30,6 +30,9 @@ const KEY_VALUE_OVERHEAD: usize = 192;
 /// The search for a revision in the history takes about as long as this many steps.
 const SEARCH_STEPS: u64 = 256;
 
+/// A selection with a low limit sorts its keys only when it has twice this number.
+const UNSORTED_MIN: usize = 64;
+
 impl ReadBudget {
     /// No limit.
     pub const UNLIMITED: Self = Self { steps: u64::MAX, bytes: u64::MAX };
@@ -129,11 +132,16 @@ impl Store {
         let mut selection = Selection::new(request);
         let range = KeyRange::new(&request.key, &request.range_end);
         let (mut count, mut planned) = (0, *budget);
+        let keys_max = budget.bytes / KEY_VALUE_OVERHEAD as u64 + UNSORTED_MIN as u64 + 2;
         self.visit(range, request.revision, budget, |found, _| {
             count += 1;
             if selection.offer(found) && request.limit <= 0 {
                 // A response that will be too large fails before its keys are collected.
                 planned.take_bytes(found.0, &[])?;
+            }
+            // The same holds for a high limit: the selection has at most twice as many keys as the response.
+            if selection.found.len() as u64 / 2 > keys_max {
+                return Err(StoreError::ReadsTooMuch);
             }
             Ok(())
         })?;
@@ -241,7 +249,7 @@ impl<'a, 'r> Selection<'a, 'r> {
             );
         if is_taken {
             self.found.push(found);
-            if self.found.len() / 2 > self.wanted.max(64) {
+            if self.found.len() / 2 > self.wanted.max(UNSORTED_MIN) {
                 self.sort();
             }
         }

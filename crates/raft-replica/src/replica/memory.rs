@@ -7,11 +7,13 @@
 //! * The replica takes a snapshot when new entries have a third of it, or the log has two thirds.
 //! * After a snapshot, at most a third of it holds older entries for peers.
 //! * When it is used up, the driver must add no entries, see [`Replica::room`].
+//!
+//! All these numbers are estimates. If the driver measures more, it asks for [`Relief`].
 
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use raft_core::{Entry, Index};
+use raft_core::{Apply, Entry, Index};
 
 use super::Replica;
 use crate::envelope::Content;
@@ -43,6 +45,25 @@ impl MemoryUse {
     }
 }
 
+/// What a replica gives up because its process is short of memory. Each step includes the earlier ones.
+/// Internal.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Relief {
+    #[default]
+    None,
+    /// It keeps only the history that all nodes share, or that watchers have yet to read.
+    DropHistory,
+    /// It keeps the log short.
+    ShortenLog,
+    /// It keeps no history for watchers, and as the leader it refuses commands that enlarge the state.
+    RefuseGrowth,
+    /// It has no [`Replica::room`]. The driver must end this step by itself.
+    StopWrites,
+    /// It takes a snapshot and loads it, once. The new state has no gaps between its allocations.
+    Reload,
+}
+
 /// The limits, and the state of which a snapshot is being written.
 #[derive(Debug)]
 pub(super) struct Memory<S> {
@@ -57,6 +78,11 @@ pub(super) struct Memory<S> {
     /// by which it can enlarge any state.
     unapplied: VecDeque<(Index, u64)>,
     frozen: Option<Frozen>,
+    /// The largest size of the state since the newest snapshot. A restart reaches it again, with the whole log
+    /// in memory.
+    state_peak: u64,
+    relief: Relief,
+    has_reloaded: bool,
     /// Creates the state machine that stands in while a snapshot is loaded.
     empty: Option<fn() -> S>,
 }
@@ -65,6 +91,8 @@ pub(super) struct Memory<S> {
 struct Frozen {
     applied: Index,
     bytes: u64,
+    /// The largest size of the state since then.
+    state_peak: u64,
     /// The history in the image.
     history: u64,
     /// The number of items that the commands since then have written, beyond one for each command.
@@ -81,6 +109,9 @@ const COPIED_ITEMS: u64 = 10;
 /// The spare memory is at least one part in this many of the budget, however large the state is.
 /// Otherwise no client could delete anything.
 const SPARE_PART_MIN: u64 = 4;
+
+/// The same part for [`Relief::ShortenLog`].
+const SHORT_SPARE_PART: u64 = 16;
 
 /// The history may have one part in this many of the memory that the state leaves.
 const HISTORY_PART: u64 = 4;
@@ -101,6 +132,9 @@ impl<S> Default for Memory<S> {
             unread_from: i64::MAX,
             unapplied: VecDeque::new(),
             frozen: None,
+            state_peak: 0,
+            relief: Relief::None,
+            has_reloaded: false,
             empty: None,
         }
     }
@@ -136,6 +170,13 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Tells the replica what it must give up. Internal.
+    #[doc(hidden)]
+    pub fn set_relief(&mut self, relief: Relief) {
+        self.memory.relief = relief;
+        self.memory.has_reloaded &= relief == Relief::Reload;
+    }
+
     /// Lets the replica free its state before it loads a snapshot from the leader, so that it never
     /// has two states. The result of `empty` stands in meanwhile. Internal.
     #[doc(hidden)]
@@ -167,6 +208,9 @@ impl<S: StateMachine> Replica<S> {
     /// must delay writes, and appends from the leader. There will be room again without them. Internal.
     #[doc(hidden)]
     pub fn room(&self) -> u64 {
+        if Relief::StopWrites <= self.memory.relief {
+            return 0;
+        }
         let MemoryUse { log, snapshot, .. } = self.memory_use();
         let allowed = self.catch_up.allowed().unwrap_or_else(|| self.spare_memory());
         match allowed.saturating_sub(log + snapshot) {
@@ -190,14 +234,49 @@ impl<S: StateMachine> Replica<S> {
 
     /// Tells the state machine how much history it may keep beside the present state.
     pub(super) fn limit_history(&mut self) {
-        let Memory { budget, history, history_saved, unread_from, .. } = self.memory;
-        let history = history.min(budget.saturating_sub(self.state_bytes()) / HISTORY_PART);
+        let Memory { budget, history, history_saved, unread_from, relief, .. } = self.memory;
+        let state = self.state_bytes();
+        let free = if relief == Relief::None { budget.saturating_sub(state) } else { 0 };
+        let history = history.min(free / HISTORY_PART);
+        let is_short = Relief::RefuseGrowth <= relief;
         self.state.machine.limit_memory(MachineLimits {
             history,
             history_saved: history_saved.min(history),
             unread_from,
-            unread_bytes: budget - budget / SPARE_PART_MIN,
+            unread_bytes: if is_short { 0 } else { budget - budget / SPARE_PART_MIN },
+            is_short,
         });
+        self.memory.state_peak = self.memory.state_peak.max(state);
+        if let Some(frozen) = &mut self.memory.frozen {
+            frozen.state_peak = frozen.state_peak.max(state);
+        }
+    }
+
+    /// Notes that a restart would begin with the frozen state, or else with the present state.
+    pub(super) fn note_new_snapshot(&mut self) {
+        let frozen = self.memory.frozen.map(|frozen| frozen.state_peak);
+        self.memory.state_peak = frozen.unwrap_or_else(|| self.state_bytes());
+    }
+
+    /// Whether [`Relief::Reload`] waits for a snapshot of the present state.
+    pub(super) fn must_reload(&self) -> bool {
+        self.memory.relief == Relief::Reload && !self.memory.has_reloaded
+    }
+
+    pub(super) fn reload_if_due(&mut self) {
+        if self.must_reload()
+            && !(self.is_frozen() || self.is_loading())
+            && let Some(meta) = self.node.snapshot().filter(|it| it.last == self.state.applied)
+        {
+            let install = Apply::Install(meta.clone());
+            self.memory.has_reloaded = true;
+            self.apply(install);
+        }
+    }
+
+    /// Whether a command would enlarge the state although the process has no memory for it.
+    pub(super) fn exceeds_memory(&self, command: &[u8]) -> bool {
+        Relief::RefuseGrowth <= self.memory.relief && self.state.machine.growth(command) != 0
     }
 
     /// The size of the entries after `index` in the log, if each has `overhead` more bytes.
@@ -210,8 +289,11 @@ impl<S: StateMachine> Replica<S> {
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being loaded
     /// may have any size.
     fn spare_memory(&self) -> u64 {
+        if Relief::ShortenLog <= self.memory.relief {
+            return self.memory.budget / SHORT_SPARE_PART;
+        }
         let state = self.state_bytes() + self.state.machine.history_bytes();
-        let state = if self.is_loading() { u64::MAX } else { state };
+        let state = if self.is_loading() { u64::MAX } else { state.max(self.memory.state_peak) };
         self.memory.budget.saturating_sub(state).max(self.memory.budget / SPARE_PART_MIN)
     }
 
@@ -244,7 +326,8 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn freeze(&mut self) {
         let (applied, bytes) = (self.state.applied.index, self.state_bytes());
         let history = self.state.machine.history_bytes().min(self.memory.history_saved);
-        self.memory.frozen = Some(Frozen { applied, bytes, history, further_items: 0 });
+        let frozen = Frozen { applied, bytes, state_peak: bytes, history, further_items: 0 };
+        self.memory.frozen = Some(frozen);
     }
 
     /// Notes what an applied entry has copied from a frozen state.

@@ -130,7 +130,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn is_snapshot_due(&self) -> bool {
-        if self.backups.need_snapshot() {
+        if self.backups.need_snapshot() || self.must_reload() {
             return true;
         }
         let (last, size) = self.newest_snapshot();

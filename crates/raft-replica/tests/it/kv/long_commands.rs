@@ -57,6 +57,14 @@ fn large_deletion_takes_several_turns_and_appears_at_once() {
     }
 }
 
+/// In parts, the deletion would need the old tree beside the new one.
+#[test]
+fn deletion_takes_one_turn_if_memory_is_short() {
+    let mut node = full_leader();
+    node.replica.set_relief(raft_replica::Relief::RefuseGrowth);
+    assert_eq!(turns(&mut node, &[Request::Revoke(Revoke::new(7))]), [(1, 0)]);
+}
+
 /// The results of these transactions are short, but each counts all keys.
 #[test]
 fn turn_has_few_transactions_that_read_many_keys() {

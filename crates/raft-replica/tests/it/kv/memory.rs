@@ -3,7 +3,7 @@
 use raft_core::Token;
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
 use raft_kv::request::{Request, Revoke};
-use raft_replica::{LEVEL_MAX, Outcome, Refused};
+use raft_replica::{LEVEL_MAX, MemoryUse, Outcome, Refused, Relief};
 
 use super::{KvNode, command, grant, new_leader, put, start_at, txn};
 use crate::mem_disk::MemDisk;
@@ -126,4 +126,66 @@ fn transaction_during_a_snapshot_counts_its_copies() {
     node.run(&txn(0, 1000, 0));
     let used = node.replica.memory_use();
     assert_eq!(used.snapshot, used.state);
+}
+
+/// A restart loads the full state of the snapshot, and has the whole log in memory.
+#[test]
+fn log_leaves_room_for_the_state_of_the_last_snapshot() {
+    let mut node = new_leader();
+    node.replica.set_memory_budget(16 * MIB);
+    for number in 0..100 {
+        node.run(&put(&format!("key {number}"), 100_000));
+    }
+    node.back_up();
+    let saved = node.replica.memory_use().state;
+    let (key, range_end) = ("\0".into(), "\0".into());
+    node.run(&Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false }));
+    node.run(&put("key", 1));
+    (0..10).for_each(|_| node.settle());
+    let used = node.replica.memory_use();
+    assert!(used.history < 5 * MIB, "{used:?}");
+    assert_eq!(saved + used.log + node.replica.room(), 16 * MIB);
+    node.back_up();
+    assert_eq!(node.replica.memory_use().total() + node.replica.room(), 16 * MIB);
+}
+
+#[test]
+fn relief_gives_up_history_log_and_growth_in_turn() {
+    let mut node = new_leader();
+    node.replica.set_memory_budget(64 * MIB);
+    for _ in 0..40 {
+        node.run(&put("key", 100_000));
+    }
+    let mut relieved = |relief| {
+        node.replica.set_relief(relief);
+        (0..5).for_each(|_| node.settle());
+        let MemoryUse { history, log, .. } = node.replica.memory_use();
+        let has_room = node.replica.room() > 0;
+        let grows = node.request(command(&put(&format!("{relief:?}"), 1)));
+        let grows = grows != Outcome::Refused(Refused::Overloaded);
+        node.run(&put("key", 100_000));
+        [history > 2 * MIB, log > 2 * MIB, grows, has_room]
+    };
+    assert_eq!(relieved(Relief::None), [true, true, true, true]);
+    assert_eq!(relieved(Relief::DropHistory), [false, true, true, true]);
+    assert_eq!(relieved(Relief::ShortenLog), [false, false, true, true]);
+    assert_eq!(relieved(Relief::RefuseGrowth), [false, false, false, true]);
+    assert_eq!(relieved(Relief::StopWrites), [false; 4]);
+}
+
+#[test]
+fn reload_moves_the_state_once_and_changes_nothing() {
+    let mut node = new_leader();
+    node.run(&grant(1));
+    node.run(&txn(0, 100, 1));
+    node.run(&put("key", 100));
+    let address = |node: &KvNode| node.store().get(b"key").unwrap().as_ptr();
+    let (before, first) = (node.store().clone(), address(&node));
+    node.replica.set_relief(Relief::Reload);
+    (0..5).for_each(|_| node.settle());
+    let (reloaded, second) = (node.store().clone(), address(&node));
+    assert!(reloaded == before && second != first);
+    node.run(&Request::Revoke(Revoke::new(1)));
+    (0..5).for_each(|_| node.settle());
+    assert_eq!(address(&node), second);
 }
