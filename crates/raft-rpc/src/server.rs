@@ -33,7 +33,7 @@ pub use self::completion_queue::Responder;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Responder`")]
 pub use self::completion_queue::Responder as Teller;
-use self::connection::{Connection, until_revoked};
+use self::connection::{Connection, until_evicted, until_revoked};
 #[doc(hidden)]
 pub use self::http_handler::{HttpBody, HttpHandler, HttpRequest};
 #[doc(hidden)]
@@ -85,6 +85,21 @@ pub trait Handler: Send + Unpin + 'static {
     /// internal to the project.
     #[doc(hidden)]
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
+
+    /// Returns a future that is ready when the process needs the memory of this connection. The server then
+    /// closes the connection at once. It polls the future before all work for the connection. This method is
+    /// internal to the project.
+    #[doc(hidden)]
+    fn eviction(&self) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
+
+    /// Returns a future that is ready when the process needs the memory of a large answer that begins now. The
+    /// server then cancels its call. This method is internal to the project.
+    #[doc(hidden)]
+    fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
         None
     }
 
@@ -218,9 +233,10 @@ pub async fn serve_with_renewals<I, T, D>(
                     Some(Ok(socket)) => {
                         let queue = Arc::new(CompletionQueue::default());
                         let handler = handlers(&socket);
-                        let revocation = handler.revocation();
+                        let (revocation, eviction) = (handler.revocation(), handler.eviction());
                         let connection = Connection::serve(socket, handler, routes.clone(), options, budget.clone(), response_budgets.connection(), Arc::clone(&queue));
                         let connection = until_revoked(connection, revocation, Arc::clone(&queue));
+                        let connection = until_evicted(connection, eviction);
                         queues.push((connections.spawn(connection).id(), queue));
                     }
                     Some(Err(_)) => (), // The error concerns a single connection, which was not established.

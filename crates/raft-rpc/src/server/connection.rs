@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
 use h2::RecvStream;
@@ -203,6 +203,7 @@ where
         self.poll_answering(context);
         for answered in self.answered.drain(..ANSWERED_MAX.min(self.answered.len())) {
             if let Some(sending) = answered.send() {
+                let sending = until_evicted(sending, self.handler.answer_eviction());
                 self.slow.push(Box::pin(sending.map(|()| None)));
             }
         }
@@ -492,6 +493,18 @@ pub(super) async fn until_revoked<E>(
         biased;
         () = over => (),
         () = connection => (),
+    }
+}
+
+/// Does some work until it ends, or until the process needs its memory.
+pub(super) async fn until_evicted(
+    work: impl Future<Output = ()>,
+    eviction: Option<BoxFuture<'static, ()>>,
+) {
+    tokio::select! {
+        biased;
+        Some(()) = OptionFuture::from(eviction) => (),
+        () = work => (),
     }
 }
 
