@@ -8,11 +8,12 @@ use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
 use raft_rpc::ResponseBudget;
-use tokio::sync::{Semaphore, SemaphorePermit, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep_until, timeout_at};
+use tonic::Status;
 
 use crate::caller::{Caller, TIME_LIMIT};
-use crate::errors::CallError;
+use crate::errors::{CallError, no_memory_for_stream};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::lease::expiry::SharedClock;
 use crate::metrics::CallCounters;
@@ -39,6 +40,8 @@ struct Shared {
     lease_clock: SharedClock,
     /// The memory for the calls of `KV`.
     calls: Semaphore,
+    /// The memory for the streams that tonic serves.
+    streams: Arc<Semaphore>,
     large_responses: ResponseBudget,
     /// Whether the store is known to follow version 2 of the rules.
     is_upgraded: AtomicBool,
@@ -55,6 +58,7 @@ impl Backend {
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
         let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
         let calls = Semaphore::new(settings.call_bytes_max.max(call_max));
+        let streams = Arc::new(Semaphore::new(2 * (settings.stream_bytes_max + message_max)));
         let large_responses =
             ResponseBudget::shared(settings.response_bytes_max.try_into().unwrap_or(usize::MAX));
         let shared = Shared {
@@ -64,6 +68,7 @@ impl Backend {
             snapshots,
             lease_clock: SharedClock::new(),
             calls,
+            streams,
             large_responses,
             is_upgraded,
             watchers,
@@ -128,6 +133,14 @@ impl Backend {
     pub(crate) fn take_memory(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
         let bytes = u32::try_from(bytes).or(Err(NodeError::Overloaded))?;
         self.0.calls.try_acquire_many(bytes).or(Err(NodeError::Overloaded))
+    }
+
+    /// Reserves memory for a stream that tonic serves, if there is enough.
+    pub(crate) fn take_stream_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
+        let bytes = u32::try_from(bytes).ok().filter(|_| self.node().free_memory() > 0);
+        let permit =
+            bytes.and_then(|it| Arc::clone(&self.0.streams).try_acquire_many_owned(it).ok());
+        permit.ok_or_else(no_memory_for_stream)
     }
 
     /// The memory for the responses that are too large for the limit of a connection.
@@ -250,8 +263,14 @@ impl Backend {
         let permit = self.0.reads.permit(until).await?;
         // This state is at least as new as the state that the short read saw.
         let store = self.run(Freshness::Applied, until, Store::clone).await?;
-        let budget = ReadBudget { steps: u64::MAX, bytes: self.settings().response_bytes_max };
-        Ok(self.0.reads.run(permit, move || read(&store, budget)).await??)
+        // A response exists twice while it is encoded.
+        let (max, free) = (self.settings().response_bytes_max, self.node().free_memory() / 2);
+        let bytes = max.min(free.max(ReadBudget::SHORT.bytes));
+        let budget = ReadBudget { steps: u64::MAX, bytes };
+        match self.0.reads.run(permit, move || read(&store, budget)).await? {
+            Err(StoreError::ReadsTooMuch) if bytes < max => Err(NodeError::ShortOfMemory.into()),
+            result => Ok(result?),
+        }
     }
 
     /// Like [`Backend::inspect`], under any version of the rules.

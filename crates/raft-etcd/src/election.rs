@@ -1,6 +1,7 @@
 //! The service `Election`. The leader of an election is the holder of the lock with the same name.
 
 use bytes::Bytes;
+use prost::Message as _;
 use raft_api::etcd::election_server::Election;
 use raft_api::etcd::event::EventType;
 use raft_api::etcd::{
@@ -11,6 +12,7 @@ use raft_api::etcd::{
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{KeyUse, StoreError};
 use raft_kv::{KEY_BYTES_MAX, KeyRange, Store};
+use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Request, Response, Status};
 
 use crate::errors::CallError;
@@ -72,9 +74,10 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let holder = checked_holder(&caller.rights, &request.get_ref().name)?;
         let (backend, watches) = (self.backend.clone(), self.watches.clone());
+        let memory = backend.take_stream_memory(0)?;
         let produce =
-            |responses| Observer { backend, watches, holder, responses, last: None }.run();
-        Ok(Response::new(Responses::spawn(self.backend.clone(), caller, 1, produce)))
+            |responses| Observer { backend, watches, holder, responses, memory, last: None }.run();
+        Responses::spawn(self.backend.clone(), caller, 1, produce).map(Response::new)
     }
 
     async fn resign(
@@ -96,6 +99,8 @@ struct Observer {
     watches: Watches,
     holder: RangeRequest,
     responses: ResponseSender<LeaderResponse>,
+    /// Twice the largest response so far: one can wait, and tonic keeps its buffer for the encoding.
+    memory: OwnedSemaphorePermit,
     /// The key and the mod revision of the last response.
     last: Option<(Bytes, i64)>,
 }
@@ -149,13 +154,17 @@ impl Observer {
         }
     }
 
-    async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), NodeError> {
+    async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), Status> {
         let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
         if std::mem::replace(&mut self.last, version) == self.last {
             return Ok(());
         }
+        let missing = (2 * kv.encoded_len()).saturating_sub(self.memory.num_permits());
+        if missing > 0 {
+            self.memory.merge(self.backend.take_stream_memory(missing)?);
+        }
         let response = LeaderResponse { header: Some(self.backend.header(revision)), kv: Some(kv) };
-        self.responses.send(Ok(response)).await.or(Err(NodeError::Stopped))
+        self.responses.send(Ok(response)).await.or(Err(NodeError::Stopped.into()))
     }
 }
 

@@ -44,6 +44,10 @@ impl From<NodeError> for Status {
             NodeError::TimedOut => known(Code::Unavailable, "request timed out"),
             NodeError::NoLeader => known(Code::Unavailable, "no leader"),
             NodeError::Overloaded => known(Code::ResourceExhausted, "too many requests"),
+            NodeError::ShortOfMemory => known(
+                Code::ResourceExhausted,
+                "the member is short of memory: read fewer keys at a time, or try again later",
+            ),
             NodeError::NoSpace => known(Code::ResourceExhausted, "mvcc: database space exceeded"),
             NodeError::TooLarge => known(Code::InvalidArgument, "request is too large"),
             NodeError::NotUpgraded => status_of(StoreError::NotUpgraded),
@@ -80,6 +84,11 @@ pub(crate) fn status_of(error: StoreError) -> Status {
         }
         StoreError::ReadsTooMuch => known(Code::ResourceExhausted, error),
     }
+}
+
+/// The refusal or the end of a stream for lack of memory. After this code, clients open the stream again.
+pub(crate) fn no_memory_for_stream() -> Status {
+    known(Code::Unavailable, "the member has no memory for this stream: try again later")
 }
 
 /// A status with the prefix of etcd's errors.

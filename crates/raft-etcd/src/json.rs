@@ -126,7 +126,7 @@ impl Backend {
             return object(method.response, answer.slice(PREFIX_BYTES..));
         }
         let Ok(response) = routes.call(call.map(Full::new)).await;
-        let mut messages = Messages::of(response, budget)?;
+        let mut messages = Messages::of(response, self.clone(), budget)?;
         if !method.streams_responses {
             return object(method.response, messages.only().await?);
         }

@@ -220,10 +220,15 @@ impl KvCall {
             encoding::message::encode(1, &header, out);
             out.extend_from_slice(&other_fields);
         };
+        // The write is done, so the only correct error is the one for an unknown outcome.
+        if CONNECTION_RESPONSE_MAX < bytes
+            && self.encoder.backend.node().free_memory() < bytes as u64
+        {
+            return Err(NodeError::TimedOut.into());
+        }
         if let Ok(encoded) = self.encoder.encode(bytes, write) {
             return Ok(encoded);
         }
-        // The write is done, so the only correct error is the one for an unknown outcome.
         let _memory = self.encoder.backend.take_memory(bytes).or(Err(NodeError::TimedOut))?;
         let encoder = Box::pin(self.reserve(bytes, 0)).await?;
         Ok(encoder.encode(bytes, write).expect("the reservation has this size"))

@@ -179,7 +179,7 @@ impl Lease for LeaseService {
         let (service, rights) = (self.clone(), caller.rights.clone());
         let produce = |responses| service.keep_alive(rights, request.into_inner(), responses);
         let backend = self.backend.clone();
-        Ok(Response::new(Responses::spawn(backend, caller, STREAM_RENEWALS_MAX, produce)))
+        Responses::spawn(backend, caller, STREAM_RENEWALS_MAX, produce).map(Response::new)
     }
 
     async fn lease_time_to_live(
@@ -230,14 +230,13 @@ fn readable_keys(
     rights: &Rights,
     mut budget: ReadBudget,
 ) -> Result<Vec<Bytes>, StoreError> {
-    let mut keys = Vec::new();
-    for key in store.lease_keys(id) {
-        spend(&mut budget, 1, key.len())?;
-        if rights.allows(KeyRange::new(key, &[]), KeyUse::Read) {
-            keys.push(Bytes::copy_from_slice(key));
-        }
-    }
-    Ok(keys)
+    store.lease_keys(id).try_for_each(|key| spend(&mut budget, 1, key.len()))?;
+    let readable =
+        store.lease_keys(id).filter(|it| rights.allows(KeyRange::new(it, &[]), KeyUse::Read));
+    let readable: Vec<&[u8]> = readable.collect();
+    // One block returns to the system at once, unlike many small ones.
+    let mut all = Bytes::from(readable.concat());
+    Ok(readable.iter().map(|key| all.split_to(key.len())).collect())
 }
 
 fn spend(budget: &mut ReadBudget, items: usize, bytes: usize) -> Result<(), StoreError> {

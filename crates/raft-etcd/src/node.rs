@@ -49,6 +49,12 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// The index of the last applied entry. A receiver costs the node a little time for each change.
     fn applied(&self) -> watch::Receiver<u64>;
 
+    /// Measures by how many bytes reads and streams may enlarge the process. 0 if it is short of memory.
+    fn free_memory(&self) -> u64;
+
+    /// Whether no clone of the store may stay, because the node replaces its store.
+    fn replaces_store(&self) -> bool;
+
     /// The use of this node's quota.
     fn quota(&self) -> QuotaUse;
 
@@ -131,6 +137,8 @@ pub enum NodeError {
     NoLeader,
     /// Too many requests are in progress.
     Overloaded,
+    /// The node has no memory for a large read now.
+    ShortOfMemory,
     /// The quota or the disk is full.
     NoSpace,
     /// The command is larger than the limit.
@@ -144,7 +152,7 @@ pub enum NodeError {
 impl NodeError {
     /// Whether a read can succeed after an election, or under a lower load.
     pub(crate) fn is_temporary(self) -> bool {
-        matches!(self, Self::TimedOut | Self::NoLeader | Self::Overloaded)
+        matches!(self, Self::TimedOut | Self::NoLeader | Self::Overloaded | Self::ShortOfMemory)
     }
 }
 

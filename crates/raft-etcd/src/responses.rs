@@ -7,18 +7,22 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use futures_util::Stream;
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::task::JoinSet;
 use tonic::Status;
 
 use crate::Backend;
 use crate::caller::Caller;
 
+/// The memory of an open stream: its task, its queue and tonic's buffers.
+pub(crate) const STREAM_BYTES: usize = 32 << 10;
+
 /// The responses of a call. Dropping them ends their task.
 #[derive(Debug)]
 pub(crate) struct Responses<T> {
     receiver: mpsc::Receiver<Result<T, Status>>,
     _task: JoinSet<()>,
+    _memory: OwnedSemaphorePermit,
 }
 
 /// The end of [`Responses`] to which the task sends.
@@ -26,13 +30,14 @@ pub(crate) type ResponseSender<T> = mpsc::Sender<Result<T, Status>>;
 
 impl<T: Send + 'static> Responses<T> {
     /// Starts a task, which may have `capacity` unsent responses. The stream ends with the result of the
-    /// task, or when the caller is interrupted.
+    /// task, or when the caller is interrupted. Fails if there is no memory for the stream.
     pub(crate) fn spawn<F: Future<Output = Result<(), Status>> + Send + 'static>(
         backend: Backend,
         caller: Caller,
         capacity: usize,
         produce: impl FnOnce(ResponseSender<T>) -> F,
-    ) -> Self {
+    ) -> Result<Self, Status> {
+        let memory = backend.take_stream_memory(STREAM_BYTES)?;
         let ((sender, receiver), mut task) = (mpsc::channel(capacity), JoinSet::new());
         let producing = Box::pin(produce(sender.clone()));
         task.spawn(async move {
@@ -45,7 +50,7 @@ impl<T: Send + 'static> Responses<T> {
                 drop(sender.send(Err(status)).await);
             }
         });
-        Self { receiver, _task: task }
+        Ok(Self { receiver, _task: task, _memory: memory })
     }
 }
 

@@ -1,7 +1,7 @@
 //! A node in memory, for the tests of the services.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -32,6 +32,7 @@ pub(crate) struct MemoryNode {
     applied: watch::Sender<u64>,
     view: (watch::Sender<View>, watch::Receiver<View>),
     has_caught_up: AtomicBool,
+    pub(crate) free_memory: AtomicU64,
     /// The errors of the next writes, which have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
     /// The errors of the next reads of clients.
@@ -142,6 +143,14 @@ impl Node for MemoryNode {
         self.applied.subscribe()
     }
 
+    fn free_memory(&self) -> u64 {
+        self.free_memory.load(Ordering::Relaxed)
+    }
+
+    fn replaces_store(&self) -> bool {
+        false
+    }
+
     fn quota(&self) -> QuotaUse {
         QuotaUse::default()
     }
@@ -209,6 +218,7 @@ impl Fixture {
             applied: watch::Sender::new(0),
             view: watch::channel(View { leader: Ok(MEMBER_ID), term: 1 }),
             has_caught_up: AtomicBool::new(true),
+            free_memory: AtomicU64::new(u64::MAX),
             refusals: Mutex::default(),
             read_errors: Mutex::default(),
         });

@@ -165,6 +165,9 @@ impl Watches {
     fn tick(&self, now: Duration) {
         let mut state = self.state();
         state.watchers.tick(now);
+        if self.0.backend.node().free_memory() == 0 {
+            state.watchers.end_stalled(now);
+        }
         self.publish(&mut state);
     }
 

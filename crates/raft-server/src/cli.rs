@@ -299,6 +299,7 @@ impl NodeProcess {
             drop(runtime.spawn(survive_hangups()));
         }
         drop(runtime.spawn(service_manager::report_ready(self.serving.clone())));
+        let options = ServerBuilder { owns_process: true, ..options };
         let ended = runtime.block_on(start::run::<S>(options, self.stop, self.serving));
         runtime.shutdown_background();
         if let Err(error) = &ended {

@@ -44,7 +44,6 @@ use crate::handle::{DriverChannels, Inquiry, NodeView, Rejection};
 use crate::identity::{ClusterIdentity, used};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
-use crate::memory::release::Release;
 use crate::process::clock::{Clock, wall_ms};
 use crate::process::fatal;
 use crate::process::fatal::Cause;
@@ -78,7 +77,6 @@ pub(crate) struct Driver<S: StateMachine> {
     delayed: DelayedWrites,
     /// Entries from the leader that wait until the log may grow.
     held_appends: HeldAppends,
-    release: Release,
     /// The jobs for the log's writer after this turn, and whether messages must be sent before
     /// them.
     unwritten: Vec<(Persist, Origin)>,
@@ -183,7 +181,6 @@ impl<S: StateMachine> Driver<S> {
             proposals: Vec::new(),
             delayed: DelayedWrites::default(),
             held_appends: HeldAppends::default(),
-            release: Release::default(),
             unwritten: Vec::new(),
             sends: false,
             inquirers: Vec::new(),
@@ -307,6 +304,7 @@ impl<S: StateMachine> Driver<S> {
             let what = format_args!("the disk has not finished a write in {limit} s");
             fatal::end(Cause::DiskStalled, what);
         }
+        self.replica.set_relief(self.outputs.budget.relief(self.replica.is_loading()));
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
             self.requests.proposed(StdInstant::now(), &self.outputs.stages);
@@ -320,7 +318,6 @@ impl<S: StateMachine> Driver<S> {
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
         let took = self.note_taken(began);
         self.outputs.budget.publish(&self.replica.memory_use(), self.replica.room());
-        self.release.if_large(now, self.outputs.budget.bytes);
         self.outputs.identity.learn(self.replica.cluster_id(), used(&self.replica));
         if let Some(divergence) = self.replica.divergence() {
             fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));
@@ -436,7 +433,7 @@ impl<S: StateMachine> Driver<S> {
                 self.replica.persisted(now, seq);
             }
             Completion::Space(space) => self.on_space(now, space),
-            Completion::Freed(_loader) => self.release.before_loading(self.outputs.budget.bytes),
+            Completion::Freed(_loader) => self.outputs.budget.gauge.release_before_loading(),
             Completion::Snapshot(done) => {
                 if done.built().is_some() {
                     self.counters.snapshots_built.fetch_add(1, Ordering::Relaxed);

@@ -2,4 +2,5 @@
 
 pub(crate) mod available;
 pub(crate) mod budget;
-pub(crate) mod release;
+pub(crate) mod gauge;
+mod release;

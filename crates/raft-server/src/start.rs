@@ -111,7 +111,8 @@ async fn run_once<S: StateMachine + Default>(
     let (config, id) = (&options.config, options.id);
     let security = preflight::security(config, id)?;
     let clock = Clock::start();
-    let budget = Arc::new(MemoryBudget::of(config, node));
+    let owns_process = options.owns_process && Services::of::<S>() == Services::WithKv;
+    let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(owns_process));
     let limits = Limits::raise(budget.for_buffers());
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;

@@ -10,27 +10,39 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
 use tonic::{Code, Status};
 
+use crate::Backend;
+use crate::errors::no_memory_for_stream;
+
 /// The size of gRPC's flag and length before a message.
 pub(super) const PREFIX_BYTES: usize = 5;
 
 /// The memory for a message of a stream and its line of JSON, as a multiple of the message.
 const LINE_FACTOR: usize = 4;
 
+/// Before a line that needs more memory, the node measures how much it has.
+const LARGE_LINE_BYTES: usize = 2 << 20;
+
 /// The unread part of a response. Each message keeps its memory reserved until it is dropped.
 #[derive(Debug)]
 pub(super) struct Messages {
     body: Body,
     chunk: Bytes,
+    backend: Backend,
     budget: ResponseBudget,
     /// The memory that the service has reserved itself.
     reservation: Option<Reservation>,
 }
 
 impl Messages {
-    pub(super) fn of(response: Response<Body>, budget: ResponseBudget) -> Result<Self, Status> {
+    pub(super) fn of(
+        response: Response<Body>,
+        backend: Backend,
+        budget: ResponseBudget,
+    ) -> Result<Self, Status> {
         let (mut head, body) = response.into_parts();
         check_status(&head.headers)?;
-        Ok(Self { body, chunk: Bytes::new(), budget, reservation: head.extensions.remove() })
+        let reservation = head.extensions.remove();
+        Ok(Self { body, chunk: Bytes::new(), backend, budget, reservation })
     }
 
     /// Returns the message of a unary call.
@@ -46,7 +58,12 @@ impl Messages {
     /// Returns the next message of a stream, as soon as there is memory for it.
     pub(super) async fn next(&mut self) -> Result<Option<Bytes>, Status> {
         let Some(length) = self.length().await? else { return Ok(None) };
-        let reservation = self.budget.take(length.saturating_mul(LINE_FACTOR)).await;
+        let bytes = length.saturating_mul(LINE_FACTOR);
+        let reservation = self.budget.take(bytes).await;
+        // A line that exceeds the budget gets all of it.
+        if LARGE_LINE_BYTES < bytes && self.backend.node().free_memory() < bytes as u64 {
+            return Err(no_memory_for_stream());
+        }
         // A part of a chunk would count against the limits of the service for as long as the line is unsent.
         Ok(Some(reservation.hold(self.copy(length).await?)))
     }

@@ -226,3 +226,18 @@ async fn call_waits_for_the_rules_only_in_a_new_cluster() {
     assert_eq!(old.send(KvMethod::Put, &put).await, not_upgraded);
     assert_eq!(old.send(KvMethod::Range, &prefix("a")).await, not_upgraded);
 }
+
+#[tokio::test]
+async fn node_that_is_short_of_memory_refuses_only_large_reads() {
+    let fixture = Fixture::start();
+    let call = call(&fixture);
+    for key in ["a", "aa", "b"] {
+        call.send(KvMethod::Put, &put(key, 200_000)).await.unwrap();
+    }
+    let short = Err(CallError::Node(NodeError::ShortOfMemory));
+    for (free, expected) in [(0, short), (700_000, short), (900_000, Ok(()))] {
+        fixture.node.free_memory.store(free, std::sync::atomic::Ordering::Relaxed);
+        assert_eq!(call.send(KvMethod::Range, &prefix("a")).await.map(drop), expected);
+        call.send(KvMethod::Range, &prefix("b")).await.unwrap();
+    }
+}

@@ -149,3 +149,17 @@ async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
     fixture.lease_with(-1, 60, &[]);
     assert_eq!(list().await.unwrap_err().code(), Code::ResourceExhausted);
 }
+
+#[tokio::test]
+async fn idle_keep_alive_streams_count_in_the_memory_for_streams() {
+    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 1 << 20);
+    let open = async || fixture.leases().lease_keep_alive(fixture.request(stream::pending())).await;
+    let mut streams = Vec::new();
+    while let Ok(stream) = open().await {
+        streams.push(stream);
+        assert!(streams.len() * crate::responses::STREAM_BYTES <= 8 << 20);
+    }
+    assert_eq!(open().await.unwrap_err().code(), Code::Unavailable);
+    streams.pop();
+    open().await.unwrap();
+}

@@ -11,13 +11,13 @@ use raft_api::etcd::SnapshotResponse;
 use raft_kv::Store;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::Status;
 
 use super::export::Export;
 use crate::errors::status_of;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, NodeError};
+use crate::{Backend, Freshness, Node, NodeError};
 
 /// The size of a part of the file.
 const PART_BYTES: usize = 256 << 10;
@@ -31,6 +31,15 @@ const PART_TIME: Duration = Duration::from_millis(250);
 
 /// How far a client may fall behind this rate.
 const DELAY_MAX: Duration = Duration::from_mins(1);
+
+/// A client is slow when the node has waited this long for it. It then loses its snapshot if memory is short.
+const SLOW_AFTER: Duration = Duration::from_millis(250);
+
+/// The time between two looks at the memory, while the node waits for the client.
+const LOOK_AGAIN: Duration = Duration::from_millis(10);
+
+const NO_MEMORY: &str = "the member needs the memory of the old values in this snapshot: read faster, try \
+    again under fewer writes, or use `raft-client backup`";
 
 /// The error of a node whose state may be that of an old snapshot, or empty.
 const STATE_UNKNOWN: &str = "this member has no leader, and does not know which of its entries are \
@@ -70,17 +79,18 @@ impl SnapshotSender {
         let permit = timeout_at(caller.until, Arc::clone(&self.running).acquire_owned()).await;
         let permit = permit.or(Err(NodeError::Overloaded))?.expect("the semaphore is never closed");
         let store = Self::state(backend, caller.until).await?;
-        let ((parts, received), delay_max) = (mpsc::channel(1), self.delay_max);
-        // The thread ends at its next part if the task has ended.
-        let writing = spawn_blocking(move || {
-            let written = write(store, parts);
-            drop(permit);
-            written
-        });
-        Ok(Responses::spawn(backend.clone(), caller, 1, |responses| async move {
-            forward(received, responses, delay_max).await?;
+        let (shared, delay_max) = (backend.clone(), self.delay_max);
+        Responses::spawn(backend.clone(), caller, 1, |responses| async move {
+            let (parts, received) = mpsc::channel(1);
+            // The thread ends at its next part if the task has ended.
+            let writing = spawn_blocking(move || {
+                let written = write(store, parts);
+                drop(permit);
+                written
+            });
+            forward(shared.node(), received, responses, delay_max).await?;
             writing.await.ok().and_then(Result::ok).ok_or_else(|| NodeError::Stopped.into())
-        }))
+        })
     }
 
     /// The state for a snapshot. As in etcd, the last member of a broken cluster still gives its data, but
@@ -111,17 +121,32 @@ fn write(mut store: Store, parts: mpsc::Sender<SnapshotResponse>) -> io::Result<
 }
 
 async fn forward(
+    node: &dyn Node,
     mut parts: mpsc::Receiver<SnapshotResponse>,
     responses: ResponseSender<SnapshotResponse>,
     delay_max: Duration,
 ) -> Result<(), Status> {
-    let mut spare = delay_max;
+    let (mut spare, mut waited) = (delay_max, Duration::ZERO);
     while let Some(part) = parts.recv().await {
-        let until = Instant::now() + spare;
-        if !matches!(timeout_at(until, responses.send(Ok(part))).await, Ok(Ok(()))) {
-            return Err(Status::deadline_exceeded("the client reads the snapshot too slowly"));
-        }
-        spare = (until.saturating_duration_since(Instant::now()) + PART_TIME).min(delay_max);
+        let began = Instant::now();
+        let place = loop {
+            let is_slow = SLOW_AFTER <= waited + began.elapsed();
+            if node.replaces_store() || is_slow && node.free_memory() == 0 {
+                return Err(Status::resource_exhausted(NO_MEMORY));
+            }
+            match timeout(LOOK_AGAIN, responses.reserve()).await {
+                Ok(Ok(place)) => break place,
+                Err(_elapsed) if began.elapsed() < spare => (),
+                _ => {
+                    return Err(Status::deadline_exceeded(
+                        "the client reads the snapshot too slowly",
+                    ));
+                }
+            }
+        };
+        place.send(Ok(part));
+        waited += began.elapsed();
+        spare = (spare.saturating_sub(began.elapsed()) + PART_TIME).min(delay_max);
         sleep(PART_PAUSE).await;
     }
     Ok(())

@@ -414,3 +414,18 @@ async fn client_that_does_not_read_or_leaves_makes_way_for_the_next() {
     let last = unread.collect::<Vec<_>>().await.pop().unwrap();
     assert_eq!(last.unwrap_err().code(), Code::DeadlineExceeded);
 }
+
+#[tokio::test]
+async fn slow_client_loses_its_snapshot_when_memory_is_short() {
+    let fixture = Fixture::start();
+    fixture.node.change(|store| *store = random_store(7, 1000));
+    let (backend, request) = (&fixture.backend, fixture.request(()));
+    let set_free =
+        |bytes| fixture.node.free_memory.store(bytes, std::sync::atomic::Ordering::Relaxed);
+    let unread = backend.snapshots().send(backend, &request).await.unwrap();
+    set_free(0);
+    let refused = backend.snapshots().send(backend, &request).await.unwrap_err();
+    assert_eq!(refused.code(), Code::Unavailable);
+    let last = unread.collect::<Vec<_>>().await.pop().unwrap();
+    assert_eq!(last.unwrap_err().code(), Code::ResourceExhausted);
+}

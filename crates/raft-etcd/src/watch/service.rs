@@ -30,6 +30,7 @@ use tonic_prost::ProstCodec;
 
 use super::{OpenStream, PAUSE, Watches};
 use crate::caller::{Caller, TIME_LIMIT};
+use crate::errors::no_memory_for_stream;
 use crate::{Freshness, NodeError, Rights};
 
 const PATH: &str = "/etcdserverpb.Watch/Watch";
@@ -101,6 +102,9 @@ async fn begin(
     let (head, body) = request.into_parts();
     let request = tonic::Request::from_http(Request::from_parts(head, ()));
     let caller = watches.0.backend.admit(&request).await?;
+    if watches.0.backend.node().free_memory() == 0 {
+        return Err(no_memory_for_stream());
+    }
     let stream = Arc::new(watches.open()?);
 
     let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);

@@ -82,6 +82,23 @@ async fn deletion_that_exceeds_the_memory_for_watches_arrives_in_one_response() 
 }
 
 #[tokio::test]
+async fn node_that_is_short_of_memory_refuses_new_streams_and_ends_stalled_ones() {
+    let fixture = Fixture::start();
+    let mut stalled = watching(&fixture, prefix("a", 0)).await;
+    let mut idle = watching(&fixture, prefix("b", 0)).await;
+    fixture.node.free_memory.store(0, Ordering::Relaxed);
+    let refused = open(&fixture, Rights::All, Vec::new()).await.unwrap_err();
+    assert_eq!(refused.code(), Code::Unavailable);
+    fixture.node.put("a", "");
+    while fixture.backend.watchers().load(Ordering::Relaxed) > 1 {
+        sleep(PAUSE).await;
+    }
+    assert_eq!(next(&mut stalled).await.unwrap_err().code(), Code::Unavailable);
+    let revision = fixture.node.put("b", "");
+    assert_eq!(revisions(&next(&mut idle).await.unwrap().events), [revision]);
+}
+
+#[tokio::test]
 async fn new_watcher_outlasts_an_outage() {
     let fixture = Fixture::start();
     let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::Overloaded];

@@ -15,10 +15,19 @@ pub(crate) fn available(sharers: u64) -> u64 {
 
 /// The number of bytes of memory that this process occupies, or 0 if it is unknown.
 pub(crate) fn resident() -> u64 {
-    let pages = read_to_string("/proc/self/statm").ok().and_then(|line| {
-        line.split_ascii_whitespace().nth(1).and_then(|pages| pages.parse::<u64>().ok())
-    });
-    pages.unwrap_or_default().saturating_mul(rustix::param::page_size() as u64)
+    resident_and_shared()[0]
+}
+
+/// The part of [`resident`] that the kernel cannot take back, because no file contains it.
+pub(super) fn allocated() -> u64 {
+    let [resident, shared] = resident_and_shared();
+    resident.saturating_sub(shared)
+}
+
+fn resident_and_shared() -> [u64; 2] {
+    let line = read_to_string("/proc/self/statm").unwrap_or_default();
+    let mut numbers = line.split_ascii_whitespace().skip(1).map(|it| it.parse().unwrap_or(0_u64));
+    [(); 2].map(|()| numbers.next().unwrap_or(0).saturating_mul(rustix::param::page_size() as u64))
 }
 
 /// The lowest limit of the process's control groups and of all groups above them. `groups` is the

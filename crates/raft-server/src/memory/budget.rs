@@ -6,19 +6,22 @@
 //! | 1/6 | the log, and the old data that a running snapshot needs. A smaller state leaves more, and the history has up to a quarter of it |
 //! | 1/16 each | requests in progress, incomplete messages, unread responses, connections |
 //! | 1/32 each | small requests, watches |
-//! | 6/32 | the program, messages of peers, large responses of etcd's API (up to 1/8), and the gaps between allocations |
+//! | 6/32 | other streams (up to 1/16), the program, messages of peers, large responses of etcd's API (up to 1/8), and the gaps between allocations |
 //!
 //! The first two parts are the budget of the replica, `storage.memory`. The replica reports how much
 //! room is left in it. This module spreads this room over the time in which a snapshot is written, so
 //! that writes slow down evenly and do not stop.
+//!
+//! The parts are estimates, and together they can exceed the limit. The [`MemoryGauge`] prevents that.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
-use raft_replica::{MemoryUse, Replica, StateMachine};
+use raft_replica::{MemoryUse, Relief, Replica, StateMachine};
 
 use super::available;
+use super::gauge::MemoryGauge;
 
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
@@ -53,6 +56,9 @@ pub(crate) struct MemoryBudget {
     pub(crate) bytes: u64,
     /// The maximum number of bytes of the state.
     pub(crate) quota: u64,
+    pub(crate) gauge: MemoryGauge,
+    /// The memory at which the kernel ends the process, if the node and its store are all that uses it.
+    process_max: Option<u64>,
     /// The size of the state when the quota became full, or 0 if it is not full.
     full_at: AtomicU64,
     data: AtomicU64,
@@ -94,14 +100,34 @@ impl MemoryBudget {
         let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
         let neighbours = config.nodes.iter().filter(|other| host(other) == host(node)).count();
         let sharers = u64::try_from(neighbours).unwrap_or(u64::MAX);
-        let bytes = limits.memory.unwrap_or_else(|| available::available(sharers) / 2);
+        let usual = available::available(sharers) / 2;
+        let bytes = limits.memory.unwrap_or(usual);
         // Messages show a whole number of MiB in a short form.
-        let quota = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
-        if bytes / 4 * 3 < quota {
+        let wanted = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
+        let quota = wanted.min((bytes.max(usual) / 4 * 3).next_multiple_of(1 << 20));
+        if quota < wanted {
+            let (node, wanted, quota) = (node.id, ByteSize(wanted), ByteSize(quota));
+            tracing::warn!(%node, %wanted, %quota, "using a lower quota, because the memory holds no more");
+        } else if bytes / 4 * 3 < quota {
             let (node, memory, quota) = (node.id, ByteSize(bytes), ByteSize(quota));
             tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
         }
         Self::new(bytes, quota)
+    }
+
+    /// Lets the gauge enforce the limit of the process. The memory of another state machine, or of a program
+    /// that embeds the node, is not the node's to give up.
+    pub(crate) fn enforced_if(self, owns_process: bool) -> Self {
+        Self { process_max: owns_process.then(|| available::available(1)), ..self }
+    }
+
+    /// Measures the process, and returns what the replica must give up. The process may use twice the budget,
+    /// or more for a state that needs it.
+    pub(crate) fn relief(&self, is_loading: bool) -> Relief {
+        let needed = self.bytes.max(get(&self.state) / 3 * 4).saturating_mul(2);
+        let limit = needed.min(self.process_max.unwrap_or(u64::MAX));
+        self.gauge.set_limit(limit, self.process_max.is_some());
+        self.gauge.relief(self.is_building(), is_loading)
     }
 
     /// The memory for one kind of buffer for clients.

@@ -2,6 +2,7 @@
 //! half of the cost.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
@@ -12,6 +13,7 @@ use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
 use raft_rpc::server::{Handler, HttpHandler, MessageCheck, Responder, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tonic::codegen::http::{Extensions, HeaderMap, Version};
@@ -25,6 +27,9 @@ use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
+
+/// A client that has not read an answer after this time loses it if memory is short.
+const SLOW_ANSWER: Duration = Duration::from_secs(1);
 
 /// Serves the calls that only involve the replica.
 #[derive(Clone, Debug)]
@@ -95,6 +100,21 @@ impl Handler for Calls {
         self.remote.certificate.as_ref()?;
         let Self { context, remote, access, .. } = self.clone();
         Some(Box::pin(async move { context.access_ends(&remote, &access).await }))
+    }
+
+    fn eviction(&self) -> Option<BoxFuture<'static, ()>> {
+        let budget = Arc::clone(&self.context.node.budget);
+        Some(Box::pin(async move { budget.gauge.eviction().await }))
+    }
+
+    fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
+        let budget = Arc::clone(&self.context.node.budget);
+        Some(Box::pin(async move {
+            sleep(SLOW_ANSWER).await;
+            while budget.gauge.free() > 0 {
+                sleep(SLOW_ANSWER / 4).await;
+            }
+        }))
     }
 
     fn describe(&self, call: &mut Extensions) {

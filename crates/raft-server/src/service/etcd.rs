@@ -154,6 +154,14 @@ impl Node for EtcdNode {
         self.context.handle.signals().applied.subscribe()
     }
 
+    fn free_memory(&self) -> u64 {
+        self.context.node.budget.gauge.free()
+    }
+
+    fn replaces_store(&self) -> bool {
+        self.context.node.budget.gauge.replaces_state()
+    }
+
     fn quota(&self) -> QuotaUse {
         let budget = &self.context.node.budget;
         let [bytes, ..] = budget.parts();

@@ -41,6 +41,9 @@ const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 /// would exceed the limit, its call is refused.
 const UNFINISHED_BYTES_MAX: usize = 256 << 20;
 
+/// The flow-control window of a client's connection on a node with little memory.
+const WINDOW_MIN: u32 = 1 << 20;
+
 /// The maximum number of simultaneous requests on a connection of a client, or of a peer that
 /// forwards writes. At this limit, the caller's gRPC library waits.
 const CLIENT_STREAMS_MAX: u32 = 4096;
@@ -88,9 +91,11 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let context = forwarder.context.clone();
     let message_max = message_max(&context);
     let unfinished_bytes_max = context.node.budget.for_buffers().min(UNFINISHED_BYTES_MAX);
+    // A connection can fill its window with requests that the node has not read yet.
+    let window = u32::try_from(unfinished_bytes_max / 8).unwrap_or(u32::MAX).max(WINDOW_MIN);
     let options = raft_rpc::server::Options {
-        stream_window: STREAM_WINDOW,
-        connection_window: CONNECTION_WINDOW,
+        stream_window: STREAM_WINDOW.min(window / 2),
+        connection_window: CONNECTION_WINDOW.min(window),
         streams_max: CLIENT_STREAMS_MAX,
         resets_max: CLIENT_RESETS_MAX,
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,

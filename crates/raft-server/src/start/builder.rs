@@ -29,6 +29,8 @@ pub struct ServerBuilder {
     pub(crate) debug_faults: Option<PathBuf>,
     /// etcd's flags, if the cluster file was written from them.
     pub(crate) etcd_flags: Option<Arc<Flags>>,
+    /// Whether the process runs nothing but this node.
+    pub(crate) owns_process: bool,
     /// Counts the threads that use the data directory.
     pub(crate) disk_threads: TaskTracker,
     /// Gets the node's handle when the node begins to serve.
@@ -50,6 +52,7 @@ impl ServerBuilder {
             dial,
             debug_faults,
             etcd_flags,
+            owns_process: false,
             disk_threads,
             handle,
         }

@@ -58,6 +58,7 @@ mod listen;
 mod log_output;
 mod membership;
 mod memory;
+mod memory_gauge;
 #[cfg(test)]
 mod metrics;
 #[cfg(test)]

@@ -1,0 +1,295 @@
+//! Measures the memory of the process, and decides what the node gives up when it is short.
+//!
+//! The budget adds up estimates, which miss copies and gaps. The gauge reads what the kernel counts, so it
+//! needs no knowledge of their causes. It acts at fixed marks:
+//!
+//! | part of the limit | the node... |
+//! |---|---|
+//! | 62 % | returns freed memory to the system |
+//! | 70 % | drops its history |
+//! | 76 % | ends slow downloads and streams, and refuses new streams and large reads |
+//! | 82 % | delays writes, and shortens its log |
+//! | 88 % | closes the connections of all clients |
+//!
+//! If the process stays above the third mark, the node goes through the further [`Stage`]s one by one.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use raft_console::units::ByteSize;
+use raft_replica::Relief;
+use tokio::sync::Notify;
+
+use super::available::allocated;
+use super::release::release;
+use crate::logging::throttle::LogThrottle;
+
+/// The marks, in percent of the limit.
+const RELEASE_MARK: u64 = 62;
+const HISTORY_MARK: u64 = 70;
+const CLIENTS_MARK: u64 = 76;
+const WRITES_MARK: u64 = 82;
+const CONNECTIONS_MARK: u64 = 88;
+
+/// The interval of the measurements, below and above the first mark.
+const INTERVAL: Duration = Duration::from_millis(10);
+const SHORT_INTERVAL: Duration = Duration::from_millis(2);
+
+/// The process must grow by one part in this many between two releases, and between two evictions. Otherwise,
+/// a process that needs all its memory would try them again and again.
+const GROWTH_PART: u64 = 32;
+
+/// A process that is short of memory also releases it without growth: after this pause, and after this
+/// multiple of the time that the last release took.
+const RELEASE_PAUSE: Duration = Duration::from_millis(20);
+const RELEASE_PAUSE_FACTOR: u32 = 10;
+
+/// The time that each stage gets to take effect.
+const STAGE_TIME: Duration = Duration::from_millis(500);
+
+/// The memory of the process. Only the driver's thread may use the gauge, because a release frees only the
+/// memory of its own thread.
+#[derive(Debug, Default)]
+pub(crate) struct MemoryGauge {
+    state: Mutex<GaugeState>,
+    eviction: Notify,
+    warnings: LogThrottle<Relief>,
+}
+
+#[derive(Debug, Default)]
+struct GaugeState {
+    /// The memory that the process may use, and whether it all belongs to the node.
+    limit: u64,
+    is_enforced: bool,
+    used: u64,
+    measures_at: Option<Instant>,
+    /// The size of the process after the last release, and when the next may follow without growth.
+    left: u64,
+    releases_at: Option<Instant>,
+    /// The size of the process at the last eviction, until the shortage ends.
+    evicted_at: u64,
+    /// The stage of a shortage, and when it began.
+    shortage: Option<(Stage, Instant)>,
+    replaces_state: bool,
+}
+
+/// What a node does in turn, as long as it is short of memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    /// Slow clients lose their streams and answers.
+    Clients,
+    /// Writes wait, so that a snapshot frees the log.
+    Log,
+    /// The node loads its state again, which removes the gaps that deleted values have left.
+    State,
+    /// The node has closed the connections of its clients. It goes on with the memory that it has.
+    Exhausted,
+}
+
+impl MemoryGauge {
+    /// Sets the memory that the process may use. Unless this limit `is_enforced`, the gauge only releases
+    /// memory.
+    pub(crate) fn set_limit(&self, limit: u64, is_enforced: bool) {
+        let mut state = self.state();
+        (state.limit, state.is_enforced) = (limit, is_enforced);
+    }
+
+    /// Returns what the replica must give up now. The arguments say whether it builds or loads a snapshot.
+    pub(crate) fn relief(&self, is_building: bool, is_loading: bool) -> Relief {
+        let (now, mut state) = (Instant::now(), self.state());
+        self.measure_if_due(&mut state, now);
+        if state.advance(now, is_building || is_loading) {
+            self.evict(&mut state);
+        }
+        let relief = state.relief();
+        state.replaces_state = is_loading || relief == Relief::Reload;
+        if relief != Relief::None && self.warnings.may(relief) {
+            state.warn(match relief {
+                Relief::None | Relief::DropHistory => "dropping the history",
+                Relief::ShortenLog => "refusing new streams and large reads",
+                Relief::RefuseGrowth => "refusing writes that need more",
+                Relief::StopWrites => "delaying writes",
+                Relief::Reload => "loading the state again, to remove fragmentation",
+            });
+        }
+        relief
+    }
+
+    /// Measures by how many bytes reads and streams may enlarge the process. 0 if it is short of memory.
+    pub(crate) fn free(&self) -> u64 {
+        let mut state = self.state();
+        if !state.is_enforced {
+            return u64::MAX;
+        }
+        state.measures_at = None;
+        self.measure_if_due(&mut state, Instant::now());
+        if state.is_above(CLIENTS_MARK) { 0 } else { state.mark(WRITES_MARK) - state.used }
+    }
+
+    /// Whether the replica frees its state to load a snapshot, now or in a moment.
+    pub(crate) fn replaces_state(&self) -> bool {
+        self.state().replaces_state
+    }
+
+    /// Waits until all connections of clients must close. Each poll also measures if that is due, because a
+    /// connection can fill the memory without any turn of the driver.
+    pub(crate) async fn eviction(&self) {
+        let mut evicted = pin!(self.eviction.notified());
+        poll_fn(|context| {
+            self.measure_if_due(&mut self.state(), Instant::now());
+            evicted.as_mut().poll(context)
+        })
+        .await;
+    }
+
+    /// Returns the freed memory if a state of a third of the limit would not fit beside it.
+    pub(crate) fn release_before_loading(&self) {
+        let mut state = self.state();
+        if state.limit / 4 < allocated() {
+            state.release();
+        }
+    }
+
+    fn measure_if_due(&self, state: &mut GaugeState, now: Instant) {
+        // The limit is unknown until the first turn.
+        if state.limit == 0 || state.measures_at.is_some_and(|at| now < at) {
+            return;
+        }
+        state.used = allocated();
+        let is_large = state.mark(RELEASE_MARK) < state.used;
+        let may_repeat =
+            state.is_above(HISTORY_MARK) && state.releases_at.is_none_or(|at| at <= now);
+        if is_large && (may_repeat || has_grown(state.left, state.used)) {
+            state.release();
+        }
+        state.measures_at = Some(now + if is_large { SHORT_INTERVAL } else { INTERVAL });
+        if !state.is_above(CLIENTS_MARK) {
+            state.evicted_at = 0;
+        } else if state.is_above(CONNECTIONS_MARK) && has_grown(state.evicted_at, state.used) {
+            self.evict(state);
+        }
+    }
+
+    fn evict(&self, state: &mut GaugeState) {
+        state.evicted_at = state.used;
+        self.eviction.notify_waiters();
+        if self.warnings.may(Relief::None) {
+            state.warn("closing the connections of all clients");
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, GaugeState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl GaugeState {
+    fn mark(&self, percent: u64) -> u64 {
+        self.limit / 100 * percent
+    }
+
+    fn is_above(&self, percent: u64) -> bool {
+        self.is_enforced && self.mark(percent) <= self.used
+    }
+
+    fn release(&mut self) {
+        let began = Instant::now();
+        release();
+        self.used = allocated();
+        self.left = self.used;
+        self.releases_at = Some(began + RELEASE_PAUSE + began.elapsed() * RELEASE_PAUSE_FACTOR);
+    }
+
+    /// Begins, continues or ends a shortage. Returns whether the last stage has just begun.
+    fn advance(&mut self, now: Instant, is_busy: bool) -> bool {
+        let (stage, since) = self.shortage.unwrap_or((Stage::Clients, now));
+        let next = match stage {
+            // These stages take effect only at the end of the work on the snapshot.
+            Stage::Log | Stage::State if is_busy => (stage, now),
+            _ if now < since + STAGE_TIME => (stage, since),
+            Stage::Clients => (Stage::Log, now),
+            Stage::Log => (Stage::State, now),
+            Stage::State | Stage::Exhausted => (Stage::Exhausted, now),
+        };
+        self.shortage = self.is_above(CLIENTS_MARK).then_some(next);
+        self.shortage.is_some() && (stage, next.0) == (Stage::State, Stage::Exhausted)
+    }
+
+    fn relief(&self) -> Relief {
+        match self.shortage.map(|(stage, _)| stage) {
+            Some(Stage::Exhausted) if self.is_above(WRITES_MARK) => Relief::RefuseGrowth,
+            Some(Stage::Exhausted) => Relief::ShortenLog,
+            Some(Stage::State) => Relief::Reload,
+            Some(Stage::Log) => Relief::StopWrites,
+            _ if self.is_above(WRITES_MARK) => Relief::StopWrites,
+            _ if self.is_above(HISTORY_MARK) => Relief::DropHistory,
+            _ => Relief::None,
+        }
+    }
+
+    fn warn(&self, action: &str) {
+        let [used, limit] = [self.used, self.limit].map(|bytes| ByteSize(bytes >> 20 << 20));
+        tracing::warn!(%used, %limit, "the process is short of memory: {action}");
+    }
+}
+
+fn has_grown(before: u64, now: u64) -> bool {
+    before + before / GROWTH_PART < now
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The relief after each of these measurements, which are a stage's time apart, and the evictions.
+    fn reliefs(steps: &[(u64, bool)]) -> (Vec<Relief>, usize) {
+        let mut state = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
+        let (mut now, mut evictions) = (Instant::now(), 0);
+        let reliefs = steps.iter().map(|&(used, is_busy)| {
+            (state.used, now) = (used, now + STAGE_TIME);
+            evictions += usize::from(state.advance(now, is_busy));
+            state.relief()
+        });
+        (reliefs.collect(), evictions)
+    }
+
+    #[test]
+    fn short_peak_costs_only_the_history_or_a_delay() {
+        let peaks = [69, 70, 76, 60, 82, 60].map(|used| (used, false));
+        let (none, history) = (Relief::None, Relief::DropHistory);
+        assert_eq!(
+            reliefs(&peaks),
+            (vec![none, history, history, none, Relief::StopWrites, none], 0)
+        );
+    }
+
+    /// Clients must be able to delete keys in the end.
+    #[test]
+    fn lasting_shortage_passes_all_stages_and_admits_writes_again() {
+        let steps = [
+            ((80, true), Relief::DropHistory),
+            ((80, true), Relief::StopWrites),
+            ((80, true), Relief::StopWrites),
+            ((80, false), Relief::Reload),
+            ((80, true), Relief::Reload),
+            ((80, false), Relief::ShortenLog),
+            ((99, false), Relief::RefuseGrowth),
+            ((50, false), Relief::None),
+        ];
+        let (measured, expected): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
+        assert_eq!(reliefs(&measured), (expected, 1));
+    }
+
+    #[test]
+    fn limit_of_a_shared_process_has_no_effect() {
+        let gauge = MemoryGauge::default();
+        gauge.set_limit(100, false);
+        assert_eq!(gauge.relief(false, false), Relief::None);
+        assert_eq!(gauge.free(), u64::MAX);
+        gauge.set_limit(100, true);
+        assert_eq!(gauge.relief(false, false), Relief::StopWrites);
+        assert_eq!(gauge.free(), 0);
+    }
+}
