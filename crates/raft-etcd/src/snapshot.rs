@@ -57,6 +57,9 @@ pub enum SnapshotError {
     /// The database has this size, if the file is intact.
     #[error("describes a database of {}, and the limit is {}", ByteSize(*.0), ByteSize(bolt::FILE_BYTES_MAX))]
     TooLarge(u64),
+    /// The reader does not accept a part of this size. An intact file has it after very large values.
+    #[error("has more than {size} {0}", size = ByteSize(bolt::LEAF_BYTES_MAX as u64))]
+    PartTooLarge(&'static str),
     /// Users and passwords protect the data.
     #[error("has authentication enabled, and raft-server has no users and no passwords")]
     HasAuth,
@@ -86,6 +89,10 @@ impl SnapshotError {
             }
             Self::TooLarge(_) | Self::TooManyDeletions => {
                 "run `etcdctl compaction` and `etcdctl defrag`, and save a new snapshot"
+            }
+            Self::PartTooLarge(_) => {
+                "if etcd has or had values above 8 MiB, delete them, and run `etcdctl compaction` and \
+                 `etcdctl defrag`. Then save a new snapshot"
             }
             Self::HasAuth => {
                 "add --without-auth to restore the data without users and roles. Then only certificates \

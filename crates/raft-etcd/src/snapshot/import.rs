@@ -168,7 +168,7 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
         // Even a free page has been a part of a node. Without this rule, a sparse file takes minutes.
         zeros = if part == empty { zeros + PART_BYTES } else { 0 };
         if LEAF_BYTES_MAX < zeros {
-            return Err(Damaged("a large part of it contains only zeros"));
+            return Err(SnapshotError::PartTooLarge("in a row with only zeros"));
         }
         checksum.update(&part);
     }

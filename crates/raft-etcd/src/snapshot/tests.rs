@@ -289,6 +289,17 @@ fn huge_sparse_file_is_refused_early() {
     }
 }
 
+/// etcd keeps up to four values in a leaf, whatever their size, and also after their deletion.
+#[test]
+fn intact_file_with_huge_old_values_is_not_called_damaged() {
+    let file = with_history(&[put(2, b"a", &vec![0; 65 << 20], 0), deletion(3, b"a")], &[]);
+    // The search for zeros comes first, and belongs to the checksum.
+    for skips_checksum in [false, true] {
+        let error = read(Importer { skips_checksum, ..IMPORTER }, &file).map(drop).unwrap_err();
+        assert!(error.hint().unwrap().contains("etcdctl compaction"), "{error}");
+    }
+}
+
 /// Changes a few numbers or bytes, mostly near the beginning of a page.
 fn mutated(file: &[u8], rng: &mut StdRng) -> Vec<u8> {
     let (mut file, pages) = (file.to_vec(), file.len() / PAGE);

@@ -164,9 +164,11 @@ impl<'a> Database<'a> {
         }
         let (last, bytes) =
             (page + u64::from(further), (further as usize).saturating_mul(page_bytes));
-        let bytes_max = if kind == LEAF { LEAF_BYTES_MAX } else { PAGE_BYTES_MAX };
-        if pages <= last || bytes_max <= bytes {
+        if pages <= last || (kind != LEAF && PAGE_BYTES_MAX <= bytes) {
             return Err(Damaged("a node has too many pages"));
+        }
+        if LEAF_BYTES_MAX <= bytes {
+            return Err(SnapshotError::PartTooLarge("of values in one leaf of its tree"));
         }
         for page in page..=last {
             let word = usize::try_from(page / 64).expect("the size has a limit");
