@@ -170,6 +170,13 @@ impl ClusterSpec {
         validate::load(path)
     }
 
+    /// Checks the text that the file at `path` shall have. Its directory must exist. This function is
+    /// internal to the project.
+    #[doc(hidden)]
+    pub fn of_text(path: &Path, text: &str) -> Result<Self, ConfigError> {
+        validate::of_source(Source::of_bytes(path, text.as_bytes())?, path, true)
+    }
+
     /// Describes a cluster without a file. `nodes` are the ids with their addresses for peers. All other
     /// settings are those of a file in `dir` that contains only the name and these nodes.
     pub fn new(name: &str, nodes: &[(NodeId, &str)], dir: &Path) -> Result<Self, ConfigError> {

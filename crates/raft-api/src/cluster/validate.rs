@@ -71,8 +71,14 @@ pub(super) struct Origin {
 
 /// Reads and checks a file.
 pub(super) fn load(path: &Path) -> Result<ClusterSpec, ConfigError> {
-    let is_file = path.is_file();
-    let source = Source::read(path)?;
+    of_source(Source::read(path)?, path, path.is_file())
+}
+
+pub(super) fn of_source(
+    source: Source,
+    path: &Path,
+    is_file: bool,
+) -> Result<ClusterSpec, ConfigError> {
     let file = source.parse()?;
     let path = absolute(path).map_err(|error| ConfigError::unreadable(path, error))?;
     check(source, file, path, is_file)

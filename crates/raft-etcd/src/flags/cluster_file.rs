@@ -47,6 +47,7 @@ impl Flags {
     ) -> Result<(ClusterSpec, NodeId), Failure> {
         // An invalid value stops every start.
         self.expects_cluster()?;
+        let is_member = stored.is_some();
         let (member, names) = match stored {
             Some(mut stored) => {
                 // The previous file has followed the changes of the members.
@@ -58,7 +59,15 @@ impl Flags {
             }
             None => self.new_member()?,
         };
-        Ok((self.replace_file(&member, &names)?, member.id))
+        let (config, text) = self.new_file(&member, &names)?;
+        match self.replace_file(&text) {
+            // The member needs only the settings, so it also starts on a full disk.
+            Err(Failure { error, .. }) if is_member => {
+                tracing::warn!(error, "the cluster file keeps the former settings");
+            }
+            written => written?,
+        }
+        Ok((config, member.id))
     }
 
     /// Writes the cluster file of the running member `id` again, with the present members.
@@ -67,46 +76,31 @@ impl Flags {
         let mut names = self.known_names(&member);
         let started = cluster.members.iter().filter(|it| !it.record.name.is_empty());
         names.extend(started.map(|it| (NodeId(it.id), it.record.name.clone())));
-        self.replace_file(&member, &names).map(drop)
+        self.replace_file(&self.new_file(&member, &names)?.1)
     }
 
-    /// Returns the settings that the cluster file would have, and does not replace that file.
-    pub(super) fn load_without_file(
+    /// Returns the settings and the text of the cluster file. Creates only its directory.
+    pub(super) fn new_file(
         &self,
         member: &StoredMember,
         names: &BTreeMap<NodeId, String>,
-    ) -> Result<ClusterSpec, Failure> {
-        let config = self.write_new_file(member, names)?;
-        fs::remove_file(&config.path).map_err(|error| self.unwritable(&error))?;
-        Ok(config)
-    }
-
-    fn replace_file(
-        &self,
-        member: &StoredMember,
-        names: &BTreeMap<NodeId, String>,
-    ) -> Result<ClusterSpec, Failure> {
-        // Invalid settings must not replace the previous file.
-        let (new, path) = (self.write_new_file(member, names)?.path, self.data_dir().join(FILE));
-        fs::rename(new, &path).map_err(|error| self.unwritable(&error))?;
-        Ok(ClusterSpec::load(&path)?)
-    }
-
-    fn write_new_file(
-        &self,
-        member: &StoredMember,
-        names: &BTreeMap<NodeId, String>,
-    ) -> Result<ClusterSpec, Failure> {
+    ) -> Result<(ClusterSpec, String), Failure> {
         let dir = self.data_dir();
         refuse_foreign_files(&dir)?;
         let text =
             [FIRST_LINE, &self.nodes(member, names)?, &self.settings()?, &self.tls_section()?]
                 .concat();
-        let unwritable = |error| self.unwritable(&error);
-        DirBuilder::new().recursive(true).mode(0o700).create(&dir).map_err(unwritable)?;
-        let new = dir.join("cluster.new.yaml");
-        write_whole(&new, text.as_bytes()).map_err(unwritable)?;
-        Ok(ClusterSpec::load(&new)?)
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
+        created.map_err(|error| self.unwritable(&error))?;
+        Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))
+    }
+
+    fn replace_file(&self, text: &str) -> Result<(), Failure> {
+        let path = self.data_dir().join(FILE);
+        if fs::read(&path).is_ok_and(|present| present == text.as_bytes()) {
+            return Ok(());
+        }
+        write_whole(&path, text.as_bytes()).map_err(|error| self.unwritable(&error))
     }
 
     fn unwritable(&self, error: &io::Error) -> Failure {

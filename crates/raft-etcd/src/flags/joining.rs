@@ -35,7 +35,7 @@ impl Flags {
                 "--initial-cluster-state is existing, but --initial-cluster has no other member";
             return Err(Failure::usage(error).hint(ADD));
         }
-        Ok((self.load_without_file(&member, &names)?, member.id))
+        Ok((self.new_file(&member, &names)?.0, member.id))
     }
 
     /// Decides by the answer of another node, or by the reason why no node has answered.

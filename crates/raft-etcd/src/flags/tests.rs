@@ -263,6 +263,23 @@ fn data_of_etcd_and_foreign_cluster_file_are_refused() {
     }
 }
 
+/// No file can replace a directory, so the write fails as on a full disk.
+#[test]
+fn restart_needs_no_new_cluster_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let (first, id) = start_in(dir.path(), "", None).unwrap();
+    let inode = || std::os::unix::fs::MetadataExt::ino(&first.path.metadata().unwrap());
+    let before = inode();
+    start_in(dir.path(), "", Some(stored(&first, id))).unwrap();
+    assert_eq!(inode(), before, "the unchanged file stays");
+
+    fs::remove_file(&first.path).unwrap();
+    fs::create_dir(&first.path).unwrap();
+    let (second, _) = start_in(dir.path(), "--max-txn-ops 7", Some(stored(&first, id))).unwrap();
+    assert_eq!((second.etcd.operations_max, &second.nodes), (7, &first.nodes));
+    assert!(start_in(dir.path(), "", None).is_err());
+}
+
 #[test]
 fn restart_does_not_switch_tls_off() {
     let dir = tempfile::tempdir().unwrap();

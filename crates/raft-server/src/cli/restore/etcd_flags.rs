@@ -1,7 +1,6 @@
 //! The flags of `etcdutl snapshot restore`, which describe the new member in place of a cluster file.
 
 use std::ffi::OsString;
-use std::fs;
 use std::path::PathBuf;
 
 use raft_api::cluster::ClusterSpec;
@@ -54,13 +53,10 @@ impl EtcdFlags {
             return Err(Failure::usage(error).hint("start that member, or use another --data-dir"));
         }
         let missing = missing_dirs(&node_dir);
-        let written = flags.write_cluster_file(None);
-        // The start writes the file again, from all flags and as the member's user.
-        if let Ok((config, _)) = &written {
-            drop(fs::remove_file(&config.path));
-        }
+        // The start writes the cluster file, from all flags and as the member's user.
+        let draft = flags.draft();
         remove_empty(&missing);
-        let (config, id) = written?;
+        let (config, id) = draft?;
         if config.nodes.len() > 1 {
             return Err(Failure::usage("--initial-cluster has more than one member").hint(
                 "restore only the first member, and add the others with `etcdctl member add`",
