@@ -4,6 +4,7 @@
 //! and all programs that read a cluster file work with such a member.
 
 mod cluster_file;
+mod data_dir;
 mod joining;
 mod sources;
 mod table;
@@ -18,6 +19,7 @@ use std::path::{Path, PathBuf};
 use raft_console::exit::Failure;
 
 pub use self::cluster_file::StoredMember;
+pub use self::data_dir::keep_etcd_out;
 pub use self::joining::FirstStart;
 use self::table::Treatment;
 
@@ -173,7 +175,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
 impl Flags {
     /// The directory of the node's log and snapshots.
     pub fn node_dir(&self) -> PathBuf {
-        self.data_dir().join(cluster_file::NODE_DIR)
+        self.data_dir().join(data_dir::NODE_DIR)
     }
 
     /// The value of `--log-level`.

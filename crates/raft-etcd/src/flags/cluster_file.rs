@@ -14,11 +14,9 @@ use raft_console::exit::Failure;
 use raft_console::files::write_whole;
 use raft_console::units::{ByteSize, HumanDuration, parse_duration};
 
+use super::data_dir::{NODE_DIR, refuse_other_stores};
 use super::{Flags, invalid};
 use crate::{ClusterMembers, split_url};
-
-/// The directory of the node inside etcd's data directory.
-pub(super) const NODE_DIR: &str = "raft";
 
 const FILE: &str = "cluster.yaml";
 
@@ -86,7 +84,8 @@ impl Flags {
         names: &BTreeMap<NodeId, String>,
     ) -> Result<(ClusterSpec, String), Failure> {
         let dir = self.data_dir();
-        refuse_foreign_files(&dir)?;
+        refuse_other_stores(&dir)?;
+        refuse_foreign_file(&dir)?;
         let text =
             [FIRST_LINE, &self.nodes(member, names)?, &self.settings()?, &self.tls_section()?]
                 .concat();
@@ -299,16 +298,8 @@ impl Flags {
 const DEFAULT_PEER: &str = "localhost:2380";
 const DEFAULT_CLIENT: &str = "localhost:2379";
 
-/// Refuses a directory with etcd's own data, or with a cluster file that must not be replaced.
-fn refuse_foreign_files(dir: &Path) -> Result<(), Failure> {
-    if dir.join("member").exists() {
-        let error =
-            format!("{} contains data of etcd, which this program cannot read", dir.display());
-        return Err(Failure::usage(error).hint(
-            "move the data with `etcdctl snapshot save` and `raft-server restore`, into another \
-             --data-dir: see docs/etcd-migration.md",
-        ));
-    }
+/// Refuses a directory with a cluster file that must not be replaced.
+fn refuse_foreign_file(dir: &Path) -> Result<(), Failure> {
     // The file is not synced, so it can be empty or zeroed after a power loss.
     let text = fs::read(dir.join(FILE)).unwrap_or_default();
     if text.first().is_some_and(|&byte| byte != 0) && !text.starts_with(FIRST_LINE.as_bytes()) {

@@ -253,14 +253,47 @@ fn restart_keeps_the_members_that_the_running_member_has_written() {
     assert_eq!(nodes.collect::<Vec<_>>(), ["b moved:1", "c h3:2380", "n120 h4:1", "e h5:1"]);
 }
 
+/// Creates these files, and starts a member with the directory `dir` beside or below them.
+fn start_among(files: &[&str], dir: &str) -> Result<(), String> {
+    let temporary = tempfile::tempdir().unwrap();
+    let root = temporary.path().canonicalize().unwrap();
+    for file in files.iter().map(|file| root.join(file)) {
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, "nodes: [{id: 1}]").unwrap();
+    }
+    let started = start_in(&root.join(dir), "", None);
+    assert!(files.iter().all(|it| fs::read(root.join(it)).unwrap() == b"nodes: [{id: 1}]"));
+    started.map(drop).map_err(|Failure { error, hint, .. }| {
+        format!("{error}; {}", hint.unwrap()).replace(&format!("{}/", root.display()), "")
+    })
+}
+
 #[test]
 fn data_of_etcd_and_foreign_cluster_file_are_refused() {
-    for (name, error) in [("member", "data of etcd"), ("cluster.yaml", "was not written from")] {
-        let dir = tempfile::tempdir().unwrap();
-        fs::write(dir.path().join(name), "nodes: [{id: 1}]").unwrap();
-        assert!(start_in(dir.path(), "", None).unwrap_err().error.contains(error));
-        assert_eq!(fs::read_to_string(dir.path().join(name)).unwrap(), "nodes: [{id: 1}]");
+    for (files, expected) in [
+        (&["d/member/wal/0.wal"][..], "d contains data of etcd"),
+        (&["d/member/wal/0.wal", "d/raft/IDENTITY"], "in d/raft, and that of etcd in d/member"),
+        (&["d/cluster.yaml"], "was not written from"),
+    ] {
+        let error = start_among(files, "d").unwrap_err();
+        assert!(error.contains(expected), "{error}");
     }
+}
+
+#[test]
+fn no_store_is_created_inside_the_directory_of_a_node() {
+    for (file, dir, expected) in [
+        ("d/raft/IDENTITY", "d/raft", "use --data-dir d"),
+        ("d/raft/IDENTITY", "d/raft/wal", "use --data-dir d"),
+        ("d/raft/recovery-unfinished/IDENTITY.tmp", "d/raft", "use --data-dir d"),
+        ("d/raft.before-recovery-1/IDENTITY", "d/raft.before-recovery-1", "move it to"),
+        ("data/n1/IDENTITY", "data/n1", "move it to"),
+    ] {
+        let error = start_among(&[file], dir).unwrap_err();
+        assert!(error.contains(expected), "{dir}: {error}");
+    }
+    // An older program has created the inner store, which may have data by now.
+    start_among(&["d/raft/IDENTITY", "d/raft/raft/IDENTITY"], "d/raft").unwrap();
 }
 
 /// No file can replace a directory, so the write fails as on a full disk.

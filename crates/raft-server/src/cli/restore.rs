@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use raft_api::cluster::ClusterSpec;
 use raft_core::NodeId;
+use raft_etcd::flags::keep_etcd_out;
 use raft_replica::{BackupError, StateMachine};
 
 use self::etcd_flags::EtcdFlags;
@@ -92,19 +93,24 @@ impl Restore {
             ignores_auth: self.without_auth,
             has_etcd_flags: self.id.is_none(),
         };
-        let restored = restore::<S>(&self.file, (id, &config), options).map_err(|error| {
+        let mut restored = restore::<S>(&self.file, (id, &config), options).map_err(|error| {
             let is_same = matches!(error, RestoreError::Backup(BackupError::SameCluster { .. }));
             if is_same && options.has_etcd_flags {
                 return Failure::usage(error).hint("set another --initial-cluster-token");
             }
             error.into()
         })?;
+        let found = id_and_upgrade::<S>(&restored.data_dir);
         let steps = if options.has_etcd_flags {
+            // The flag --data-dir names the directory above that of the node.
+            restored.data_dir.pop();
+            // After an error, the start tries again and warns.
+            drop(keep_etcd_out(&restored.data_dir));
             NEXT_STEPS_WITH_FLAGS.to_owned()
         } else {
             next_steps(id, &config)
         };
-        print(&describe::<S>(&restored, &config, &steps));
+        print(&describe(&restored, found, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -127,13 +133,13 @@ pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
 }
 
 /// Describes the new cluster and the next steps.
-fn describe<S: StateMachine + Default>(
+fn describe(
     restored: &Restored,
+    (cluster_id, upgrade): (String, &str),
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
     let Restored { state, data_dir, from_etcd } = restored;
-    let (cluster_id, upgrade) = id_and_upgrade::<S>(data_dir);
     let items = state.items;
     let content = match from_etcd {
         Some((revision, leases)) => {

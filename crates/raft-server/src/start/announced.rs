@@ -7,7 +7,7 @@ use std::time::Duration;
 use raft_api::cluster::NodeConfig;
 use raft_api::contact::MemberRecord;
 use raft_core::RoleName;
-use raft_etcd::flags::Flags;
+use raft_etcd::flags::{Flags, keep_etcd_out};
 use raft_etcd::{ChangeKind, ClusterMembers, MemberChange, MemberError};
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep, timeout};
@@ -34,6 +34,9 @@ pub(super) fn spawn(
     let mut tasks = JoinSet::new();
     tasks.spawn(publish(context.clone(), own, announces));
     if let Some(flags) = flags {
+        if let Some(Err(error)) = config.path.parent().map(keep_etcd_out) {
+            tracing::warn!(node = %id, %error, "could not create the link that keeps etcd out of the data directory");
+        }
         tasks.spawn(log_elections(context.clone()));
         tasks.spawn(update_cluster_file(context.clone(), Arc::clone(flags)));
         tasks.spawn(stop_after_removal(context.clone(), stop.clone()));

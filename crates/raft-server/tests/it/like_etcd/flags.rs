@@ -6,7 +6,7 @@ use raft_api::etcd::cluster_client::ClusterClient;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::{MemberListRequest, PutRequest, RangeRequest};
 
-use super::{member, raft_server, restarted_member, start};
+use super::{installed, member, raft_server, restarted_member, start};
 use crate::support::{Cluster, connect, until};
 
 /// The names and the URLs of all members, as one of them lists them.
@@ -100,4 +100,21 @@ fn flag_for_tls_without_https_stops_the_start() {
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(error.starts_with("error: --client-cert-auth would protect nothing"), "{error}");
     assert_eq!((output.status.code(), cluster.data_dir(1).exists()), (Some(2), false));
+}
+
+/// The released programs refuse a directory in which `member` exists, and they create no link.
+#[tokio::test]
+async fn etcd_cannot_start_beside_the_data() {
+    let mut cluster = start(raft_server(), 1, &[]).await;
+    let link = cluster.data_dir(1).join("member");
+    cluster.kill(1);
+    std::fs::remove_file(&link).unwrap();
+    cluster.run(1, member(raft_server(), &cluster, 1));
+    until("the link", async || link.is_symlink()).await;
+    assert!(!link.exists());
+    cluster.kill(1);
+
+    let Some(etcd) = installed("etcd") else { return };
+    cluster.run(1, member(&etcd, &cluster, 1));
+    assert!(!cluster.ended(1).await.success() && !link.exists());
 }

@@ -252,3 +252,12 @@ fn inspect_describes_a_snapshot_and_its_damage() {
         assert!(code == Some(expected_code) && text.contains(expected), "{text}");
     }
 }
+
+#[test]
+fn restore_prints_the_directory_that_the_flags_need() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("etcd.db"), REAL).unwrap();
+    let (code, output) = shell(dir.path(), "\"$0\" restore etcd.db --without-auth --data-dir new");
+    assert!(code == Some(0) && output.contains("/new\n"), "{output}");
+    assert!(dir.path().join("new/member").is_symlink(), "etcd cannot start there");
+}

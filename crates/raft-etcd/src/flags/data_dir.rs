@@ -1,0 +1,68 @@
+//! Keeps a second, empty store out of a data directory.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::symlink;
+use std::path::{Path, absolute};
+
+use raft_console::exit::Failure;
+
+/// The directory of the node inside etcd's data directory.
+pub(super) const NODE_DIR: &str = "raft";
+
+/// The directory in which etcd keeps its data.
+const ETCD_DIR: &str = "member";
+
+/// Takes the name of etcd's directory, so that etcd cannot start with the data directory `dir`. The link
+/// leads nowhere, because older versions of this program refuse a file or a directory with this name.
+pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
+    let link = dir.join(ETCD_DIR);
+    if link.symlink_metadata().is_ok() {
+        return Ok(());
+    }
+    symlink("raft-server-keeps-its-data-in-raft", link)?;
+    File::open(dir)?.sync_all()
+}
+
+/// Refuses a data directory in which the member would not serve the data that is there.
+pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
+    let (own, of_etcd) = (dir.join(NODE_DIR), dir.join(ETCD_DIR));
+    let (shown, has_node) = (dir.display(), is_of_node(&own));
+    if of_etcd.is_dir() && has_node {
+        let (own, of_etcd) = (own.display(), of_etcd.display());
+        return Err(Failure::usage(format!(
+            "{shown} contains two stores: that of this program in {own}, and that of etcd in {of_etcd}"
+        ))
+        .hint(format!(
+            "etcd has started there without the data in {own}. To continue with that data, move \
+             {of_etcd} away"
+        )));
+    }
+    if of_etcd.is_dir() {
+        let error = format!("{shown} contains data of etcd, which this program cannot read");
+        return Err(Failure::usage(error).hint(
+            "move the data with `etcdctl snapshot save` and `raft-server restore`, into another \
+             --data-dir: see docs/etcd-migration.md",
+        ));
+    }
+    let dir = dir.canonicalize().or_else(|_| absolute(dir)).unwrap_or_default();
+    // A store that an older program has created inside another one may have data by now.
+    let outer = dir.ancestors().take(2).find(|dir| !has_node && is_of_node(dir));
+    let Some(node) = outer else { return Ok(()) };
+    let hint = match node.parent().filter(|_| node.ends_with(NODE_DIR)) {
+        Some(parent) => format!("use --data-dir {}", parent.display()),
+        None => format!(
+            "start that node with its cluster file, or move it to DIR/{NODE_DIR} and use --data-dir DIR"
+        ),
+    };
+    let error = format!(
+        "--data-dir {shown} would create an empty store inside the directory of a node: {}",
+        node.display()
+    );
+    Err(Failure::usage(error).hint(hint))
+}
+
+/// Whether a node has its data in this directory, or will have it after a restoration.
+fn is_of_node(dir: &Path) -> bool {
+    ["IDENTITY", "recovery-unfinished"].iter().any(|name| dir.join(name).exists())
+}
