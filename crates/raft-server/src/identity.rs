@@ -7,6 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use raft_api::pb;
 use raft_core::NodeId;
+use tokio::sync::watch;
 
 pub(crate) use raft_replica::LEVEL_MAX;
 use raft_replica::{Replica, StateMachine};
@@ -40,6 +41,8 @@ pub(crate) struct ClusterIdentity {
     is_open: AtomicBool,
     /// Whether clients of this process wait for entries to be applied.
     has_watchers: AtomicBool,
+    /// The address of the last caller that has this cluster's name and is no member.
+    pub(crate) claimant: watch::Sender<String>,
 }
 
 /// Information about another node.
@@ -100,6 +103,7 @@ impl ClusterIdentity {
             is_copy,
             is_open,
             has_watchers,
+            claimant: watch::Sender::default(),
         }
     }
 

@@ -13,6 +13,7 @@ pub(crate) mod accept;
 pub(crate) mod address_book;
 pub(crate) mod connection_limit;
 pub(crate) mod copies;
+pub(crate) mod empty_port;
 mod exit_probe;
 mod fence;
 pub(crate) mod greeting;
@@ -183,6 +184,18 @@ impl LocalNode {
         }
     }
 
+    /// The notice with which this process identifies itself to a caller.
+    fn notice(&self, refusal: String) -> WithSender<pb::PeerNotice> {
+        let (cluster, node_id, incarnation) = (self.cluster.0, self.id.0, self.incarnation.0);
+        self.with_sender(pb::PeerNotice { cluster, node_id, incarnation, refusal })
+    }
+
+    /// Whether this process and the other one know different random numbers for their clusters.
+    fn has_other_cluster_id(&self, process: &pb::PeerProcess) -> bool {
+        let (own, other) = (self.identity.cluster_id(), process.cluster_id);
+        own != 0 && other != 0 && own != other
+    }
+
     /// Checks that a peer runs the same state machine, unless its program is too old to say so.
     fn check_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
         let (me, own) = (self.id, self.identity.machine);
@@ -202,8 +215,7 @@ impl LocalNode {
         peer: NodeId,
         process: &pb::PeerProcess,
     ) -> Result<(), String> {
-        let (own, other) = (self.identity.cluster_id(), process.cluster_id);
-        if own != 0 && other != 0 && own != other {
+        if self.has_other_cluster_id(process) {
             let name = &self.cluster_name;
             return Err(format!(
                 "{answering} belongs to another cluster that is also named {name}"

@@ -13,7 +13,7 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::ServerBuilder;
+use super::{ServerBuilder, claims};
 use crate::service::{ServiceContext, members};
 
 /// The pause before a member publishes again, or asks whether its removal is committed.
@@ -32,6 +32,7 @@ pub(super) fn spawn(
     let own = MemberRecord { peer, client, http, name: config.node_name(id), ..urls };
     let announces = flags.is_some() || config.has_announced_addresses();
     let mut tasks = JoinSet::new();
+    tasks.spawn(claims::exit_when_claimed(context.clone(), own.peer.clone(), flags.is_some()));
     tasks.spawn(publish(context.clone(), own, announces));
     if let Some(flags) = flags {
         if let Some(Err(error)) = config.path.parent().map(keep_etcd_out) {
@@ -117,7 +118,7 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
     let (node, mut view) = (&context.node, context.handle.watch());
     let excludes_node = |cluster: ClusterMembers| {
         let is_own_cluster = cluster.cluster == node.config.name
-            && [0, cluster.cluster_id].contains(&node.identity.cluster_id());
+            && [0, cluster.cluster_id].contains(&node.identity.probable_cluster_id());
         cluster.is_current && is_own_cluster && cluster.members.iter().all(|it| it.id != node.id.0)
     };
     loop {

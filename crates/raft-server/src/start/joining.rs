@@ -1,14 +1,23 @@
 //! The first start with etcd's flags. The process asks the other nodes who it is.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use raft_api::ClusterSpec;
 use raft_console::exit::Failure;
+use raft_core::{Incarnation, NodeId};
+use raft_etcd::ClusterMembers;
 use raft_etcd::flags::{FirstStart, Flags};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use super::preflight;
 use crate::error::ServerError;
+use crate::identity::ClusterIdentity;
 use crate::service::members;
+use crate::transport::LocalNode;
+use crate::transport::empty_port::{self, DIALLED_WITHIN};
+use crate::transport::ports::Port;
+use crate::transport::security::Security;
 
 /// How long a process waits for a member with a leader, if its flags say that the cluster exists.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -16,7 +25,8 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Finds out how a process with an empty directory becomes a member. If the flags ask for a new cluster,
-/// the process asks only once, because the other initial members may start later.
+/// the process asks only once, because the other initial members may start later. A process whose list
+/// has no other member asks the nodes that dial it.
 pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let (draft, id) = flags.draft()?;
     let others = draft.nodes.iter().filter(|node| node.id != id);
@@ -26,16 +36,50 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(ServerError::Thread)?;
     let answer = runtime.block_on(async {
+        // No other machine dials the default address, so a member for a trial starts without the wait.
+        if addresses.is_empty() && !draft.nodes[0].peer.starts_with("localhost:") {
+            return ask_callers(&draft, id, security).await;
+        }
         let give_up = Instant::now() + JOIN_TIMEOUT;
         loop {
             let answer = members::ask(&security, &addresses).await;
             if !waits || answer.as_ref().is_ok_and(|it| it.is_current) || give_up < Instant::now() {
-                return answer;
+                return Ok(answer);
             }
             sleep(PAUSE).await;
         }
     });
     // The lookup of a host name may still run.
     runtime.shutdown_background();
-    flags.first_start(answer)
+    flags.first_start(answer?)
+}
+
+/// Listens until every running peer has dialled. Returns the list of a caller whose cluster has this
+/// process's name, or the reason why there is none.
+async fn ask_callers(
+    draft: &ClusterSpec,
+    id: NodeId,
+    security: Security,
+) -> Result<Result<ClusterMembers, String>, ServerError> {
+    let addresses = draft.listen_lists(&draft.nodes[0]).peer;
+    let port = Port::bind("peers", &addresses, &[], id).await?.listen()?;
+    let identity = Arc::new(ClusterIdentity::of_new_process());
+    identity.note_newest_rules(raft_kv::RULES_MAX);
+    let mut claimant = identity.claimant.subscribe();
+    let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);
+    let (mut answer, until) = (Err(String::new()), Instant::now() + DIALLED_WITHIN);
+    let ask = async {
+        while answer.is_err()
+            && Instant::now() < until
+            && timeout_at(until, claimant.changed()).await.is_ok()
+        {
+            let address = claimant.borrow_and_update().clone();
+            answer = members::ask(&me.security, &[address]).await;
+        }
+    };
+    tokio::select! {
+        () = ask => (),
+        () = empty_port::listen(&me, port) => (),
+    }
+    Ok(answer)
 }

@@ -26,9 +26,9 @@ pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const ASK_TIMEOUT: Duration = Duration::from_millis(1500);
 
 /// The maximum size of a notice at the beginning of a stream.
-const GREETING_BYTES_MAX: usize = 64 << 10;
+pub(super) const GREETING_BYTES_MAX: usize = 64 << 10;
 
-const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.PeerRpc/Stream");
+pub(super) const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.PeerRpc/Stream");
 
 /// The process that answered at an address.
 #[derive(Clone, Debug, PartialEq, Eq)]

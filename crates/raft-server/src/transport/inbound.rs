@@ -174,8 +174,14 @@ impl Inbound {
         caller: &mut Option<Caller>,
         remote: &Remote,
     ) -> Result<(), Refusal> {
-        self.check(frame)?;
         let from = NodeId(frame.from);
+        if let Some(contact) = &frame.contact
+            && frame.cluster == self.me.cluster.0
+            && !self.address_book.members().contains(&from)
+        {
+            self.me.identity.claimant.send_replace(contact.peer.clone());
+        }
+        self.check(frame)?;
         let Some(Caller { fenced, process }) = caller else {
             self.check_certificate(frame, &sender, remote).await?;
             self.me.check(self.me.id, from, &sender)?;
@@ -320,13 +326,7 @@ impl Inbound {
     }
 
     fn notice(&self, Refusal { why, in_use_at }: Refusal) -> WithSender<pb::PeerNotice> {
-        let message = pb::PeerNotice {
-            cluster: self.me.cluster.0,
-            node_id: self.me.id.0,
-            incarnation: self.me.incarnation.0,
-            refusal: why,
-        };
-        let mut notice = self.me.with_sender(message);
+        let mut notice = self.me.notice(why);
         notice.process.in_use_at = in_use_at;
         notice
     }

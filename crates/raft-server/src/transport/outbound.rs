@@ -102,7 +102,7 @@ const UNSENT_MAX: usize = 64 << 10;
 /// The first and the longest pause between attempts. Each pause is twice as long as the previous
 /// pause.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
-const PAUSE_MAX: Duration = Duration::from_millis(500);
+pub(super) const PAUSE_MAX: Duration = Duration::from_millis(500);
 
 /// The pause after a refusal.
 const PAUSE_REFUSED: Duration = Duration::from_secs(5);
@@ -317,10 +317,24 @@ impl Dialer {
         let greeted = timeout(GREETING_TIMEOUT, self.read_greeting(stream, address)).await;
         let port = if greeted.is_err() { Reachability::Silent } else { Reachability::Unknown };
         self.outbox.note_port(port);
-        let (stream, greeting) =
+        let (mut stream, greeting) =
             greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
-        self.check(&greeting).map_err(Broken::Refused)?;
-        Ok((stream, greeting))
+        let Err(why) = self.check(&greeting) else { return Ok((stream, greeting)) };
+        let WithSender { message, process, .. } = &greeting;
+        let is_other = message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
+        if is_other && message.cluster == self.me.cluster.0 {
+            // The process may have lost the peer's data, and must learn that this cluster exists. A
+            // running node refuses the frame. A process that has not founded yet sends no refusal.
+            stream.put(&self.first_frame());
+            let answer = async {
+                stream.flush().await.ok()?;
+                next_notice(&mut stream).await?.ok()
+            };
+            if let Ok(None) = timeout(GREETING_TIMEOUT, answer).await {
+                return Err(Broken::Unreachable(why));
+            }
+        }
+        Err(Broken::Refused(why))
     }
 
     /// Opens a stream on a new connection, and waits for the peer's first notice.

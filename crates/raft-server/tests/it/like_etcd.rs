@@ -4,6 +4,7 @@ mod comparison;
 mod etcdctl;
 mod flags;
 mod json;
+mod lost_data;
 mod members;
 mod requests;
 mod snapshots;

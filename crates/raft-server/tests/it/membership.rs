@@ -431,4 +431,20 @@ async fn a_node_of_another_cluster_cannot_be_added() {
     assert_eq!(header.refusal(), pb::Refusal::MembershipBehind);
     let expected = "n2 belongs to another cluster that is also named test";
     assert!(header.message.contains(expected), "{}", header.message);
+    assert_eq!(cluster.has_ended(2), None, "{}", cluster.log(2));
+}
+
+/// The file of the first node lists only that node, as after `raft-server restore`.
+#[tokio::test]
+async fn empty_node_that_has_founded_alone_stops_for_its_former_peer() {
+    let mut cluster = Cluster::with_newcomers(1, 1);
+    cluster.start(1);
+    cluster.put("key", b"value").await;
+    cluster.join(2);
+    let both = vec![cluster.member(1, Voter), cluster.member(2, Voter)];
+    assert!(cluster.try_reconfigure(both, vec![]).await.header.unwrap().success);
+    cluster.kill(1);
+    std::fs::remove_dir_all(cluster.data_dir(1)).unwrap();
+    cluster.start(1);
+    assert_eq!(cluster.ended(1).await.code(), Some(1), "{}", cluster.log(1));
 }

@@ -31,7 +31,7 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
     };
     ClusterMembers {
         cluster: context.node.config.name.clone(),
-        cluster_id: context.node.identity.cluster_id(),
+        cluster_id: context.node.identity.probable_cluster_id(),
         is_current: false,
         members: membership.members().into_iter().map(member).collect(),
     }

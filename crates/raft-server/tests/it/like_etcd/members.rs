@@ -35,7 +35,7 @@ async fn list(cluster: &Cluster, at: u64) -> Vec<Member> {
 }
 
 /// Waits until the member at `at` lists exactly these started voters, and returns their ids.
-async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> Vec<u64> {
+pub(super) async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> Vec<u64> {
     let voter = |&place: &u64| Member {
         name: format!("m{place}"),
         peer_ur_ls: vec![peer_url(cluster, place)],
@@ -51,7 +51,7 @@ async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> Vec<u64> {
 }
 
 /// Adds a member, and returns its id and its command, as etcdctl and kubeadm make it from the response.
-async fn add(
+pub(super) async fn add(
     cluster: &Cluster,
     at: u64,
     place: u64,
@@ -81,14 +81,14 @@ async fn remove(cluster: &Cluster, at: u64, id: u64) -> Result<(), Status> {
 }
 
 /// Removes a member. On a busy machine, the leader can lack an answer of the others for a moment.
-async fn await_removal(cluster: &Cluster, at: u64, id: u64) {
+pub(super) async fn await_removal(cluster: &Cluster, at: u64, id: u64) {
     let is_gone =
         async || remove(cluster, at, id).await.err().is_none_or(|it| it.code() == Code::NotFound);
     until("the removal", is_gone).await;
 }
 
 /// Adds and starts a member in the order of kubeadm.
-async fn join(cluster: &mut Cluster, at: u64, place: u64, is_learner: bool) {
+pub(super) async fn join(cluster: &mut Cluster, at: u64, place: u64, is_learner: bool) {
     let (id, command) = add(cluster, at, place, is_learner).await.unwrap();
     if is_learner {
         assert_eq!(promote(cluster, at, id).await.unwrap_err().message(), NOT_IN_SYNC);
