@@ -11,6 +11,7 @@ mod breach;
 mod leases;
 mod ledger;
 mod locks;
+mod nodes;
 mod record;
 mod replay;
 mod watches;
@@ -55,6 +56,12 @@ pub struct Checked {
     pub resumed: u64,
     /// Watches that were cancelled as compacted.
     pub compacted: u64,
+    /// Confirmed compactions.
+    pub compactions: u64,
+    /// Serializable reads and new watches that showed no older state than their node had shown.
+    pub local_answers: u64,
+    /// Answers about the time that a lease had left.
+    pub lease_times: u64,
     /// Confirmed renewals.
     pub renewals: u64,
     /// Leases that ended without a revocation, and not early.
@@ -91,6 +98,8 @@ pub fn audit(records: &[Record], tolerance: Tolerance) -> Result<Audit, Unfit> {
         }
         Err(breach) => results.push(Err(breach)),
     }
+    results.push(watches::check_endings(records, &mut checked));
+    results.push(nodes::check(records, &mut checked));
     results.push(leases::check(records, &ends, tolerance, &mut checked));
     results.push(locks::check(records, &mut checked));
     Ok(Audit { breaches: results.into_iter().filter_map(Result::err).collect(), checked })

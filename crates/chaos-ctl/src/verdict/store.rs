@@ -19,25 +19,26 @@ const CHECKS: [(Subject, CheckId, &str); 4] = [
         Subject::Transactions,
         CheckId::Transactions,
         "replays transactions on several keys in the order of their revisions, which must explain \
-         every answer and its time",
+         every answer and its time; no node may show an older revision than it has shown before",
     ),
     (
         Subject::Watches,
         CheckId::Watches,
         "watchers move between the nodes and resume: each must get every change once, in order, \
-         and before a progress notification that covers it",
+         and before a progress notification that covers it; no node may end a watch that is up \
+         to date because of a compaction or a missing leader",
     ),
     (
         Subject::Leases,
         CheckId::Leases,
-        "no lease may end within its TTL after a confirmed renewal, each abandoned lease must end, \
-         and its keys must end with it",
+        "no lease may end within its TTL after a confirmed renewal or within the time that a node \
+         reports, each abandoned lease must end, and its keys must end with it",
     ),
     (
         Subject::Locks,
         CheckId::Locks,
-        "when a client gets the lock, the keys of all earlier contenders must be gone, and its \
-         fencing token must be the highest",
+        "when a client gets the lock, the keys of all earlier contenders must be gone, its \
+         fencing token must be the highest, and its key must stay until it unlocks or its lease ends",
     ),
 ];
 
@@ -120,21 +121,32 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
     let (is_enough, mut words) = match subject {
         Subject::Transactions => (
             transactions >= OPERATIONS_MIN && undecided * 10 <= transactions,
-            format!("{}, {} undecided", counted(transactions, "transaction"), grouped(undecided)),
+            format!(
+                "{}, {} undecided, {}",
+                counted(transactions, "transaction"),
+                grouped(undecided),
+                counted(audit.checked.local_answers, "local answer")
+            ),
         ),
         Subject::Watches => (
             events >= OPERATIONS_MIN && resumed > 0,
             format!(
-                "{}, {}, {}, {} as compacted",
+                "{}, {}, {}, {}, {} as compacted",
                 counted(events, "event"),
                 counted(audit.checked.progress, "progress notification"),
                 counted(resumed, "resumption"),
+                counted(audit.checked.compactions, "compaction"),
                 counted(audit.checked.compacted, "cancellation"),
             ),
         ),
         Subject::Leases => (
             renewals > 0 && expiries > 0,
-            format!("{}, {}", counted(renewals, "renewal"), counted(expiries, "expiry")),
+            format!(
+                "{}, {}, {}",
+                counted(renewals, "renewal"),
+                counted(expiries, "expiry"),
+                counted(audit.checked.lease_times, "reported time")
+            ),
         ),
         Subject::Locks => (locks > 1, counted(locks, "acquisition")),
     };
@@ -163,6 +175,9 @@ mod tests {
         progress: 0,
         resumed: 1,
         compacted: 0,
+        compactions: 0,
+        local_answers: 0,
+        lease_times: 0,
         renewals: 1,
         expiries: 1,
         locks: 2,

@@ -25,6 +25,8 @@ pub enum Rule {
     WrongAnswer,
     /// A call was ordered before a revision that a client had seen before the call.
     StaleRevision,
+    /// A serializable read or a new watch showed an older revision than its node had shown before.
+    NodeWentBack,
     /// Two writes have the same revision.
     SharedRevision,
     /// One transaction took effect at two revisions, or with both branches.
@@ -45,6 +47,12 @@ pub enum Rule {
     WrongEvent,
     /// A progress notification came before an event that it covers.
     EarlyProgress,
+    /// A node cancelled a watch that was up to date, although it had loaded no snapshot.
+    CancelledWatch,
+    /// A node ended a watch with "no leader", although the client had not asked for a leader.
+    WatchNeededLeader,
+    /// A lease ended before the time that a node had reported for it.
+    OverstatedTime,
     /// A lease ended within its TTL after a confirmed grant or renewal was sent.
     EarlyExpiry,
     /// An abandoned lease did not end in a stable cluster.
@@ -53,6 +61,8 @@ pub enum Rule {
     OutlivedLease,
     /// A client got a lock while the key of an earlier contender still existed.
     TwoHolders,
+    /// The key of a holder was deleted, although no client released it and its lease was alive.
+    LostLock,
     /// A later holder of a lock got no higher fencing token.
     FallingToken,
 }
@@ -63,6 +73,7 @@ impl Rule {
         match self {
             Rule::WrongAnswer
             | Rule::StaleRevision
+            | Rule::NodeWentBack
             | Rule::SharedRevision
             | Rule::SplitTransaction
             | Rule::PhantomWrite => Subject::Transactions,
@@ -72,9 +83,13 @@ impl Rule {
             | Rule::SplitRevision
             | Rule::InventedEvent
             | Rule::WrongEvent
-            | Rule::EarlyProgress => Subject::Watches,
-            Rule::EarlyExpiry | Rule::MissedExpiry | Rule::OutlivedLease => Subject::Leases,
-            Rule::TwoHolders | Rule::FallingToken => Subject::Locks,
+            | Rule::EarlyProgress
+            | Rule::CancelledWatch
+            | Rule::WatchNeededLeader => Subject::Watches,
+            Rule::OverstatedTime | Rule::EarlyExpiry | Rule::MissedExpiry | Rule::OutlivedLease => {
+                Subject::Leases
+            }
+            Rule::TwoHolders | Rule::LostLock | Rule::FallingToken => Subject::Locks,
         }
     }
 

@@ -22,6 +22,8 @@ pub(super) struct LeaseEnd<'a> {
 struct Life<'a> {
     /// The confirmed grant and the confirmed renewals, each with its TTL in milliseconds.
     confirmed: Vec<(&'a Record, u64)>,
+    /// The calls that learned how long the lease would still last, each with these milliseconds.
+    reported: Vec<(&'a Record, u64)>,
     /// The last time at which a client still waited for the grant or a renewal.
     wanted_until_ns: u64,
     /// The revocations that may have ended the lease.
@@ -45,18 +47,42 @@ pub(super) fn check<'a>(
         lives.entry(end.lease).or_default().ends.push((end.at_ns, end.witness));
     }
     let stable: Vec<&Record> = records.iter().filter(|it| it.action == Action::Stable).collect();
+    let terms = terms(records);
     for (lease, mut life) in lives {
         // Before its grant, a lease is missing without having ended.
         let granted_ns = life.confirmed.iter().map(|(call, _)| call.returned_ns).min();
         let missing =
             life.missing.iter().filter(|it| granted_ns.is_some_and(|at| at < it.called_ns));
         life.ends.extend(missing.map(|&call| (call.returned_ns, call)));
-        checked.expiries += u64::from(life.check_end(lease, tolerance)?);
+        checked.expiries += u64::from(life.check_end(lease, &terms, tolerance)?);
         stable.iter().try_for_each(|period| life.check_expiry(lease, period, tolerance))?;
         let is_renewal = |(call, _): &&(&Record, u64)| matches!(call.action, Action::Renew { .. });
         checked.renewals += life.confirmed.iter().filter(is_renewal).count() as u64;
+        checked.lease_times += life.reported.len() as u64;
     }
     Ok(())
+}
+
+/// For each lease, the last call that found it alive.
+pub(super) fn last_alive(records: &[Record]) -> BTreeMap<i64, &Record> {
+    let lives = lives(records).into_iter();
+    lives
+        .filter_map(|(lease, life)| {
+            Some((lease, life.alive.into_iter().max_by_key(|it| it.called_ns)?))
+        })
+        .collect()
+}
+
+/// For each term, a time at which it had not ended: the last call that a node answered in it.
+fn terms(records: &[Record]) -> BTreeMap<u64, u64> {
+    let mut terms = BTreeMap::new();
+    for call in records {
+        if let Action::TimeToLive { term, reply: Reply::Done(_), .. } = call.action {
+            let last_ns = terms.entry(term).or_default();
+            *last_ns = call.called_ns.max(*last_ns);
+        }
+    }
+    terms
 }
 
 fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
@@ -71,6 +97,7 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
         }
         let (Action::Grant { lease, .. }
         | Action::Renew { lease, .. }
+        | Action::TimeToLive { lease, .. }
         | Action::Revoke { lease, .. }
         | Action::Lock { lease, .. }) = call.action
         else {
@@ -86,7 +113,11 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
                 life.confirmed.push((call, ttl_ms));
                 life.alive.push(call);
             }
+            Action::TimeToLive { reply: Reply::Done(Some(left_ms)), .. } => {
+                life.reported.push((call, left_ms));
+            }
             Action::Renew { reply: Reply::Done(None), .. }
+            | Action::TimeToLive { reply: Reply::Done(None), .. }
             | Action::Revoke { reply: Reply::Done(false), .. } => life.missing.push(call),
             Action::Revoke { reply: Reply::Done(true), .. } => {
                 life.revocations.push(call);
@@ -103,23 +134,36 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
 
 impl Life<'_> {
     /// Checks that the lease did not end early, and stayed ended. Returns whether it expired.
-    fn check_end(&self, lease: i64, tolerance: Tolerance) -> Result<bool, Breach> {
+    fn check_end(
+        &self,
+        lease: i64,
+        terms: &BTreeMap<u64, u64>,
+        tolerance: Tolerance,
+    ) -> Result<bool, Breach> {
         let Some(&(ended_ns, witness)) = self.ends.iter().min_by_key(|(at_ns, _)| at_ns) else {
             return Ok(false);
         };
         let is_revoked = self.revocations.iter().any(|call| call.called_ns <= ended_ns);
-        for &(call, ttl_ms) in self.confirmed.iter().filter(|_| !is_revoked) {
+        for &(call, ttl_ms) in self.confirmed.iter().chain(&self.reported).filter(|_| !is_revoked) {
             let ttl_ns = ttl_ms.saturating_mul(NANOS_PER_MILLI);
             let shortest_ns = ttl_ns / (100 + tolerance.drift_percent) * 100;
             if let Some(lasted_ns) = ended_ns.checked_sub(call.called_ns)
                 && lasted_ns < shortest_ns
             {
+                let (rule, promise) = match call.action {
+                    // A later leader has its own timer, which may end sooner.
+                    Action::TimeToLive { term, .. } if terms[&term] < ended_ns => continue,
+                    Action::TimeToLive { .. } => {
+                        (Rule::OverstatedTime, "reported a remaining time of")
+                    }
+                    _ => (Rule::EarlyExpiry, "confirmed it for"),
+                };
                 let text = format!(
-                    "lease {lease:x} ended within {} ms after a client sent a request that \
-                     confirmed it for {ttl_ms} ms",
+                    "lease {lease:x} ended within {} ms after a client sent a request that {promise} \
+                     {ttl_ms} ms",
                     lasted_ns.div_ceil(NANOS_PER_MILLI)
                 );
-                return Err(Rule::EarlyExpiry.broken(text, [call, witness]));
+                return Err(rule.broken(text, [call, witness]));
             }
         }
         if let Some(later) = self.alive.iter().find(|call| call.called_ns > ended_ns) {

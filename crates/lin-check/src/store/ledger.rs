@@ -33,6 +33,8 @@ pub(super) struct Ledger<'a> {
     reached: Vec<(u64, i64, &'a Record)>,
     /// The first and the last revision that each watch has covered, in ascending order.
     covered: Vec<(i64, i64, &'a Keys)>,
+    /// The revision of each compaction that may have taken effect, and the time of its call.
+    compactions: Vec<(i64, u64)>,
 }
 
 impl Record {
@@ -67,8 +69,10 @@ impl Record {
 
     /// All versions in the answer or in the events.
     fn versions(&self) -> Vec<&KeyValue> {
-        let Action::Watch(watch) = &self.action else {
-            return self.steps().flat_map(|(_, found)| found).collect();
+        let watch = match &self.action {
+            Action::Watch(watch) => watch,
+            Action::LocalRead { found, .. } => return found.iter().collect(),
+            _ => return self.steps().flat_map(|(_, found)| found).collect(),
         };
         let events = watch.events().map(|(_, event)| event);
         events.flat_map(|it| it.prev_kv.iter().chain((!it.deleted).then_some(&it.kv))).collect()
@@ -94,7 +98,7 @@ impl Notice {
         match self {
             Notice::Events(events) => events.iter().map(|event| event.kv.mod_revision).max(),
             Notice::Progress(revision) => Some(*revision),
-            Notice::Compacted(_) => None,
+            Notice::Created(_) | Notice::Compacted(_) | Notice::NoLeader => None,
         }
     }
 }
@@ -109,6 +113,7 @@ impl<'a> Ledger<'a> {
             locks: BTreeMap::new(),
             reached: Vec::new(),
             covered: Vec::new(),
+            compactions: Vec::new(),
         };
         let mut granted = BTreeSet::new();
         for (position, record) in records.iter().enumerate() {
@@ -127,28 +132,27 @@ impl<'a> Ledger<'a> {
                         Reply::Failed => {}
                     }
                 }
-                Action::Watch(watch) if watch.start_revision < 1 => {
-                    return Err(unfit("a watch has no first revision"));
-                }
                 Action::Watch(watch) => {
                     let responses = watch.responses.iter();
                     let seen = responses.filter_map(|(at, it)| Some((*at, it.revision()?, record)));
                     let last = seen.clone().map(|(_, revision, _)| revision).max();
+                    if watch.start_revision < 1 && last.is_some() {
+                        return Err(unfit("a watch has no first revision"));
+                    }
                     ledger.covered.extend(last.map(|it| (watch.start_revision, it, &watch.keys)));
                     ledger.reached.extend(seen);
                 }
                 Action::Lock { name, lease, .. } => {
                     ledger.locks.entry(lock_key(name, *lease)).or_default().push(position);
                 }
-                Action::Grant { lease, reply } if *reply != Reply::Failed => {
-                    if !granted.insert(*lease) {
-                        return Err(unfit("two grants have the same id"));
-                    }
+                Action::Grant { reply: Reply::Failed, .. } => {}
+                Action::Grant { lease, .. } if !granted.insert(*lease) => {
+                    return Err(unfit("two grants have the same id"));
                 }
-                Action::Grant { .. }
-                | Action::Renew { .. }
-                | Action::Revoke { .. }
-                | Action::Stable => {}
+                Action::Compact { revision, reply } if *reply != Reply::Failed => {
+                    ledger.compactions.push((*revision, record.called_ns));
+                }
+                _ => {}
             }
         }
         ledger.covered.sort_by_key(|&(first, ..)| first);
@@ -187,7 +191,9 @@ impl<'a> Ledger<'a> {
                     let author = Author { record: position, succeeded: result.succeeded };
                     self.place(result.revision, author)?;
                 }
-            } else if let Action::Lock { name, lease, reply: Reply::Done(token) } = &record.action {
+            } else if let Action::Lock { name, lease, reply: Reply::Done(token @ 1..) } =
+                &record.action
+            {
                 let author = self.lock_author(&lock_key(name, *lease));
                 self.place(*token, author.expect("this call has the key"))?;
             }
@@ -279,10 +285,21 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
+    /// Whether the event lacks its previous version, and a compaction may have removed that version
+    /// by `at_ns`.
+    pub(super) fn may_have_lost_previous(&self, event: &Event, at_ns: u64) -> bool {
+        let removes = |&(revision, called_ns): &(i64, u64)| {
+            event.kv.mod_revision <= revision && called_ns <= at_ns
+        };
+        event.prev_kv.is_none()
+            && (event.deleted || event.kv.version > 1)
+            && self.compactions.iter().any(removes)
+    }
+
     /// The calls for a lock with this key that may have created or deleted it unnoticed.
     pub(super) fn unfinished_locks(&self, key: &str) -> impl Iterator<Item = &'a Record> {
         let calls = self.locks.get(key).into_iter().flatten().map(|&it| &self.records[it]);
-        calls.filter(|it| !matches!(it.action, Action::Lock { reply: Reply::Done(_), .. }))
+        calls.filter(|it| !matches!(it.action, Action::Lock { reply: Reply::Done(1..), .. }))
     }
 
     /// Whether a revision above `after`, up to `last`, has no known writer and no watch of `key`.

@@ -1,11 +1,12 @@
 //! Checks that a lock has one holder, and that its fencing tokens rise.
 //!
 //! A client holds a lock from its answer until its key is deleted. So the keys of all earlier
-//! contenders must be gone when the answer arrives.
+//! contenders must be gone when the answer arrives, and only a release or the end of the lease may
+//! delete the key of the holder.
 
 use std::collections::BTreeMap;
 
-use super::{Action, Breach, Checked, Record, Reply, Rule};
+use super::{Action, Breach, Checked, Keys, Record, Reply, Rule, Step, leases, lock_key};
 
 /// A call that got a lock.
 struct Holder<'a> {
@@ -17,7 +18,7 @@ struct Holder<'a> {
 pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
     let mut locks: BTreeMap<&str, Vec<Holder<'_>>> = BTreeMap::new();
     for call in records {
-        if let Action::Lock { ref name, lease, reply: Reply::Done(token) } = call.action {
+        if let Action::Lock { ref name, lease, reply: Reply::Done(token @ 1..) } = call.action {
             locks.entry(name).or_default().push(Holder { call, lease, token });
         }
     }
@@ -26,6 +27,53 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Bre
         check_exclusion(records, name, &holders)?;
         check_tokens(name, &holders)?;
         checked.locks += holders.len() as u64;
+    }
+    check_keys_stay(records)
+}
+
+/// The keys that a call may have deleted, each with the time of the call.
+fn deletions(call: &Record) -> Vec<(&Keys, u64)> {
+    let Action::Txn { txn, reply: Reply::Done(_) | Reply::Unknown } = &call.action else {
+        return Vec::new();
+    };
+    let steps = txn.success.iter().chain(&txn.failure);
+    steps
+        .filter_map(
+            |it| if let Step::Delete(keys) = it { Some((keys, call.called_ns)) } else { None },
+        )
+        .collect()
+}
+
+/// Checks that each read finds the key of a holder, unless a client may have released the lock or the
+/// lease may have ended.
+fn check_keys_stay(records: &[Record]) -> Result<(), Breach> {
+    let last_alive = leases::last_alive(records);
+    let deletions: Vec<_> = records.iter().flat_map(deletions).collect();
+    let mut reads: Vec<&Record> = records.iter().filter(|it| it.answered().is_some()).collect();
+    reads.sort_by_key(|it| it.called_ns);
+    for call in records {
+        let Action::Lock { name, lease, reply: Reply::Done(_) } = &call.action else { continue };
+        let (key, alive) = (lock_key(name, *lease), last_alive[lease]);
+        let lacks_key = |read: &Record| {
+            read.steps().any(|(step, found)| {
+                matches!(step, Step::Range { keys, revision: 0 } if keys.contains(&key))
+                    && found.iter().all(|kv| kv.key != key)
+            })
+        };
+        let later = &reads[reads.partition_point(|it| it.called_ns <= call.returned_ns)..];
+        let later = later.iter().take_while(|it| it.called_ns < alive.called_ns);
+        let lacking = later.filter(|it| it.returned_ns < alive.called_ns && lacks_key(it));
+        if let Some(read) = lacking.min_by_key(|it| it.returned_ns)
+            && !deletions
+                .iter()
+                .any(|(keys, at_ns)| *at_ns <= read.returned_ns && keys.contains(&key))
+        {
+            let text = format!(
+                "the holder of the lock {name} lost its key {key}, although no client had released \
+                 the lock and the lease was alive"
+            );
+            return Err(Rule::LostLock.broken(text, [call, read, alive]));
+        }
     }
     Ok(())
 }

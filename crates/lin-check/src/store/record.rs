@@ -12,7 +12,7 @@ use crate::history::Seconds;
 pub struct Record {
     /// The client. For the reader of a report.
     pub client: u64,
-    /// The node that the client asked. For the reader of a report.
+    /// The node that the client asked. A node that has lost its data needs a new number.
     pub node: u64,
     /// Time before the client sent the first byte.
     pub called_ns: u64,
@@ -29,21 +29,32 @@ pub struct Record {
 pub enum Action {
     /// A transaction. A single put, deletion or read is a transaction with one step.
     Txn { txn: Txn, reply: Reply<TxnResult> },
+    /// An answered serializable read, which shows the state of its node at `revision`.
+    LocalRead { keys: Keys, revision: i64, found: Vec<KeyValue> },
+    /// A compaction. Afterwards, events up to this revision may lack their previous version.
+    Compact { revision: i64, reply: Reply<()> },
     /// A watch, from its creation to its end. A client that resumes creates another watch.
     Watch(Watch),
     /// The grant of a lease. The answer is the TTL in milliseconds.
     Grant { lease: i64, reply: Reply<u64> },
     /// A renewal. The answer is the TTL in milliseconds, or `None` if the lease does not exist.
     Renew { lease: i64, reply: Reply<Option<u64>> },
+    /// A question for the time that a lease has left. The answer is in milliseconds, or `None` if the
+    /// lease does not exist. `term` is the term in the answer, or 0.
+    TimeToLive { lease: i64, term: u64, reply: Reply<Option<u64>> },
     /// A revocation. The answer says whether the lease existed.
     Revoke { lease: i64, reply: Reply<bool> },
-    /// A call that waits for the lock `name`. It creates the key [`lock_key`] with an empty value,
-    /// and may delete it unless it succeeds. The answer is the fencing token: the create revision
-    /// of this key. A transaction that deletes the key releases the lock.
+    /// A call that waits for the lock or the election `name`. It writes the key [`lock_key`] with an
+    /// empty value, and may delete it unless a call with this lease succeeds. The answer is the
+    /// fencing token: the create revision of this key, or 0 if the client has not learned it. A
+    /// transaction that deletes the key releases the lock.
     Lock { name: String, lease: i64, reply: Reply<i64> },
     /// No call: from `called_ns` to `returned_ns`, the cluster had one leader and no fault. Only
     /// such a period obliges the cluster to end an abandoned lease.
     Stable,
+    /// No call: from `called_ns` to `returned_ns`, the node applied each change by itself, and loaded
+    /// no snapshot. Only such a period obliges the node to keep a watch that is up to date.
+    Continuous,
 }
 
 /// The outcome of a call, as far as its client knows.
@@ -168,14 +179,14 @@ pub struct TxnResult {
     pub found: Vec<Vec<KeyValue>>,
 }
 
-/// A watch without filters.
+/// A watch without filters. Its client reads at once, and does not ask for a node with a leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Watch {
     /// The watched keys.
     pub keys: Keys,
-    /// The first revision whose events are due, at least 1. If the request names none, this is the
-    /// revision after the one in the answer `created`.
+    /// The first revision whose events are due. If the request names none, this is the revision after
+    /// the one in the answer `created`, or 0 for a watch that ends before any event or progress.
     pub start_revision: i64,
     /// Whether the events must contain the previous version.
     pub prev_kv: bool,
@@ -187,12 +198,16 @@ pub struct Watch {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Notice {
+    /// The node has created the watch, and was at this revision.
+    Created(i64),
     /// The events of one response. Fragments count as one response.
     Events(Vec<Event>),
     /// The watch has received all events up to this revision.
     Progress(i64),
     /// The node has cancelled the watch, because its history begins at this revision.
     Compacted(i64),
+    /// The node has ended the stream with the error "no leader", after which etcd's clients give up.
+    NoLeader,
 }
 
 /// A change of a key.
@@ -252,6 +267,15 @@ impl fmt::Display for Txn {
     }
 }
 
+impl fmt::Display for Watch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.start_revision {
+            0 => write!(f, "watch {} from now on", self.keys),
+            start => write!(f, "watch {} from revision {start}", self.keys),
+        }
+    }
+}
+
 impl<T> Reply<T> {
     fn describe(&self, done: impl FnOnce(&T) -> String) -> String {
         match self {
@@ -274,15 +298,24 @@ impl fmt::Display for Record {
                     format!("revision {}{branch}", result.revision)
                 }),
             ),
-            Action::Watch(watch) => (
-                format!("watch {} from revision {}", watch.keys, watch.start_revision),
-                format!("responses: {}", watch.responses.len()),
-            ),
+            Action::LocalRead { keys, revision, .. } => {
+                (format!("serializable get {keys}"), format!("revision {revision}"))
+            }
+            Action::Compact { revision, reply } => {
+                (format!("compact at revision {revision}"), reply.describe(|()| "done".to_owned()))
+            }
+            Action::Watch(watch) => {
+                (watch.to_string(), format!("responses: {}", watch.responses.len()))
+            }
             Action::Grant { lease, reply } => {
                 (format!("grant lease {lease:x}"), reply.describe(ttl))
             }
             Action::Renew { lease, reply } => (
                 format!("renew lease {lease:x}"),
+                reply.describe(|answer| answer.as_ref().map_or_else(missing, ttl)),
+            ),
+            Action::TimeToLive { lease, reply, .. } => (
+                format!("time to live of lease {lease:x}"),
                 reply.describe(|answer| answer.as_ref().map_or_else(missing, ttl)),
             ),
             Action::Revoke { lease, reply } => (
@@ -291,9 +324,12 @@ impl fmt::Display for Record {
             ),
             Action::Lock { name, lease, reply } => (
                 format!("lock {name} with lease {lease:x}"),
-                reply.describe(|token| format!("token {token}")),
+                reply.describe(
+                    |&it| if it == 0 { "held".to_owned() } else { format!("token {it}") },
+                ),
             ),
             Action::Stable => ("stable cluster".to_owned(), "one leader".to_owned()),
+            Action::Continuous => ("status".to_owned(), "no snapshot received".to_owned()),
         };
         let (called, returned) = (Seconds(self.called_ns), Seconds(self.returned_ns));
         let Record { client, node, .. } = self;

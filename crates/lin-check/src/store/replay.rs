@@ -45,11 +45,11 @@ struct Witness<'a> {
 /// What clients saw of one revision.
 #[derive(Default)]
 struct Sightings<'a> {
-    /// Each event, and whether its watch asked for the previous version.
+    /// Each event, and whether it must have the previous version.
     events: Vec<(Witness<'a>, &'a Event, bool)>,
     /// Transactions that changed nothing.
     reads: Vec<&'a Record>,
-    /// Ranges that named this revision.
+    /// Ranges that named this revision, and serializable reads that showed it.
     ranges: Vec<(&'a Record, &'a Keys, &'a [KeyValue])>,
 }
 
@@ -112,9 +112,14 @@ impl<'a, 'b> Replay<'a, 'b> {
         for call in self.ledger.records {
             if let Action::Watch(watch) = &call.action {
                 for (at_ns, event) in watch.events() {
-                    let seen = (Witness { call, at_ns }, event, watch.prev_kv);
+                    let has_previous =
+                        watch.prev_kv && !self.ledger.may_have_lost_previous(event, at_ns);
+                    let seen = (Witness { call, at_ns }, event, has_previous);
                     all.entry(event.kv.mod_revision).or_default().events.push(seen);
                 }
+            }
+            if let Action::LocalRead { keys, revision, found } = &call.action {
+                all.entry(*revision).or_default().ranges.push((call, keys, found));
             }
             if let Some((_, result)) = call.answered().filter(|_| !call.has_written()) {
                 all.entry(result.revision).or_default().reads.push(call);

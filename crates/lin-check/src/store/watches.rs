@@ -1,4 +1,5 @@
-//! Checks the order and the completeness of each watch. The replay checks the content of events.
+//! Checks the order, the completeness and the end of each watch. The replay checks the content of
+//! events.
 //!
 //! A watch is resumable if it is complete from its first revision on, so resuming needs no rule.
 
@@ -6,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::ledger::Ledger;
 use super::replay::Changes;
-use super::{Action, Breach, Checked, Notice, Record, Rule, Watch};
+use super::{Action, Breach, Checked, Notice, Record, Reply, Rule, Watch};
 
 fn watches(records: &[Record]) -> impl Iterator<Item = (&Record, &Watch)> {
     records.iter().filter_map(|call| match &call.action {
@@ -63,7 +64,44 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
                 checked.progress += 1;
             }
             Notice::Compacted(_) => checked.compacted += 1,
-            Notice::Events(_) => {}
+            Notice::Created(_) | Notice::Events(_) | Notice::NoLeader => {}
+        }
+    }
+    Ok(())
+}
+
+/// Checks that no node ended a watch that it had to keep.
+///
+/// A watch that still reads old revisions may lose them to a compaction, and so may any watch whose
+/// node skips revisions with a snapshot. A progress notification shows that a watch is up to date.
+pub(super) fn check_endings(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
+    let is_done =
+        |it: &&Record| matches!(it.action, Action::Compact { reply: Reply::Done(()), .. });
+    checked.compactions = records.iter().filter(is_done).count() as u64;
+    let periods: Vec<&Record> =
+        records.iter().filter(|it| it.action == Action::Continuous).collect();
+    for (call, watch) in watches(records) {
+        let Some(((ended_ns, last), earlier)) = watch.responses.split_last() else { continue };
+        let node = call.node;
+        if *last == Notice::NoLeader {
+            let text = format!(
+                "node {node} ended a watch with \"no leader\", although the client had not asked for \
+                 a leader"
+            );
+            return Err(Rule::WatchNeededLeader.broken(text, [call]));
+        }
+        let covers = |it: &&&Record| {
+            it.node == node && it.called_ns < call.called_ns && *ended_ns < it.returned_ns
+        };
+        if let Notice::Compacted(oldest) = last
+            && earlier.iter().any(|(_, it)| matches!(it, Notice::Progress(_)))
+            && let Some(period) = periods.iter().find(covers)
+        {
+            let text = format!(
+                "node {node} cancelled a watch as compacted at revision {oldest}, although the watch \
+                 was up to date and the node had received no snapshot"
+            );
+            return Err(Rule::CancelledWatch.broken(text, [call, period]));
         }
     }
     Ok(())

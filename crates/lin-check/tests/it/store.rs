@@ -3,7 +3,9 @@
 
 mod world;
 
-use lin_check::store::{Action, Audit, Notice, Reply, Rule, Step, Tolerance, Txn, audit, lock_key};
+use lin_check::store::{
+    Action, Audit, Notice, Record, Reply, Rule, Step, Tolerance, Txn, audit, lock_key,
+};
 
 use self::world::{Dice, MS, TTL_MS, World, all, get, one, random};
 
@@ -113,6 +115,37 @@ fn stale_read_passes_only_if_it_overlaps_the_write() {
 }
 
 #[test]
+fn node_never_shows_an_older_revision_than_before() {
+    let looks: [fn(&mut World, i64) -> usize; 2] =
+        [World::read_locally, |world, revision| world.watch_with(0, &[Notice::Created(revision)])];
+    for look in looks {
+        let mut world = written();
+        look(&mut world, 4);
+        let old = look(&mut world, 3);
+        breaks(&world, Rule::NodeWentBack);
+
+        // Another node may lag, but must not go back from its own answer either.
+        world.records[old].node = 2;
+        assert_eq!(passes(&world).checked.local_answers, 2);
+        let older = look(&mut world, 2);
+        world.records[older].node = 2;
+        breaks(&world, Rule::NodeWentBack);
+
+        world.records[older].called_ns = world.records[old].returned_ns;
+        passes(&world);
+    }
+}
+
+#[test]
+fn serializable_read_must_show_the_keys_of_its_revision() {
+    let mut world = written();
+    let read = world.read_locally(3);
+    let Action::LocalRead { revision, .. } = &mut world.records[read].action else { panic!() };
+    *revision = 4;
+    breaks(&world, Rule::WrongAnswer);
+}
+
+#[test]
 fn two_writes_cannot_share_a_revision() {
     let mut world = written();
     let write = world.write(&["c"], 0);
@@ -214,6 +247,89 @@ fn cancellation_as_compacted_is_legal() {
 }
 
 #[test]
+fn node_without_a_snapshot_keeps_a_watch_that_is_up_to_date() {
+    let cancelled = |notices: &[Notice]| {
+        let mut world = written();
+        let period = world.record(Action::Continuous);
+        world.watch_with(4, notices);
+        world.records[period].returned_ns = world.now_ns;
+        (world, period)
+    };
+    let (mut world, period) = cancelled(&[Notice::Progress(3), Notice::Compacted(5)]);
+    breaks(&world, Rule::CancelledWatch);
+
+    // The period must be of the same node, and contain the whole watch.
+    let (whole, watch_ns) = (world.records[period].clone(), world.records[period + 1].called_ns);
+    for other in [
+        Record { node: 2, ..whole.clone() },
+        Record { called_ns: watch_ns, ..whole.clone() },
+        Record { returned_ns: watch_ns, ..whole },
+    ] {
+        world.records[period] = other;
+        passes(&world);
+    }
+    // Without progress, the watch may still have been catching up.
+    passes(&cancelled(&[Notice::Created(4), Notice::Compacted(5)]).0);
+}
+
+#[test]
+fn watch_must_not_end_for_lack_of_a_leader() {
+    let mut world = written();
+    let watch = world.watch_with(0, &[]);
+    passes(&world);
+    let now_ns = world.now_ns;
+    world.responses(watch).push((now_ns, Notice::NoLeader));
+    breaks(&world, Rule::WatchNeededLeader);
+}
+
+#[test]
+fn only_an_earlier_compaction_excuses_a_missing_previous_version() {
+    for (revision, is_before_event, is_excused) in
+        [(3, true, true), (2, true, false), (3, false, false)]
+    {
+        let (mut world, watch) = watched();
+        world.events(watch, 2)[0].prev_kv = None;
+        let compaction = world.record(Action::Compact { revision, reply: Reply::Unknown });
+        if is_before_event {
+            world.records[compaction].called_ns = world.responses(watch)[2].0;
+        }
+        if is_excused {
+            passes(&world);
+        } else {
+            breaks(&world, Rule::WrongEvent);
+        }
+    }
+}
+
+#[test]
+fn lease_lasts_as_long_as_a_node_reports_unless_it_is_revoked_or_the_leader_changes() {
+    for (left_ms, is_revoked, term, is_overstated) in [
+        (100, false, 1, false),
+        (1000, false, 1, true),
+        (1000, true, 1, false),
+        (1000, false, 2, false),
+    ] {
+        let mut world = leased();
+        world.now_ns += (TTL_MS - 100) * MS;
+        world.record(Action::TimeToLive { lease: 7, term: 1, reply: Reply::Done(Some(left_ms)) });
+        world.now_ns += 100 * MS;
+        if is_revoked {
+            world.revoke(7);
+        }
+        world.end(7);
+        // The first answer shows the end, and the second the term after it.
+        for _ in 0..2 {
+            world.record(Action::TimeToLive { lease: 7, term, reply: Reply::Done(None) });
+        }
+        if is_overstated {
+            breaks(&world, Rule::OverstatedTime);
+        } else {
+            assert_eq!(passes(&world).checked.lease_times, 1);
+        }
+    }
+}
+
+#[test]
 fn early_expiry_is_found_by_event_read_and_renewal() {
     let witnesses: [fn(&mut World) -> usize; 3] = [World::watch_all, World::read, |it| it.renew(7)];
     for witness in witnesses {
@@ -287,6 +403,52 @@ fn lock_has_one_holder() {
             breaks(&world, Rule::TwoHolders);
         }
     }
+}
+
+/// Lease 1 holds the lock by a repeated call. The first call has no answer.
+fn locked_twice() -> World {
+    let mut world = World::new();
+    world.grant(1);
+    world.record(Action::Lock { name: "l".to_owned(), lease: 1, reply: Reply::Unknown });
+    world.lock(1);
+    world
+}
+
+#[test]
+fn failed_call_must_not_delete_the_key_of_a_holder() {
+    let release = Txn::of(vec![Step::Delete(one(&lock_key("l", 1)))]);
+    for knows_token in [true, false] {
+        let mut world = locked_twice();
+        if !knows_token {
+            world.records[2].action =
+                Action::Lock { name: "l".to_owned(), lease: 1, reply: Reply::Done(0) };
+        }
+        world.apply(&release);
+        let read = world.read();
+        // So far, the end of the lease may explain the deletion.
+        world.now_ns += TTL_MS * MS;
+        world.records[read].returned_ns = world.now_ns;
+        passes(&world);
+        world.now_ns += MS;
+        world.revoke(1);
+        breaks(&world, Rule::LostLock);
+
+        let late = world.record(Action::Txn { txn: release.clone(), reply: Reply::Unknown });
+        breaks(&world, Rule::LostLock);
+        world.records[late].called_ns = world.records[read].returned_ns;
+        passes(&world);
+    }
+}
+
+#[test]
+fn key_may_be_missing_before_the_lock_is_given() {
+    let mut world = locked_twice();
+    let read = world.read();
+    world.result(read).found[0].clear();
+    world.result(read).revision = 1;
+    world.records[read].called_ns = world.records[2].returned_ns;
+    world.revoke(1);
+    passes(&world);
 }
 
 #[test]

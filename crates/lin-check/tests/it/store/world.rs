@@ -118,6 +118,18 @@ impl World {
         self.txn(Txn::of(vec![get(all())]))
     }
 
+    /// A serializable read at a node that is at `revision`.
+    pub(super) fn read_locally(&mut self, revision: i64) -> usize {
+        let found = self.at(revision).1.values().cloned().collect();
+        self.record(Action::LocalRead { keys: all(), revision, found })
+    }
+
+    /// Records a watch from `start_revision` on that receives these responses now.
+    pub(super) fn watch_with(&mut self, start_revision: i64, notices: &[Notice]) -> usize {
+        let responses = notices.iter().map(|it| (self.now_ns, it.clone())).collect();
+        self.record(Action::Watch(Watch { keys: all(), start_revision, prev_kv: false, responses }))
+    }
+
     /// A write of a client that the history does not contain.
     pub(super) fn skip_revision(&mut self) {
         self.revisions.push((self.now_ns, self.content().clone(), Vec::new()));
@@ -179,10 +191,13 @@ impl World {
         match &mut self.records[call].action {
             Action::Txn { reply, .. } => *reply = Reply::Unknown,
             Action::Grant { reply, .. } => *reply = Reply::Unknown,
-            Action::Renew { reply, .. } => *reply = Reply::Unknown,
+            Action::Renew { reply, .. } | Action::TimeToLive { reply, .. } => {
+                *reply = Reply::Unknown;
+            }
             Action::Revoke { reply, .. } => *reply = Reply::Unknown,
             Action::Lock { reply, .. } => *reply = Reply::Unknown,
-            Action::Watch(_) | Action::Stable => {}
+            Action::Compact { reply, .. } => *reply = Reply::Unknown,
+            Action::Watch(_) | Action::LocalRead { .. } | Action::Stable | Action::Continuous => {}
         }
     }
 
@@ -282,6 +297,15 @@ pub(super) fn random(dice: &mut Dice) -> World {
             (4, ..) => {
                 world.skip_revision();
                 world.read()
+            }
+            (7, ..) => world.read_locally(world.revision()),
+            (8, Some(lease), _) => {
+                let left_ms = (world.leases[&lease] - world.now_ns) / MS;
+                world.record(Action::TimeToLive {
+                    lease,
+                    term: 1,
+                    reply: Reply::Done(Some(left_ms)),
+                })
             }
             (5, ..) => {
                 delayed.push(dice.txn(&mut world));
