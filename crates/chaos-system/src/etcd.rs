@@ -95,8 +95,8 @@ impl BuiltinClient {
     pub async fn hash(&self, id: u64, position: u64) -> Result<u64, tonic::Status> {
         let request = HashKvRequest { revision: position.cast_signed() };
         let answer = self.client(id).hash_kv(request).await?.into_inner();
-        // The hash does not cover compacted revisions. The runs compact nothing. If members compact
-        // differently anyway, the result must differ.
+        // The hash does not cover compacted revisions. If members have compacted differently, the
+        // result must differ.
         let compacted = u64::try_from(answer.compact_revision).unwrap_or(0);
         Ok(u64::from(answer.hash) | compacted << 32)
     }

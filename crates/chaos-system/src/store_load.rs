@@ -1,4 +1,4 @@
-//! A light load of transactions, watches, leases and locks, through etcd's API at all members.
+//! A light load of transactions, watches, compactions, leases and locks, through etcd's API at all members.
 //!
 //! It runs beside the two bench processes, on its own keys, and writes `store.jsonl`. Its last record
 //! is a stable period in which all leases ended. A history without this record is unfinished.
@@ -158,11 +158,19 @@ async fn run(state: &LoadState) -> bool {
         let keys = Keys::Prefix(state.key(prefix));
         clients::watch(caller(number), keys, revision + 1, prev_kv, has_progress)
     });
+    let members = || (0..state.member_count()).zip((10..).step_by(2));
     let writing = async {
         tokio::join!(
             join_all([3, 4].map(|number| clients::transact(caller(number), revision))),
             join_all([5, 6].map(|number| clients::hold_leases(caller(number)))),
             join_all([7, 8].map(|number| clients::contend(caller(number)))),
+            clients::compact(caller(9)),
+            join_all(members().map(|(at, number)| clients::read_at(caller(number), at))),
+            join_all(members().map(|(at, number)| clients::watch_at(
+                caller(number + 1),
+                at,
+                has_progress
+            ))),
         );
         await_expiries(&mut main).await
     };

@@ -1,24 +1,26 @@
-//! Makes single calls at random members, and records them.
+//! Makes single calls at random members or at a chosen one, and records them.
 //!
-//! A call is recorded with an unknown outcome before it is sent. So the history is complete
-//! whenever the load is aborted.
+//! A call that may change something is recorded with an unknown outcome before it is sent. So the
+//! history is complete whenever the load is aborted.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use futures_util::future::select_ok;
 use futures_util::{StreamExt as _, stream};
 use lin_check::store::{
     Action, Keys, Notice, Record, Reply, Step, Txn, TxnResult, Watch, lock_key,
 };
-use raft_api::NodeId;
 use raft_api::cluster::ClusterSpec;
+use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lease_client::LeaseClient;
-use raft_api::etcd::lock_client::LockClient;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::{self, watch_request::RequestUnion};
+use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_api::{NodeId, pb};
 use raft_console::exit::Failure;
 use raft_sdk::ClientCertificate;
 use rand::rngs::ChaCha8Rng;
@@ -28,7 +30,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 
-use super::{monotonic_ns, wire};
+use super::monotonic_ns;
+use super::wire::{self, LockService};
 use crate::Builtin;
 use crate::channel;
 
@@ -36,8 +39,8 @@ use crate::channel;
 const ANSWER_MAX: Duration = Duration::from_millis(1500);
 /// The interval at which a watcher asks for its progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(150);
-/// With this many calls and events, after about half an hour, the clients wait for the end of the run.
-/// Each takes less than 1 KiB.
+/// With this many calls and events, after about twenty minutes, the clients wait for the end of the
+/// run. Each takes less than 1 KiB.
 const ENTRIES_MAX: usize = 300_000;
 /// A client pauses this many times as long as its last transaction took, up to a limit.
 const PAUSE_FACTOR: u32 = 10;
@@ -52,6 +55,8 @@ pub(super) enum LoadPhase {
     Finishing,
     Aborted,
 }
+
+type Member = (NodeId, Channel);
 
 /// The state that all clients share.
 #[derive(Debug)]
@@ -132,6 +137,26 @@ impl LoadState {
         format!("chaos-{:x}/{name}", self.run)
     }
 
+    /// Whether the history has reached its limit.
+    pub(super) fn is_full(&self) -> bool {
+        let recording = self.recording();
+        recording.records.len() + recording.events >= ENTRIES_MAX
+    }
+
+    pub(super) fn member_count(&self) -> usize {
+        self.recording().members.len()
+    }
+
+    /// The member at this position, counted round the members.
+    fn member(&self, position: usize) -> Member {
+        let members = &mut self.recording().members;
+        let position = position % members.len();
+        let member = members.iter_mut().nth(position).expect("the position is below the length");
+        let (id, (endpoint, channel)) = member;
+        let connect = || channel::lazy(endpoint, self.certificate.as_ref());
+        (*id, channel.get_or_insert_with(connect).clone())
+    }
+
     pub(super) fn longest_ttl_ms(&self) -> u64 {
         self.recording().longest_ttl_ms
     }
@@ -194,6 +219,8 @@ pub(super) struct Caller<'a> {
     pub(super) state: &'a LoadState,
     number: u64,
     random: ChaCha8Rng,
+    /// The member that gets all calls. Without one, each call goes to a random member.
+    home: Option<Member>,
     /// The term in the last answer to a transaction.
     pub(super) term: u64,
     /// The time that an answered transaction has taken, until the next pause.
@@ -217,7 +244,7 @@ impl<'a> Caller<'a> {
     pub(super) fn new(state: &'a LoadState, number: u64) -> Self {
         let mut random = ChaCha8Rng::seed_from_u64(state.seed);
         random.set_stream(number + 1);
-        Self { state, number, random, term: 0, latency: Duration::ZERO }
+        Self { state, number, random, home: None, term: 0, latency: Duration::ZERO }
     }
 
     pub(super) fn pick(&mut self, range: Range<u64>) -> u64 {
@@ -227,11 +254,7 @@ impl<'a> Caller<'a> {
     /// Waits for a random number of milliseconds. After a slow answer, the client waits longer, so that
     /// it leaves most of an overloaded cluster to the bench processes.
     pub(super) async fn pause(&mut self, millis: Range<u64>) {
-        let is_full = {
-            let recording = self.state.recording();
-            recording.records.len() + recording.events >= ENTRIES_MAX
-        };
-        if is_full {
+        if self.state.is_full() {
             self.state.reached(LoadPhase::Finishing).await;
         }
         let factor = if self.state.is_finishing() { 0 } else { PAUSE_FACTOR };
@@ -244,22 +267,27 @@ impl<'a> Caller<'a> {
         Step::Put { key, value: format!("v{}", self.state.serial()), lease }
     }
 
-    fn member(&mut self) -> (NodeId, Channel) {
-        let members = &mut self.state.recording().members;
-        let position = self.random.next_u32() as usize % members.len();
-        let member = members.iter_mut().nth(position).expect("the position is below the length");
-        let (id, (endpoint, channel)) = member;
-        let connect = || channel::lazy(endpoint, self.state.certificate.as_ref());
-        (*id, channel.get_or_insert_with(connect).clone())
+    /// Directs all later calls to the member that is at this position now.
+    pub(super) fn stay_at(&mut self, position: usize) {
+        self.home = Some(self.state.member(position));
+    }
+
+    fn member(&mut self) -> Member {
+        self.home.clone().unwrap_or_else(|| self.state.member(self.random.next_u32() as usize))
+    }
+
+    /// Records an action that began at `called_ns` and ends now. Returns its place in the history.
+    fn record(&self, node: NodeId, called_ns: u64, action: Action) -> usize {
+        let records = &mut self.state.recording().records;
+        let (client, node) = (self.number, node.0);
+        records.push(Record { client, node, called_ns, returned_ns: monotonic_ns(), action });
+        records.len() - 1
     }
 
     /// Chooses a member, and records the call.
     fn begin(&mut self, action: Action) -> (usize, Channel) {
-        let ((node, channel), now_ns) = (self.member(), monotonic_ns());
-        let records = &mut self.state.recording().records;
-        let (client, node) = (self.number, node.0);
-        records.push(Record { client, node, called_ns: now_ns, returned_ns: now_ns, action });
-        (records.len() - 1, channel)
+        let (node, channel) = self.member();
+        (self.record(node, monotonic_ns(), action), channel)
     }
 
     /// The current revision, and whether the server's progress is reliable. `None` if the cluster
@@ -295,6 +323,50 @@ impl<'a> Caller<'a> {
         let Reply::Done(result) = reply else { return None };
         self.latency = began.elapsed();
         Some(result)
+    }
+
+    /// A linearizable read.
+    pub(super) async fn read(&mut self, keys: Keys) -> Option<TxnResult> {
+        self.txn(Txn::of(vec![Step::Range { keys, revision: 0 }])).await
+    }
+
+    /// A serializable read. Returns whether it was answered.
+    pub(super) async fn read_locally(&mut self, keys: Keys) -> bool {
+        let ((node, channel), called_ns) = (self.member(), monotonic_ns());
+        let Reply::Done((revision, found)) = outcome(wire::read_locally(channel, &keys)).await
+        else {
+            return false;
+        };
+        self.record(node, called_ns, Action::LocalRead { keys, revision, found });
+        true
+    }
+
+    /// Returns whether the compaction was confirmed.
+    pub(super) async fn compact(&mut self, revision: i64) -> bool {
+        let (call, channel) = self.begin(Action::Compact { revision, reply: Reply::Unknown });
+        let request = etcd::CompactionRequest { revision, physical: false };
+        let reply =
+            outcome(async { KvClient::new(channel).compact(request).await.map(drop) }).await;
+        let is_confirmed = reply == Reply::Done(());
+        self.state.complete(call, Action::Compact { revision, reply });
+        is_confirmed
+    }
+
+    /// The pid of the member, and the bytes of snapshots that this process has received. `None` if the
+    /// member does not tell them.
+    pub(super) async fn snapshots_received(&mut self) -> Option<(u64, u64)> {
+        let mut client = ManagementRpcClient::new(self.member().1);
+        let Reply::Done(status) = outcome(client.status(pb::StatusRequest::default())).await else {
+            return None;
+        };
+        Some((status.get_ref().pid, status.get_ref().snapshot_bytes_received))
+    }
+
+    /// Records that the member has loaded no snapshot in this period.
+    pub(super) fn note_continuous(&mut self, from_ns: u64, to_ns: u64) {
+        let (node, _) = self.member();
+        let period = self.record(node, from_ns, Action::Continuous);
+        self.state.recording().records[period].returned_ns = to_ns;
     }
 
     /// Returns the id and the TTL of a new lease. The server may raise the TTL.
@@ -334,6 +406,26 @@ impl<'a> Caller<'a> {
         is_confirmed
     }
 
+    /// Asks for the time that a lease has left. Returns false if the client needs another answer.
+    pub(super) async fn ask_for_time(&mut self, lease: i64) -> bool {
+        // The rule is a promise of `raft-server`. etcd's documentation does not make it.
+        if self.state.builtin == Builtin::Etcd {
+            return true;
+        }
+        let mut term = 0;
+        let (call, channel) = self.begin(Action::TimeToLive { lease, term, reply: Reply::Unknown });
+        let request = etcd::LeaseTimeToLiveRequest { id: lease, keys: false };
+        let reply = outcome(async {
+            let answer = LeaseClient::new(channel).lease_time_to_live(request).await?.into_inner();
+            term = answer.header.unwrap_or_default().raft_term;
+            Ok((answer.ttl >= 0).then(|| millis(answer.ttl)))
+        });
+        let reply = reply.await;
+        let is_reported = matches!(reply, Reply::Done(Some(_)));
+        self.state.complete(call, Action::TimeToLive { lease, term, reply });
+        is_reported
+    }
+
     pub(super) async fn revoke(&mut self, lease: i64) {
         let (call, channel) = self.begin(Action::Revoke { lease, reply: Reply::Unknown });
         let request = etcd::LeaseRevokeRequest { id: lease };
@@ -348,24 +440,46 @@ impl<'a> Caller<'a> {
         self.state.complete(call, Action::Revoke { lease, reply });
     }
 
+    /// Asks for a lock, and repeats the call at another member after a short deadline. Returns the call
+    /// that has succeeded.
+    async fn acquire(&mut self, name: &str, lease: i64) -> Option<usize> {
+        let action = |reply| Action::Lock { name: name.to_owned(), lease, reply };
+        let service = if self.pick(0..2) == 0 { LockService::Lock } else { LockService::Election };
+        let deadline = Duration::from_millis(self.pick(1..50));
+        // A call of etcd that fails deletes the key, even if a repeated call holds the lock with it.
+        let repeats = self.state.builtin != Builtin::Etcd && self.pick(0..4) > 0;
+        // A cancellation can reach its member late. Then both calls wait until one has succeeded.
+        let first_lasts = if repeats && self.pick(0..2) == 0 { deadline } else { ANSWER_MAX };
+        let first = self.random.next_u32() as usize / 2;
+        let others = self.state.member_count().max(2) - 1;
+        let second = first + 1 + self.random.next_u32() as usize % others;
+        let this = &*self;
+        let ask = |position, delay, lasts| async move {
+            sleep(delay).await;
+            let (node, channel) = this.state.member(position);
+            let call = this.record(node, monotonic_ns(), action(Reply::Unknown));
+            let answer = timeout(lasts, wire::acquire(channel, service, name, lease)).await;
+            let is_held = matches!(answer, Ok(Ok(())));
+            this.state
+                .complete(call, action(if is_held { Reply::Done(0) } else { Reply::Unknown }));
+            is_held.then_some(call).ok_or(())
+        };
+        let mut calls = vec![Box::pin(ask(first, Duration::ZERO, first_lasts))];
+        calls.extend(repeats.then(|| Box::pin(ask(second, deadline, ANSWER_MAX))));
+        select_ok(calls).await.ok().map(|(call, _cancelled)| call)
+    }
+
     /// Waits for a lock, and then reads the keys of its contenders, which contain the token.
     /// Returns whether the client holds the lock.
     pub(super) async fn lock(&mut self, name: &str, lease: i64) -> bool {
-        let action = |reply| Action::Lock { name: name.to_owned(), lease, reply };
-        let (call, channel) = self.begin(action(Reply::Unknown));
-        let request = etcd::LockRequest { name: name.to_owned().into(), lease };
-        let reply = outcome(async { LockClient::new(channel).lock(request).await }).await;
-        self.state.complete(call, action(Reply::Unknown));
-        if !matches!(reply, Reply::Done(_)) {
-            return false;
-        }
-        let read = Step::Range { keys: Keys::Prefix(format!("{name}/")), revision: 0 };
-        let Some(result) = self.txn(Txn::of(vec![read])).await else { return false };
+        let Some(call) = self.acquire(name, lease).await else { return false };
+        let Some(result) = self.read(Keys::Prefix(format!("{name}/"))).await else { return false };
         let key = lock_key(name, lease);
         let Some(own) = result.found.iter().flatten().find(|kv| kv.key == key) else {
             return false;
         };
-        self.state.recording().records[call].action = action(Reply::Done(own.create_revision));
+        let (name, reply) = (name.to_owned(), Reply::Done(own.create_revision));
+        self.state.recording().records[call].action = Action::Lock { name, lease, reply };
         true
     }
 
@@ -395,8 +509,15 @@ impl<'a> Caller<'a> {
         let requests = stream::iter([create]).chain(progress).chain(stream::pending());
         let requests = requests.map(|it| etcd::WatchRequest { request_union: Some(it) });
         let (call, channel) = self.begin(Action::Watch(watch));
-        let mut responses = WatchClient::new(channel).watch(requests).await?.into_inner();
-        while let Some(response) = responses.message().await? {
+        let state = self.state;
+        let on_error = |status: &Status| {
+            if wire::is_no_leader(status) {
+                state.add_response(call, Notice::NoLeader);
+            }
+        };
+        let opened = WatchClient::new(channel).watch(requests).await;
+        let mut responses = opened.inspect_err(on_error)?.into_inner();
+        while let Some(response) = responses.message().await.inspect_err(on_error)? {
             let Some(notice) = wire::notice(&response) else { continue };
             let goes_on = on_notice(&notice) && !response.canceled;
             self.state.add_response(call, notice);

@@ -1,16 +1,20 @@
-//! The four kinds of clients. After the faults, each continues until it has done enough for a
+//! The clients of the load. After the faults, each continues until it has done enough for a
 //! verdict, so that a slow machine does not make a short run inconclusive.
 
 use std::time::Duration;
 
 use lin_check::store::{Keys, Notice, Step, Txn, Watch, lock_key};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
-use super::OPERATIONS_MIN;
 use super::calls::{Caller, LoadPhase};
+use super::{OPERATIONS_MIN, monotonic_ns};
 
 /// The number of keys that the transactions share.
 const KEYS: u64 = 4;
+
+/// The TTL of some leases in seconds. Members report whole seconds, so a wrong time needs a longer
+/// lease to show.
+const LONG_TTL: i64 = 4;
 
 /// Writes, compares, deletes and reads several keys at once. `revision` is one that exists.
 pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
@@ -80,10 +84,83 @@ pub(super) async fn watch(
     }
 }
 
-/// Lets a lease expire. At the end of the run, revokes it instead, so that the run need not wait.
+/// Keeps a watch open at the member at this position, and opens the next as soon as the member is back.
+pub(super) async fn watch_at(mut caller: Caller<'_>, position: usize, asks_for_progress: bool) {
+    let state = caller.state;
+    let watching = async {
+        loop {
+            caller.pause(20..60).await;
+            caller.stay_at(position);
+            watch_until_it_ends(&mut caller, asks_for_progress).await;
+        }
+    };
+    tokio::select! {
+        () = Box::pin(watching) => (),
+        () = state.reached(LoadPhase::Finishing) => (),
+    }
+}
+
+async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
+    let state = caller.state;
+    let keys = || Keys::One(state.key("data/0"));
+    let from = |start_revision| Watch {
+        keys: keys(),
+        start_revision,
+        prev_kv: false,
+        responses: Vec::new(),
+    };
+    // This watch has no deadline, so it waits through an outage, as the watches of etcd's clients do.
+    if caller.watch(from(0), false, |_| false).await.is_err() {
+        return;
+    }
+    let snapshots = caller.snapshots_received().await;
+    // After this read, the member is past every snapshot that it had received before.
+    let Some(present) = caller.read(keys()).await else { return };
+    let from_ns = monotonic_ns();
+    let goes_on = |_: &Notice| !state.is_full();
+    let ended = caller.watch(from(present.revision + 1), asks_for_progress, goes_on).await;
+    let to_ns = monotonic_ns();
+    if ended.is_ok() && snapshots.is_some() && snapshots == caller.snapshots_received().await {
+        caller.note_continuous(from_ns, to_ns);
+    }
+}
+
+/// Makes serializable reads at the member at this position. While the member is down, the client asks
+/// more often, so that it reads right after a restart.
+pub(super) async fn read_at(mut caller: Caller<'_>, position: usize) {
+    let mut has_read = false;
+    while !caller.state.is_finishing() || !has_read {
+        caller.stay_at(position);
+        let is_answered = caller.read_locally(Keys::Prefix(caller.state.key("data/"))).await;
+        has_read |= is_answered;
+        caller.pause(if is_answered { 100..300 } else { 10..30 }).await;
+    }
+}
+
+/// Compacts at the present revision, as etcd's guide for maintenance shows.
+pub(super) async fn compact(mut caller: Caller<'_>) {
+    let state = caller.state;
+    let mut has_compacted = false;
+    while !state.is_finishing() || !has_compacted {
+        let interval = Duration::from_millis(caller.pick(500..3000));
+        _ = timeout(interval, state.reached(LoadPhase::Finishing)).await;
+        caller.pause(5..10).await;
+        if let Some(present) = caller.read(Keys::One(state.key("data/0"))).await {
+            has_compacted |= caller.compact(present.revision).await;
+        }
+    }
+}
+
+/// Lets a lease expire, and meanwhile asks for its time. At the end of the run, revokes it instead, so
+/// that the run need not wait.
 async fn abandon(caller: &mut Caller<'_>, lease: i64, ttl: Duration) {
-    if timeout(ttl, caller.state.reached(LoadPhase::Finishing)).await.is_ok() {
-        caller.revoke(lease).await;
+    let until = Instant::now() + ttl;
+    while Instant::now() < until {
+        if caller.state.is_finishing() {
+            return caller.revoke(lease).await;
+        }
+        caller.ask_for_time(lease).await;
+        caller.pause(100..300).await;
     }
 }
 
@@ -93,7 +170,8 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
     let mut has_abandoned = false;
     while !state.is_finishing() || !has_abandoned {
         caller.pause(10..50).await;
-        let Some((lease, ttl)) = caller.grant(1).await else { continue };
+        let seconds = if has_abandoned && caller.pick(0..3) == 0 { LONG_TTL } else { 1 };
+        let Some((lease, ttl)) = caller.grant(seconds).await else { continue };
         let puts =
             ["a", "b"].map(|it| caller.put(state.key(&format!("lease/{lease:x}{it}")), lease));
         let has_keys = caller.txn(Txn::of(puts.into())).await.is_some();
@@ -107,7 +185,7 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
         }
         if !has_abandoned {
             // Nobody revokes this lease, so every run has an expiry.
-            has_abandoned = has_keys && is_renewed;
+            has_abandoned = has_keys && is_renewed && caller.ask_for_time(lease).await;
         } else if caller.pick(0..3) == 0 {
             caller.revoke(lease).await;
         } else {
@@ -116,7 +194,7 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
     }
 }
 
-/// Takes a lock, and gives it up by a deletion, a revocation or an expiry.
+/// Takes a lock, looks whether it still has it, and gives it up by a deletion, a revocation or an expiry.
 pub(super) async fn contend(mut caller: Caller<'_>) {
     let name = caller.state.key("lock");
     let mut has_held = false;
@@ -126,6 +204,7 @@ pub(super) async fn contend(mut caller: Caller<'_>) {
         if caller.lock(&name, lease).await {
             has_held = true;
             caller.pause(100..300).await;
+            caller.read(Keys::One(lock_key(&name, lease))).await;
             match caller.pick(0..12) {
                 0 => {
                     abandon(&mut caller, lease, ttl).await;

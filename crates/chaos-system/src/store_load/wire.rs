@@ -4,12 +4,26 @@ use std::error::Error as _;
 
 use lin_check::store::{Event, KeyValue, Keys, Notice, Step, Txn, TxnResult};
 use raft_api::etcd::compare::{CompareResult, CompareTarget, TargetUnion};
+use raft_api::etcd::election_client::ElectionClient;
 use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::lock_client::LockClient;
 use raft_api::etcd::request_op::Request;
 use raft_api::etcd::response_op::Response;
 use raft_api::etcd::{self, event::EventType};
 use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Status};
+
+/// The services that give a lock.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum LockService {
+    Lock,
+    Election,
+}
+
+/// Whether this is etcd's error "no leader". In etcd's protocol, the text identifies an error.
+pub(super) fn is_no_leader(status: &Status) -> bool {
+    status.code() == Code::Unavailable && status.message() == "etcdserver: no leader"
+}
 
 /// Whether the status guarantees that the request had no effect.
 pub(super) fn is_refusal(status: &Status) -> bool {
@@ -43,16 +57,13 @@ fn request(step: &Step) -> Request {
             let (key, range_end) = (key.into(), end.into());
             Request::RequestDeleteRange(etcd::DeleteRangeRequest { key, range_end, prev_kv: true })
         }
-        Step::Range { keys, revision } => {
-            let (key, end) = bounds(&keys);
-            Request::RequestRange(etcd::RangeRequest {
-                key: key.into(),
-                range_end: end.into(),
-                revision,
-                ..etcd::RangeRequest::default()
-            })
-        }
+        Step::Range { keys, revision } => Request::RequestRange(range(&keys, revision)),
     }
+}
+
+fn range(keys: &Keys, revision: i64) -> etcd::RangeRequest {
+    let (key, end) = bounds(keys);
+    etcd::RangeRequest { key: key.into(), range_end: end.into(), revision, ..Default::default() }
 }
 
 fn txn_request(txn: &Txn) -> etcd::TxnRequest {
@@ -109,6 +120,35 @@ pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, 
     ))
 }
 
+/// A serializable read. Returns the revision of the node, and the keys.
+pub(super) async fn read_locally(
+    channel: Channel,
+    keys: &Keys,
+) -> Result<(i64, Vec<KeyValue>), Status> {
+    let request = etcd::RangeRequest { serializable: true, ..range(keys, 0) };
+    let response = KvClient::new(channel).range(request).await?.into_inner();
+    Ok((response.header.unwrap_or_default().revision, response.kvs.iter().map(key_value).collect()))
+}
+
+/// Waits for a lock. A campaign without a value uses the same key as a call of `Lock`.
+pub(super) async fn acquire(
+    channel: Channel,
+    service: LockService,
+    name: &str,
+    lease: i64,
+) -> Result<(), Status> {
+    let name = name.to_owned().into();
+    match service {
+        LockService::Lock => {
+            LockClient::new(channel).lock(etcd::LockRequest { name, lease }).await.map(drop)
+        }
+        LockService::Election => {
+            let request = etcd::CampaignRequest { name, lease, ..etcd::CampaignRequest::default() };
+            ElectionClient::new(channel).campaign(request).await.map(drop)
+        }
+    }
+}
+
 fn key_value(kv: &etcd::KeyValue) -> KeyValue {
     KeyValue {
         key: String::from_utf8_lossy(&kv.key).into_owned(),
@@ -120,14 +160,14 @@ fn key_value(kv: &etcd::KeyValue) -> KeyValue {
     }
 }
 
-/// What a response says about the changes of the keys. `None` if it says nothing.
+/// What a response says about its watch. `None` if it says nothing.
 pub(super) fn notice(response: &etcd::WatchResponse) -> Option<Notice> {
     if response.compact_revision != 0 {
         return Some(Notice::Compacted(response.compact_revision));
     }
     if response.events.is_empty() {
-        let is_progress = !response.created && !response.canceled;
-        return response.header.filter(|_| is_progress).map(|it| Notice::Progress(it.revision));
+        let notice = if response.created { Notice::Created } else { Notice::Progress };
+        return response.header.filter(|_| !response.canceled).map(|it| notice(it.revision));
     }
     let events = response.events.iter().map(|event| Event {
         deleted: event.r#type == i32::from(EventType::Delete),
