@@ -9,10 +9,11 @@ macro_rules! builtins {
 }
 
 /// The name and the file of each scenario, in the order of the listing.
-pub(crate) const BUILTINS: [(&str, &str); 27] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 28] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
+    "lone-node",
     "leader-storm",
     "rolling-restart",
     "pause-leader",
