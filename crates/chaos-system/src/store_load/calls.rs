@@ -37,6 +37,8 @@ use crate::channel;
 
 /// How long a client waits for an answer.
 const ANSWER_MAX: Duration = Duration::from_millis(1500);
+/// How often a client tries to revoke a lease.
+const REVOCATIONS_MAX: usize = 4;
 /// The interval at which a watcher asks for its progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(150);
 /// With this many calls and events, after about twenty minutes, the clients wait for the end of the
@@ -426,7 +428,18 @@ impl<'a> Caller<'a> {
         is_reported
     }
 
+    /// Revokes a lease, and repeats a call without an answer a few times. Otherwise the key of a
+    /// contender that has given up would block its lock until the lease expires.
     pub(super) async fn revoke(&mut self, lease: i64) {
+        for _ in 0..REVOCATIONS_MAX {
+            if self.revoke_once(lease).await {
+                return;
+            }
+        }
+    }
+
+    /// Returns whether the call was answered.
+    async fn revoke_once(&mut self, lease: i64) -> bool {
         let (call, channel) = self.begin(Action::Revoke { lease, reply: Reply::Unknown });
         let request = etcd::LeaseRevokeRequest { id: lease };
         let reply = outcome(async {
@@ -437,7 +450,9 @@ impl<'a> Caller<'a> {
             }
         });
         let reply = reply.await;
+        let is_answered = matches!(reply, Reply::Done(_));
         self.state.complete(call, Action::Revoke { lease, reply });
+        is_answered
     }
 
     /// Asks for a lock, and repeats the call at another member after a short deadline. Returns the call
