@@ -318,6 +318,7 @@ impl<S: StateMachine> Driver<S> {
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
         let took = self.note_taken(began);
         self.outputs.budget.publish(&self.replica.memory_use(), self.replica.room());
+        self.outputs.budget.check_quota(self.replica.applied() == self.replica.node().last().index);
         self.outputs.identity.learn(self.replica.cluster_id(), used(&self.replica));
         if let Some(divergence) = self.replica.divergence() {
             fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));

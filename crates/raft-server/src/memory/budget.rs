@@ -151,10 +151,18 @@ impl MemoryBudget {
         set(&self.log, used.log);
         set(&self.snapshot, used.snapshot);
         set(&self.free, room);
-        let (margin, full_at) = (self.quota / QUOTA_MARGIN_PART, get(&self.full_at));
-        if self.quota - margin < used.state {
-            self.note_refusal();
-        } else if full_at != 0 && used.state + margin < full_at {
+    }
+
+    /// Begins or ends the alarm for a full quota. A node that replays its log passes through states that
+    /// the cluster has left, so the alarm begins only when the node `has_applied_all` entries.
+    pub(crate) fn check_quota(&self, has_applied_all: bool) {
+        let (state, full_at) = (get(&self.state), get(&self.full_at));
+        let margin = self.quota / QUOTA_MARGIN_PART;
+        if self.quota - margin < state {
+            if has_applied_all {
+                self.note_refusal();
+            }
+        } else if full_at != 0 && state + margin < full_at {
             set(&self.full_at, 0);
             tracing::info!("the quota has room for writes again");
         }
@@ -270,6 +278,18 @@ mod tests {
     fn publish(budget: &MemoryBudget, [state, log]: [u64; 2]) {
         set(&budget.state, state * MIB);
         set(&budget.log, log * MIB);
+    }
+
+    #[test]
+    fn a_replayed_state_raises_no_alarm() {
+        let budget = MemoryBudget::new(u64::MAX, 100 * MIB);
+        for (state, has_applied_all, is_full) in
+            [(200, false, false), (100, true, true), (100, false, true), (98, false, false)]
+        {
+            publish(&budget, [state, 0]);
+            budget.check_quota(has_applied_all);
+            assert_eq!(budget.is_quota_full(), is_full, "{state} MiB");
+        }
     }
 
     /// A job pauses while it writes faster than the log grows, and hurries otherwise.
