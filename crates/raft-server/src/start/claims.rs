@@ -22,6 +22,9 @@ use crate::service::{ServiceContext, members};
 /// While this file is in the data directory, the node does not start.
 const FILE: &str = "CLAIMED";
 
+/// A longer file has no address, but also stops the start.
+const ADDRESS_BYTES_MAX: u64 = 300;
+
 const CLAIM: &str = "another cluster with the same name has this node as its member";
 
 /// The time limit for writing the file. The node still serves meanwhile.
@@ -33,10 +36,9 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// Refuses the data directory of a node that has exited because of a claim.
 pub(super) fn refuse_claimed(data_dir: &Path) -> Result<(), ServerError> {
     let file = data_dir.join(FILE);
-    if !file.exists() {
-        return Ok(());
-    }
-    let address = fs::read_to_string(file).unwrap_or_default();
+    let Ok(about) = file.symlink_metadata() else { return Ok(()) };
+    let has_address = about.is_file() && about.len() <= ADDRESS_BYTES_MAX;
+    let address = has_address.then(|| fs::read_to_string(file).ok()).flatten().unwrap_or_default();
     Err(ServerError::Settings { reason: reason(address.trim()), hint: hint(data_dir) })
 }
 
