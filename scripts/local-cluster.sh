@@ -212,6 +212,7 @@ while [[ $# -gt 0 ]]; do
             shift
             ;;
         --config=?*) file=${1#*=} ;;
+        --chaos) command=$1 ;;
         help) if [[ -z $command ]]; then helped=yes; else rest+=("$1"); fi ;;
         *) if [[ -z $command ]]; then command=$1; else rest+=("$1"); fi ;;
     esac
@@ -248,5 +249,6 @@ case $command in
             '`chaos-ctl up -f FILE --kill-interval 15-30s` kills the nodes of your own cluster'
         demo ${rest[@]+"${rest[@]}"}
         ;;
+    --chaos) fail 'there is no option `--chaos`' '`chaos-ctl up --kill-interval 15-30s` runs a cluster, and kills random nodes' ;;
     *) fail "unknown command \`$command\`" 'scripts/local-cluster.sh --help lists the commands' ;;
 esac

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::fmt::Write as _;
 
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Parser};
 
 /// The choice between text and JSON, for a command that has no further formats.
@@ -56,8 +56,27 @@ pub fn matches(
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             with_groups(program(), headings).try_get_matches_from(words)
         }
-        _ => Err(error),
+        _ => Err(with_next_step(error)),
     })
+}
+
+/// Words that new users guess, and what they look for.
+const GUESSES: [(&str, &str); 3] = [
+    ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
+    ("demo", "'chaos-ctl run kill-leader --against-calm' shows what kills of the leader cost"),
+    ("set", "'raft-client put KEY VALUE' writes a key"),
+];
+
+/// Replaces clap's search for similar words, if the unknown word is a common guess.
+fn with_next_step(mut error: clap::Error) -> clap::Error {
+    let word = error.get(ContextKind::InvalidArg).or(error.get(ContextKind::InvalidSubcommand));
+    let word = word.map(ToString::to_string).unwrap_or_default();
+    if let Some((_, step)) = GUESSES.iter().find(|(guess, _)| *guess == word) {
+        error.remove(ContextKind::SuggestedArg);
+        error.remove(ContextKind::SuggestedSubcommand);
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![(*step).into()]));
+    }
+    error
 }
 
 /// Replaces the list of commands, for which clap has only one heading, by a text with groups.
@@ -135,6 +154,13 @@ mod tests {
                     Other:\n  man  About man\n\nOptions:";
         assert!(answer("--help").contains(long), "{}", answer("--help"));
         assert_eq!(answer("help"), answer("--help"));
+    }
+
+    #[test]
+    fn a_common_guess_gets_the_next_step() {
+        for (word, step) in GUESSES {
+            assert!(answer(word).contains(&format!("tip: {step}")), "{}", answer(word));
+        }
     }
 
     #[test]

@@ -248,8 +248,8 @@ impl From<ClientError> for Failure {
                 ),
                 FailedKind::NoCluster => (
                     Verdict::NotReady,
-                    "check that the cluster runs, and that --endpoints or --config has its addresses. \
-                     If all these nodes were replaced by others, name one of those with --endpoints",
+                    "start the cluster, for example with `scripts/local-cluster.sh start` or `chaos-ctl up`, or \
+                     give its addresses with --endpoints or --config. If all these nodes were replaced by others, name one of those with --endpoints",
                 ),
                 FailedKind::NoLeader if have_cause(reasons, FaultCause::FailedLeader) => (
                     Verdict::NotReady,

@@ -46,6 +46,14 @@ fn a_verified_bench_finds_what_a_cluster_loses_or_repeats() {
     }
 }
 
+#[test]
+fn two_numbers_are_the_concurrency_and_the_requests() {
+    let fakes = Fakes::start(1);
+    let output = run(&["--endpoints", &fakes.addr(1), "bench", "3", "200"]);
+    let report = stdout(&output);
+    assert!(report.contains("  c=3  ") && report.contains("\n  ok 200   failed 0"), "{report}");
+}
+
 /// Both reports end with the answer, and have the line that programs read.
 #[test]
 fn details_come_on_request() {

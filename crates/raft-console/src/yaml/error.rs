@@ -71,7 +71,7 @@ impl ConfigError {
         Self { source: Some(source), ..Self::new(path, None, &what) }
     }
 
-    /// Returns the error for a file that was not found at any of the tried paths. `variable` is the
+    /// Returns the error for a cluster file that was not found at any of the tried paths. `variable` is the
     /// environment variable that contained the path, if it did not come from the command line.
     #[doc(hidden)]
     pub fn not_found(path: &Path, variable: Option<&str>, tried: &[PathBuf]) -> Self {
@@ -84,7 +84,8 @@ impl ConfigError {
             return error;
         }
         let tried: Vec<_> = tried.iter().map(|path| path.display().to_string()).collect();
-        error.with_hint(format!("tried {}", tried.join(" and ")))
+        let step = "`chaos-ctl init > cluster.yaml` writes a cluster file";
+        error.with_hint(format!("tried {}; {step}", tried.join(" and ")))
     }
 
     /// Returns the error for a directory at the path of the file. `variable` has the same meaning

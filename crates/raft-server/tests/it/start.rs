@@ -88,7 +88,8 @@ fn start_named_file_missing() {
     let file = dir.path().join("nowhere.yaml");
     let (error, hint) = refused(&file, 1);
     assert_eq!(error, format!("{}: no such file", file.display()));
-    assert_eq!(hint, format!("tried {}", file.display()));
+    let step = "`chaos-ctl init > cluster.yaml` writes a cluster file";
+    assert_eq!(hint, format!("tried {}; {step}", file.display()));
 }
 
 /// Without a cluster file, the hint says how to name a file.

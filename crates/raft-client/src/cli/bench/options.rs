@@ -45,11 +45,20 @@ const REPORT: &str = "Report and files";
 
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
-#[command(override_usage = "raft-client bench [OPTIONS | COMMAND]")]
+#[command(override_usage = "raft-client bench [CONCURRENCY REQUESTS] [OPTIONS] | COMMAND")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
 pub(crate) struct BenchArguments {
     #[command(subcommand)]
     pub(super) command: Option<BenchCommand>,
+
+    /// The same as --concurrency
+    #[arg(conflicts_with = "concurrency", requires = "second_number", hide = true)]
+    #[arg(value_name = "CONCURRENCY", value_parser = first_number)]
+    first_number: Option<u16>,
+
+    /// The same as --requests
+    #[arg(conflicts_with = "requests", hide = true, value_name = "REQUESTS")]
+    second_number: Option<Count>,
 
     /// Number of concurrent requests
     ///
@@ -360,6 +369,10 @@ enum Readers {
     Any,
 }
 
+fn first_number(word: &str) -> Result<u16, &'static str> {
+    word.parse().or(Err("it is neither a command of `bench` nor a number up to 65535"))
+}
+
 impl BenchArguments {
     /// The places for the files of this run and for the baselines.
     pub(super) fn baselines(&self, target: &ClusterTarget) -> Baselines<'_> {
@@ -440,17 +453,17 @@ impl BenchArguments {
 
     pub(super) fn plan(&self, target: &ClusterTarget) -> Result<(Plan, Extras), Failure> {
         let usage = |message: &str| Err(Failure::usage(message.to_owned(), None));
-        if self.concurrency == 0 {
+        let concurrency = usize::from(self.first_number.unwrap_or(self.concurrency));
+        let requests = self.second_number.or(self.requests);
+        if concurrency == 0 {
             return usage("--concurrency must be at least 1");
         }
-        if self.pipeline > 1
-            && usize::from(self.concurrency) * usize::from(self.pipeline) > IN_FLIGHT_MAX
-        {
+        if self.pipeline > 1 && concurrency * usize::from(self.pipeline) > IN_FLIGHT_MAX {
             return usage(
                 "--concurrency times --pipeline must be at most 4096, the limit of a session",
             );
         }
-        if self.requests.is_some_and(|Count(requests)| requests == 0) {
+        if requests.is_some_and(|Count(requests)| requests == 0) {
             return usage("--requests must be at least 1");
         }
         if self.keys.0 == 0 {
@@ -463,13 +476,13 @@ impl BenchArguments {
             return usage("--rate must be from 1 to 10 million");
         }
         let bounded = self.duration.is_some() || self.until_faults.is_some();
-        let requests = match self.requests {
+        let requests = match requests {
             Some(Count(requests)) => Some(requests),
             None => (!bounded).then_some(REQUESTS),
         };
         let plan = Plan {
             system: self.system,
-            concurrency: usize::from(self.concurrency),
+            concurrency,
             pipeline: usize::from(self.pipeline),
             requests,
             duration: self.duration.map(|duration| duration.0),
