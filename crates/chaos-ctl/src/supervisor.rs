@@ -87,6 +87,8 @@ struct Node {
     paused: Option<Instant>,
     /// The injected fault that may make the node exit, if there is one.
     expected_exit: Option<ExpectedExit>,
+    /// Since when faults of links keep the node from a majority.
+    cut_off: Option<Instant>,
 }
 
 impl Node {
@@ -98,6 +100,7 @@ impl Node {
             crashes: VecDeque::new(),
             paused: None,
             expected_exit: None,
+            cut_off: None,
         }
     }
 }

@@ -36,6 +36,8 @@ named_enum! {
         Fault = "fault",
         /// A command stopped it.
         Order = "order",
+        /// It was cut off from a majority.
+        Partition = "partition",
         /// The fault `restart` stopped it.
         HandOver = "hand-over",
     }

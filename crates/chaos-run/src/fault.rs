@@ -35,6 +35,15 @@ impl FaultKind {
     pub fn title(self) -> String {
         self.name().replace('_', " ")
     }
+
+    /// The name after a number: `partition`, `slow disk fault`.
+    pub fn noun(self) -> String {
+        match self {
+            Self::Kill | Self::Pause | Self::Partition | Self::Transfer => self.title(),
+            Self::Restart => "shutdown".to_owned(),
+            _ => format!("{} fault", self.title()),
+        }
+    }
 }
 
 named_enum! {

@@ -53,6 +53,9 @@ pub struct StateLine {
     /// Its applied index.
     #[serde(default)]
     pub applied: u64,
+    /// Whether faults of links keep it from a majority, whatever the state of its process.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_cut_off: bool,
 }
 
 impl StateLine {

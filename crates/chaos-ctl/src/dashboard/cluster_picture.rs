@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chaos_run::fault::FaultKind;
 use chaos_run::states::{NodeState, Role, StateLine};
 use raft_api::leaderless::VoterCount;
 use serde::Serialize;
 
 use super::request::Action;
+use super::words;
 use crate::events::{Event, Shown, counted, leads};
 
 /// A node that does not answer a single request may only be slow. It counts as up, and a leader as
@@ -20,7 +20,7 @@ const SILENCE_MAX_US: u64 = 1_000_000;
 pub(super) enum Tone {
     /// The cluster works.
     Good,
-    /// The cluster works, but not all its nodes are up.
+    /// The cluster works, but a node is missing or a fault lasts.
     Degraded,
     /// The cluster does not accept writes.
     Bad,
@@ -53,8 +53,8 @@ pub(super) struct ClusterPicture {
     /// When there was last a leader.
     led_us: u64,
     now_us: u64,
-    /// The faults of links and disks that last. The value tells whether it is a fault of links.
-    faults: BTreeMap<u32, bool>,
+    /// The descriptions of the faults that last, except kills and pauses.
+    pub(super) faults: BTreeMap<u32, String>,
     /// Whether links can be cut.
     pub(super) has_proxies: bool,
     /// The name of a foreign system, with its settings. Such a system may work without a majority.
@@ -74,6 +74,7 @@ struct NodeReport {
     role_us: u64,
     /// Learners do not vote.
     votes: bool,
+    is_cut_off: bool,
     /// When the node last answered. `None` if it has not answered since it was down or paused.
     answered_us: Option<u64>,
 }
@@ -82,9 +83,8 @@ impl ClusterPicture {
     /// Takes an event into account.
     pub(super) fn note(&mut self, event: &Event) {
         match event {
-            Event::Fault { number, fault, .. } => {
-                self.faults
-                    .insert(*number, matches!(*fault, FaultKind::Partition | FaultKind::Link));
+            Event::Fault { number, fault, what } => {
+                self.faults.insert(*number, words::fault(*fault, what));
             }
             Event::Over { number, .. } => {
                 self.faults.remove(number);
@@ -105,13 +105,13 @@ impl ClusterPicture {
                 NodeState::Silent => before.and_then(|before| before.answered_us),
                 _ => None,
             };
-            let StateLine { node, state, role, term, .. } = *it;
+            let StateLine { node, state, role, term, is_cut_off, .. } = *it;
             let role_us = before.filter(|it| it.role == role).map_or(now_us, |it| it.role_us);
-            (node, NodeReport { state, role, term, role_us, votes, answered_us })
+            (node, NodeReport { state, role, term, role_us, votes, is_cut_off, answered_us })
         };
         self.nodes = states.iter().map(report).collect();
         self.now_us = now_us;
-        let claims = self.nodes.iter().filter(|(_, it)| it.role == Role::Leader);
+        let claims = self.nodes.iter().filter(|(_, it)| it.role == Role::Leader && self.counts(it));
         // Without terms, the latest claim counts.
         let claim =
             claims.max_by_key(|(_, it)| (it.term, it.role_us)).map(|(id, it)| (*id, it.term));
@@ -131,9 +131,14 @@ impl ClusterPicture {
         self.leader = leader;
     }
 
+    /// Whether the links let a node take part. A foreign system may work without a majority.
+    fn counts(&self, node: &NodeReport) -> bool {
+        !node.is_cut_off || self.foreign.is_some()
+    }
+
     fn voters(&self) -> VoterCount {
         let voters = self.nodes.values().filter(|it| it.votes);
-        let up = voters.clone().filter(|it| it.state == NodeState::Up).count();
+        let up = voters.clone().filter(|it| it.state == NodeState::Up && self.counts(it)).count();
         VoterCount { up, all: voters.count() }
     }
 
@@ -155,39 +160,34 @@ impl ClusterPicture {
         let up = answers.filter(|at| self.now_us.saturating_sub(*at) < SILENCE_MAX_US).count();
         let all = self.nodes.len();
         let count = format!("{up} of {} up", counted(all, "node"));
+        let tone = if up == all && self.faults.is_empty() { Tone::Good } else { Tone::Degraded };
+        let with_faults = |text: String| {
+            self.faults.values().fold(text, |text, fault| format!("{text}; {fault}"))
+        };
         if let Some((leader, term)) = self.leader {
             let leads = leads(leader, term);
-            return if up == all {
-                Headline { tone: Tone::Good, text: leads }
-            } else {
-                Headline { tone: Tone::Degraded, text: format!("{leads}; {count}") }
-            };
+            let text = if up == all { leads } else { format!("{leads}; {count}") };
+            return Headline { tone, text: with_faults(text) };
         }
         if self.nodes.is_empty() {
             return Headline { tone: Tone::Neutral, text: "The cluster is starting".to_owned() };
         }
         if self.hides_leader {
-            return Headline {
-                tone: if up == all { Tone::Good } else { Tone::Degraded },
-                text: count,
-            };
+            return Headline { tone, text: with_faults(count) };
         }
         let lasts = Shown(self.now_us.saturating_sub(self.led_us)).rounded();
-        if self.foreign.is_some() {
-            return Headline { tone: Tone::Bad, text: format!("no leader for {lasts}: {count}") };
-        }
-        Headline { tone: Tone::Bad, text: self.voters().why_leaderless(Some(&lasts)) }
+        let text = if self.foreign.is_some() || self.nodes.values().any(|it| it.is_cut_off) {
+            format!("no leader for {lasts}: {count}")
+        } else {
+            self.voters().why_leaderless(Some(&lasts))
+        };
+        Headline { tone: Tone::Bad, text: with_faults(text) }
     }
 
     /// The rows of the table of nodes.
     pub(super) fn rows(&self) -> Vec<NodeControls> {
-        let links_are_broken = self.faults.values().any(|is_of_links| *is_of_links);
         let row = |(node, report): (&u64, &NodeReport)| {
             let is_leader = self.leader() == Some(*node);
-            let is_lost = matches!(report.role, Role::Candidate | Role::PreCandidate)
-                || report.role == Role::Leader && !is_leader;
-            // Without any leader, every node is a candidate.
-            let is_cut_off = links_are_broken && is_lost && self.leader.is_some();
             let role = match report.role {
                 Role::Leader if !is_leader => "old leader",
                 Role::PreCandidate => "candidate",
@@ -195,12 +195,12 @@ impl ClusterPicture {
                 other => other.name(),
             };
             let text = match report.state {
-                NodeState::Up if is_cut_off => format!("cut off ({role})"),
                 NodeState::Up => role.to_owned(),
                 NodeState::Silent => "no answer".to_owned(),
                 other => other.to_string(),
             };
-            let link = if is_cut_off { Action::Heal } else { Action::Partition };
+            let text = if report.is_cut_off { format!("cut off ({text})") } else { text };
+            let link = if report.is_cut_off { Action::Heal } else { Action::Partition };
             let acts = match report.state {
                 NodeState::Down => vec![Action::Start],
                 NodeState::Paused => vec![Action::Resume, Action::Kill],
@@ -232,6 +232,8 @@ impl ClusterPicture {
 
 #[cfg(test)]
 mod tests {
+    use chaos_run::fault::FaultKind;
+
     use super::*;
 
     /// States of n1, n2 and so on: the state, the role and the term.
@@ -332,14 +334,34 @@ mod tests {
         assert_eq!(picture.acts(), ["heal all", "kill leader", "pause leader"].into());
 
         picture.has_proxies = true;
-        let what = "n2 cut off from all others".to_owned();
-        picture.note(&Event::Fault { number: 1, fault: FaultKind::Partition, what });
-        let nodes = [("up", "leader", 5), ("up", "pre-candidate", 4), ("up", "leader", 4)];
         picture.see(2, &states(&nodes));
-        let texts: Vec<String> = picture.rows().into_iter().map(|row| row.text).collect();
-        assert_eq!(texts, ["leader", "cut off (candidate)", "cut off (old leader)"]);
         assert_eq!(acts(&picture, 0), [Action::Kill, Action::Pause, Action::Partition]);
-        assert_eq!(acts(&picture, 1), [Action::Kill, Action::Pause, Action::Heal]);
         assert_eq!(picture.acts().len(), 5);
+    }
+
+    #[test]
+    fn a_node_is_cut_off_whatever_the_roles_are() {
+        let mut picture = ClusterPicture { has_proxies: true, ..Default::default() };
+        let what = "n1 cut off from all others".to_owned();
+        picture.note(&Event::Fault { number: 1, fault: FaultKind::Partition, what });
+        let (leader, down) = (("up", "leader", 4), ("down", "", 0));
+        for (nodes, tone, text, row) in [
+            ([THIRD, leader, THIRD], Tone::Degraded, "n2 leads (term 4)", "follower"),
+            ([THIRD, down, THIRD], Tone::Bad, "no leader for 0 ms: 2 of 3 nodes up", "follower"),
+            (
+                [leader, THIRD, THIRD],
+                Tone::Bad,
+                "no leader for 0 ms: 3 of 3 nodes up",
+                "old leader",
+            ),
+        ] {
+            let mut states = states(&nodes);
+            states[0].is_cut_off = true;
+            picture.see(1, &states);
+            let text = format!("{text}; n1 cut off from all others");
+            assert_eq!(picture.headline(), Headline { tone, text });
+            let first = picture.rows().remove(0);
+            assert_eq!((first.text, first.acts[2]), (format!("cut off ({row})"), Action::Heal));
+        }
     }
 }

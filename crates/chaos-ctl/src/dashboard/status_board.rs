@@ -1,7 +1,7 @@
 //! The part of the page that is written in words: the state of the cluster, the latest fault with its
 //! cost, the nodes, and the useful buttons.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use chaos_run::fault::FaultOutcome;
 use chaos_run::states::StateLine;
@@ -17,8 +17,6 @@ use crate::events::Event;
 pub(super) struct StatusBoard {
     pub(super) cluster: ClusterPicture,
     pub(super) fault: FaultHeadline,
-    /// The descriptions of the faults that last.
-    faults: BTreeMap<u32, String>,
     /// Whether the page has started a load. `None` if it cannot start one.
     pub(super) own_load: Option<bool>,
 }
@@ -43,23 +41,20 @@ impl StatusBoard {
     /// Takes an event into account. Returns it as a sentence, if the page lists it.
     pub(super) fn note(&mut self, now_us: u64, event: &Event) -> Option<String> {
         self.fault.note(now_us, event, self.cluster.leader_term());
-        self.cluster.note(event);
-        match event {
-            Event::Fault { number, fault, what } => {
-                self.faults.insert(*number, words::fault(*fault, what));
-            }
+        let words = match event {
             Event::Over { number, fault, outcome, evidence } => {
-                return match (self.faults.remove(number), *outcome) {
+                match (self.cluster.faults.get(number), *outcome) {
                     (Some(what), FaultOutcome::Installed) => Some(format!("healed: {what}")),
                     (Some(what), _) => Some(format!("{what}: not confirmed: {evidence}")),
                     // Kills and pauses have events of their own.
                     (None, FaultOutcome::Installed) => None,
                     (None, outcome) => Some(format!("{fault} {outcome}: {evidence}")),
-                };
+                }
             }
-            _ => (),
-        }
-        words::event(event)
+            _ => words::event(event),
+        };
+        self.cluster.note(event);
+        words
     }
 
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine]) {

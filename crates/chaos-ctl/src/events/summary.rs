@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use chaos_run::events::Event;
+use chaos_run::fault::FaultKind;
 use chaos_run::states::Role;
 
 use super::{Shown, counted};
@@ -13,8 +14,10 @@ use super::{Shown, counted};
 pub(crate) struct Summary {
     /// The number of kills, by the role of the node at that moment.
     pub(crate) kills: BTreeMap<Role, u64>,
-    /// The number of pauses.
-    pub(crate) pauses: u64,
+    /// The number of the other faults, by their kind.
+    pub(crate) faults: BTreeMap<FaultKind, u64>,
+    /// The number of new leaders, whatever ended the term before.
+    pub(crate) failovers: u64,
     /// The times from the loss of a leader until the next leader was first seen, in microseconds.
     pub(crate) elections_us: Vec<u64>,
     /// The number of unexpected exits.
@@ -32,8 +35,13 @@ impl Summary {
     pub(crate) fn note(&mut self, event: &Event) {
         match event {
             Event::Kill { role, .. } => *self.kills.entry(*role).or_default() += 1,
-            Event::Pause { .. } => self.pauses += 1,
-            Event::Leader { after_us: Some(after), .. } => self.elections_us.push(*after),
+            Event::Pause { .. } => *self.faults.entry(FaultKind::Pause).or_default() += 1,
+            Event::Terminate { .. } => *self.faults.entry(FaultKind::Restart).or_default() += 1,
+            Event::Fault { fault, .. } => *self.faults.entry(*fault).or_default() += 1,
+            Event::Leader { after_us, .. } => {
+                self.failovers += 1;
+                self.elections_us.extend(after_us);
+            }
             Event::Crash { .. } => self.crashes += 1,
             Event::Hung { .. } => self.hung += 1,
             Event::Diverged { .. } => self.diverged += 1,
@@ -61,13 +69,15 @@ impl fmt::Display for Summary {
         if !roles.is_empty() {
             write!(f, " ({})", roles.join(", "))?;
         }
-        if self.pauses > 0 {
-            write!(f, ", {}", counted(self.pauses, "pause"))?;
+        for (kind, count) in &self.faults {
+            write!(f, ", {}", counted(*count, &kind.noun()))?;
+        }
+        if self.failovers > 0 {
+            write!(f, ", {}", counted(self.failovers, "failover"))?;
         }
         if let Some((median, longest)) = self.election_times() {
             let (median, longest) = (Shown(median), Shown(longest));
             let leaderless = Shown(self.elections_us.iter().sum());
-            write!(f, ", {}", counted(self.elections_us.len(), "failover"))?;
             write!(f, "; new leader seen after {median} (median), {longest} at most")?;
             write!(f, "; {leaderless} without a leader in total")?;
         }
@@ -97,6 +107,17 @@ mod tests {
         }
         let text = "3 kills (3 leader), 3 failovers; new leader seen after 80 ms (median), 900 ms at \
                     most; 1.04 s without a leader in total\n0 unexpected exits";
+        assert_eq!(summary.to_string(), text);
+    }
+
+    #[test]
+    fn summary_counts_every_fault_and_every_new_leader() {
+        let mut summary = Summary::default();
+        for fault in [FaultKind::Partition, FaultKind::Link, FaultKind::Partition] {
+            summary.note(&Event::Fault { number: 1, fault, what: String::new() });
+        }
+        summary.note(&Event::Leader { node: 2, term: 2, after_us: None, cause: None });
+        let text = "0 kills, 1 link fault, 2 partitions, 1 failover\n0 unexpected exits";
         assert_eq!(summary.to_string(), text);
     }
 }

@@ -123,7 +123,7 @@ impl FaultInjector {
     }
 
     /// Sets the fault of every link. It combines all active faults and the `new` fault.
-    async fn apply_links(&self, new: Option<&LinkFaults>) -> Result<(), Failure> {
+    async fn apply_links(&mut self, new: Option<&LinkFaults>) -> Result<(), Failure> {
         let active = self.active.iter().filter_map(|active| match &active.undo {
             Undo::Links(links) => Some(links),
             _ => None,
@@ -134,6 +134,7 @@ impl FaultInjector {
             *merged = merge(*merged, *shape);
         }
         let wanted = |link| wanted.get(&link).copied().unwrap_or_default();
+        self.supervisor.note_cuts(|from, to| wanted(Link::new(from, to)).cut != Cut::None);
         // A managed node sends only over the connections that it has dialled.
         let is_one_way = self.capabilities.system.is_managed();
         let shape =

@@ -253,6 +253,16 @@ impl Supervisor {
         state == Some('T')
     }
 
+    /// Records which nodes reach no majority. `is_cut` tells whether a node's messages to another are lost.
+    pub(crate) fn note_cuts(&mut self, is_cut: impl Fn(u64, u64) -> bool) {
+        let members = self.members();
+        for (id, node) in &mut self.nodes {
+            let reached = members.iter().filter(|to| !is_cut(id.0, to.0) && !is_cut(to.0, id.0));
+            let is_cut_off = 2 * reached.count() <= members.len();
+            node.cut_off = is_cut_off.then(|| node.cut_off.unwrap_or_else(Instant::now));
+        }
+    }
+
     /// Announces that a fault may make this node exit. Such an exit is no crash.
     pub(crate) fn expect_exit(&mut self, id: NodeId, exit: ExpectedExit) {
         self.node(id).expected_exit = Some(exit);
@@ -395,8 +405,10 @@ impl Supervisor {
             return;
         }
         let election = self.election.take_if(|election| !terms_rise || election.term < seen.1);
-        let cause = election.as_ref().map(|election| election.cause);
-        let after_us = election.map(|election| micros(view.at.duration_since(election.since)));
+        let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
+        let loss = election.map(|election| (election.cause, election.since));
+        let (cause, since) = loss.or(cut_off.map(|since| (LeaderLoss::Partition, since))).unzip();
+        let after_us = since.map(|since| micros(view.at.duration_since(since)));
         if self.leader != Some(seen) {
             self.leader = Some(seen);
             let term = self.shown_term(seen.1);

@@ -83,5 +83,6 @@ fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
         term: answer.map_or(0, |status| status.term),
         commit: answer.map_or(0, |status| status.commit_index),
         applied: answer.map_or(0, |status| status.applied_index),
+        is_cut_off: node.cut_off.is_some(),
     }
 }

@@ -374,8 +374,12 @@ pub(super) mod tests {
                 kinds: BTreeMap::new(),
                 not_exercised: vec!["clock: libfaketime is not installed".to_owned()],
             },
-            summary: Summary { elections_us: vec![28_000, 32_000], ..Summary::default() }
-                .to_string(),
+            summary: Summary {
+                failovers: 2,
+                elections_us: vec![28_000, 32_000],
+                ..Summary::default()
+            }
+            .to_string(),
             writes_lost: Some(0),
             ..Results::default()
         }
