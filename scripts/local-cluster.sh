@@ -9,9 +9,9 @@ Usage: scripts/local-cluster.sh [COMMAND] [-f FILE]
 Runs a cluster on this machine. `start` and `demo` build the programs first,
 unless RAFT_BIN=DIR names a directory that has them.
 
-  demo [OPTIONS]  load a separate cluster with and without kills of its leader,
-                  check both runs, and compare them; takes the options of
-                  `chaos-ctl run`, which `demo --help` lists
+  demo [OPTIONS]  load a separate cluster, pause and kill its leader, check the
+                  result, and compare it with a run without faults; takes the
+                  options of `chaos-ctl run`, which `demo --help` lists
   start           start the nodes in the background, and wait until they are
                   ready (default); exit code 8 if a node has a problem
   start NODE      start a node that is down
@@ -162,7 +162,7 @@ demo() {
     build
     local option
     local place=()
-    local rounds=(--rounds 10)
+    local scenario=$here/scripts/demo.yaml
     local home=$here
     local link=$here/.raft/demo-run
     if [[ -n "${RAFT_DEMO_DIR:-}" ]]; then place=(--dir "$RAFT_DEMO_DIR") home=$PWD link=; fi
@@ -170,7 +170,7 @@ demo() {
         case $option in
             --dir | --dir=*) place=() home=$PWD link= ;;
             --bin | --bin=*) home=$PWD ;; # The path may be relative.
-            --rounds | --rounds=* | --duration | --duration=*) rounds=() ;;
+            --rounds | --rounds=* | --duration | --duration=*) scenario=kill-leader ;; # These count only kills.
         esac
     done
     if [[ $bin != /* ]]; then bin=$PWD/$bin; fi
@@ -183,9 +183,10 @@ demo() {
     fi
     # chaos-ctl repeats its own path in the command that runs the demo again.
     if [[ $home == "$PWD" ]]; then bin=${bin#"$PWD"/}; fi
+    scenario=${scenario#"$home"/}
     cd -- "$home"
     # `exec` gives Ctrl-C to chaos-ctl only, and its exit code to the caller.
-    exec "$bin/chaos-ctl" run kill-leader ${place[@]+"${place[@]}"} ${rounds[@]+"${rounds[@]}"} --against-calm "$@"
+    exec "$bin/chaos-ctl" run "$scenario" ${place[@]+"${place[@]}"} --against-calm "$@"
 }
 
 help() {

@@ -36,7 +36,7 @@ const SHOWN: [&str; 10] = [
     "longest_outage_us",
     "leader_changes",
 ];
-const CALM_FIGURES: usize = 5;
+const CALM_FIGURES: usize = 3;
 
 /// Two runs and their figures.
 pub struct Comparison {
@@ -277,21 +277,26 @@ impl Figure {
         })
     }
 
-    /// The difference for readers: `+12 %, worse`, `25 times worse`, `-3 %, within noise` or `+70 %, cannot
-    /// tell`. If the figures are not judged, it is only their ratio, and empty without a ratio.
+    /// The difference for readers: `+12 %, worse`, `25 times worse`, `no measurable change` or `+70 %,
+    /// cannot tell`. Counts have only the ratio, and the text is empty without a ratio.
     pub fn difference(&self) -> String {
         let Some(change) = self.change else { return String::new() };
         let (ratio, comma) = match 1.0 + change {
             ratio @ 10.0.. => (format!("{ratio:.0} times"), ""),
             ratio @ 2.0.. => (format!("{ratio:.1} times"), ""),
-            _ => (format!("{:+.0} %", change * 100.0), ","),
+            // The sum turns -0 into +0.
+            _ => (format!("{:+.0} %", (change * 100.0).round() + 0.0), ","),
         };
+        let is_count = !self.name.ends_with("_us") && !self.name.ends_with("_per_s");
+        let trend = statistics::apparent_trend([1.0, 1.0 + change], Prefer::Lower, NOISE);
         match self.verdict {
             Trend::Better => format!("{ratio}{comma} better"),
             Trend::Worse => format!("{ratio}{comma} worse"),
-            Trend::Same => format!("{ratio}, within noise"),
+            Trend::TooFew if trend == Trend::Same => "cannot tell".to_owned(),
             Trend::TooFew => format!("{ratio}, cannot tell"),
-            Trend::NotCompared => ratio,
+            Trend::NotCompared if is_count => ratio,
+            Trend::NotCompared if trend != Trend::Same => format!("{ratio}, not judged"),
+            Trend::Same | Trend::NotCompared => "no measurable change".to_owned(),
         }
     }
 }

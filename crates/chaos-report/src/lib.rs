@@ -14,6 +14,7 @@
 
 mod chart;
 mod compare;
+mod costs;
 mod dashboard;
 mod page;
 mod run;
@@ -33,6 +34,8 @@ use chart::picture::{self, Scheme};
 #[doc(hidden)]
 pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
 pub use compare::{Comparison, Figure, RunSummary};
+#[doc(hidden)]
+pub use costs::costs;
 pub use dashboard::dashboard_page;
 pub use raft_console::numbers::{Shown, grouped};
 use run::Run;

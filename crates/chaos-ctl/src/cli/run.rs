@@ -91,7 +91,7 @@ fn system_help() -> String {
 /// What a run prints.
 #[derive(Debug, Args)]
 struct RunOutputArgs {
-    /// Print the events while the run goes on
+    /// Print the events while the run goes on, and name all checks
     #[arg(short, long, conflicts_with = "json", help_heading = "Output")]
     verbose: bool,
     /// Print all figures, and the evidence of all checks
@@ -111,8 +111,13 @@ impl RunOutputArgs {
         }
     }
 
-    fn detail(&self) -> ResultDetail {
-        if self.details { ResultDetail::Full } else { ResultDetail::Short }
+    /// The comparison with a calm run needs the room of the passed checks.
+    fn detail(&self, against_calm: bool) -> ResultDetail {
+        match (self.details, against_calm && !self.verbose) {
+            (true, _) => ResultDetail::Full,
+            (false, true) => ResultDetail::Answer,
+            (false, false) => ResultDetail::Short,
+        }
     }
 }
 
@@ -363,7 +368,7 @@ impl RunArgs {
             env: self.env,
             against_calm: self.against_calm,
             output,
-            detail: self.shown.detail(),
+            detail: self.shown.detail(self.against_calm),
             repro: String::new(),
             feed,
         };
@@ -456,6 +461,7 @@ impl ReplayArgs {
         let name = results.system_file.clone().unwrap_or_else(|| results.system.name().to_owned());
         let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();
         let system = SystemFile::load(&name, &set)?;
+        let against_calm = results.checks.iter().any(|check| check.id == CheckId::Calm);
         let mut run = scenario::Run {
             scenario,
             seed,
@@ -465,9 +471,9 @@ impl ReplayArgs {
             system,
             tls: uses_tls(&self.run),
             env: Vec::new(),
-            against_calm: results.checks.iter().any(|check| check.id == CheckId::Calm),
+            against_calm,
             output: self.shown.format(),
-            detail: self.shown.detail(),
+            detail: self.shown.detail(against_calm),
             repro: String::new(),
             feed: None,
         };

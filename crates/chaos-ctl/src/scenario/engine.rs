@@ -240,7 +240,9 @@ impl Engine {
     }
 
     fn is_spent(&self) -> bool {
-        let drawn = u32::try_from(self.executed.len()).unwrap_or(u32::MAX);
+        let of_schedule = self.scenario.schedule.len().saturating_sub(self.scheduled.len());
+        let drawn = self.executed.len().saturating_sub(of_schedule);
+        let drawn = u32::try_from(drawn).unwrap_or(u32::MAX);
         self.next.is_none() && self.scenario.rounds.is_some_and(|rounds| rounds <= drawn)
     }
 

@@ -15,6 +15,8 @@ const NAMES: usize = 9;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResultDetail {
     /// The answer, and the evidence for problems.
+    Answer,
+    /// The same, and the names of the checks that passed.
     Short,
     /// All figures and all evidence.
     Full,
@@ -42,7 +44,7 @@ pub(crate) fn check_lines(
     let mut checks = checks.to_vec();
     checks.sort_by_key(|check| (!check.is_problem, check.mark != NOT_PROMISED, check.mark));
     let is_short = |check: &ShownCheck<'_>| {
-        detail == ResultDetail::Short && !check.is_problem && check.mark != NOT_PROMISED
+        detail != ResultDetail::Full && !check.is_problem && check.mark != NOT_PROMISED
     };
     let mut lines = Vec::new();
     for group in checks.chunk_by(|one, next| is_short(one) && one.mark == next.mark) {

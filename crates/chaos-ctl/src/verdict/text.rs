@@ -4,9 +4,9 @@ use std::path::Path;
 
 use chaos_report::{
     CALM_NAMES, LAG_US_MIN, account, calm_figures, client_findings, client_groups, clock_note,
-    found, in_short, run_name,
+    costs, found, in_short, run_name,
 };
-use chaos_run::check::{CheckId, CheckResult};
+use chaos_run::check::{Check, CheckId, CheckResult};
 use chaos_run::fault::{FaultOutcome, FaultResult};
 use chaos_run::load_report::LoadReport;
 use chaos_run::outage::Spread;
@@ -53,6 +53,7 @@ pub(crate) fn results_text(
     let (is_full, table) = (detail == ResultDetail::Full, calm_table(results));
     let (violation, lost) = (violation(results, width), lost_writes(results, width));
     let clock = clock_note(results).filter(|_| !violation.is_empty() || !lost.is_empty());
+    let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
         if is_full || table.is_empty() { numbers(results, detail, width) } else { String::new() },
@@ -64,6 +65,7 @@ pub(crate) fn results_text(
         not_exercised(results, width),
         files(results, dir, width),
         table,
+        costs.iter().map(|line| width.fold(line, 2)).collect::<Vec<_>>().join("\n"),
         width.fold(&verdict, 2),
     ];
     let blocks = blocks.iter().filter(|block| !block.is_empty());
@@ -168,7 +170,8 @@ fn outage_lines(results: &Results) -> Vec<String> {
 }
 
 fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> String {
-    let checks = results.checks.iter().map(|check| ShownCheck {
+    let is_shown = |it: &&Check| detail != ResultDetail::Answer || it.verdict != CheckResult::Pass;
+    let checks = results.checks.iter().filter(is_shown).map(|check| ShownCheck {
         mark: match check.verdict {
             CheckResult::Pass => "ok",
             CheckResult::Fail => "FAILED",
@@ -268,7 +271,7 @@ fn load_text(load: &LoadReport) -> String {
 pub(super) mod tests {
     use std::collections::BTreeMap;
 
-    use chaos_run::check::{BusyMachine, Check, passed_text};
+    use chaos_run::check::{BusyMachine, passed_text};
     use chaos_run::fault::{FaultKind, OutcomeCounts};
     use chaos_run::load_report::{Latency, Verification, VerifyResult};
     use chaos_run::outage::Window;
@@ -407,8 +410,13 @@ pub(super) mod tests {
     #[test]
     fn the_comparison_with_a_calm_run_fits_the_screen() {
         let mut calm = Results { faults: Vec::new(), ..results() };
-        calm.lists.as_mut().unwrap().longest_gap_us = 8000;
+        calm.lists.as_mut().unwrap().ops_per_s = 850.0;
         let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
+        let found = VerifyResult { checked: 4525, ..VerifyResult::default() };
+        both.lists.as_mut().unwrap().verify = Some(Verification::Done(found));
+        let kills = [(1, 37), (2, 17), (3, 43)].map(|(it, ms)| fault(it, FaultKind::Kill, 1, ms));
+        let pause = FaultResult { leader_hit: true, ..fault(0, FaultKind::Pause, 2, 450) };
+        both.faults = [pause].into_iter().chain(kills).collect();
         let slow = "the median is 151 ms instead of at most 100 ms; but other programs used 87 % of \
                     the processor time";
         both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
@@ -416,7 +424,7 @@ pub(super) mod tests {
         both.set_verdict(Verdict::Inconclusive, SPEED_OPEN.to_owned());
         add_calm(&mut both, Ok(calm));
         expect_view("run-against-calm.txt", |width| {
-            let text = results_text(&both, Path::new("run"), ResultDetail::Short, width);
+            let text = results_text(&both, Path::new("run"), ResultDetail::Answer, width);
             assert!(text.lines().count() < 24, "{text}");
             text
         });

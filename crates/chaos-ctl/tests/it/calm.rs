@@ -49,11 +49,14 @@ fn the_same_load_runs_with_faults_and_without() {
     assert!(said.contains("\n   1 ") && !said.contains("SIGKILL"), "no events: {said}");
     assert!(said.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{said}");
     let lines: Vec<&str> = said.lines().collect();
-    let [header, figures @ .., lost, "", verdict] = &lines[lines.len() - 8..] else {
+    let [header, figures @ .., "", cost, lost, "", verdict] = &lines[lines.len() - 9..] else {
         panic!("{said}")
     };
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!([header, lost].map(|it| words(it)), ["calm chaos change", "writes lost 0 0"]);
+    assert_eq!(words(header), "calm chaos change");
+    assert!(cost.starts_with("1 leader kill: writes stopped for "), "{said}");
+    assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{said}");
+    assert!(!said.contains("linearizable"), "passed checks need -v: {said}");
     assert!(figures.iter().all(|line| !line.contains(" - ")), "all is measured: {said}");
     assert!(verdict.starts_with("PASS  short  1 fault took effect"), "{said}");
 

@@ -36,11 +36,14 @@ fn the_demo_uses_the_usual_directory() {
     };
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
     let (root, other) = (here(&root()), here(&stage.path("")));
-    assert_eq!(demo(&[]), format!("{root}: run kill-leader --rounds 10 --against-calm\n"));
+    assert_eq!(demo(&[]), format!("{root}: run scripts/demo.yaml --against-calm\n"));
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
     let said = demo(&["--dir", "mine", "--rounds", "2"]);
     assert_eq!(said, format!("{other}: run kill-leader --against-calm --dir mine --rounds 2\n"));
+    let mut plan = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    let plan = plan.args(["plan", "scripts/demo.yaml"]).current_dir(&root).output().unwrap();
+    assert!(plan.status.success(), "{}", text(&plan.stderr));
 }
 
 #[test]

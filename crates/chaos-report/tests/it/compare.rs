@@ -49,7 +49,7 @@ fn clear_differences_are_better_or_worse() {
     assert_eq!(judged("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
     // 45 operations per second of each type of clients, and then 5 and 45.
     assert_eq!(judged("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
-    assert_eq!(judged("latency_p50_us"), (Trend::Same, "+4 %, within noise".to_owned()));
+    assert_eq!(judged("latency_p50_us"), (Trend::Same, "no measurable change".to_owned()));
     assert_eq!(judged("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
     assert_eq!(comparison.runs()[1].system, "etcd");
     assert_eq!(comparison.names(), ["raft", "etcd"]);
@@ -151,7 +151,7 @@ fn a_busy_machine_allows_no_verdict() {
     let comparison = compared(&before, &after);
     assert!(comparison.figures().iter().all(|it| it.verdict == Trend::NotCompared));
     assert!(comparison.notes()[0].starts_with("etcd: other programs used 63 % of the processor"));
-    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times", "the ratio is still shown");
+    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times, not judged");
 }
 
 #[test]
@@ -171,22 +171,18 @@ fn the_runs_are_named_after_their_difference() {
 fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
     let calm = run(0, 0, |results| {
         results["registers"]["latency_us"]["mean"] = 1_000.into();
-        results["lists"]["longest_gap_us"] = 8_000.into();
     });
     let chaos = run(8, 13_000, |chaos| {
         chaos["registers"]["latency_us"]["mean"] = 1_250.into();
-        chaos["writes_lost"] = 7.into();
         chaos["calm"] = results(calm.path());
     });
     let figures = chaos_report::calm_figures(&results(chaos.path()).to_string());
     let rows =
         figures.iter().map(|it| [it.title, &it.values().join("|"), &it.difference()].join("|"));
     let expected = [
-        "requests per second|90|90|+0 %, within noise",
-        "average latency|1.00 ms|1.25 ms|+25 %, within noise",
-        "p99 latency|2.88 ms|2.88 ms|+0 %, within noise",
-        "longest time without a write|8.00 ms|240 ms|30 times",
-        "writes lost|0|7|",
+        "requests per second|90|90|no measurable change",
+        "average latency|1.00 ms|1.25 ms|no measurable change",
+        "p99 latency|2.88 ms|2.88 ms|no measurable change",
     ];
     assert_eq!(rows.collect::<Vec<_>>(), expected);
 

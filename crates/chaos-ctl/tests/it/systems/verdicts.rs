@@ -42,7 +42,7 @@ fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
     let lab = Lab::new(&[("\"yes\"", "\"no\"")]);
     lab.scenario(1, POWER_LOSS);
     let said = lab.run(0, &["--set", "SYNC=yes", "--against-calm"]);
-    assert_says(&said, &["writes lost 0 0", "all checks passed", "--set SYNC=yes"], &[]);
+    assert_says(&said, &["acknowledged writes lost", "all checks passed", "--set SYNC=yes"], &[]);
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass"; 2]);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts/verify_certificate.py");
     lab.expect_of(0, "python3", &[script, "run/certificate.json", "run/history.jsonl"]);

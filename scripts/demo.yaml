@@ -1,0 +1,12 @@
+# `scripts/local-cluster.sh demo` runs this scenario: `kill-leader` with one pause before the kills.
+version: 1
+name: kill-leader
+shows: A killed leader is replaced within moments, and a paused one after an election timeout. No write is lost or applied twice.
+rounds: 10
+schedule:
+  - {at: 0s, pause: {target: leader, for: 1500ms}}
+random:
+  every: 200-700ms
+  faults:
+    - kill: {target: leader, downtime: 500ms-1s}
+expect: {median_gap: 100ms, longest_gap: 2s}
