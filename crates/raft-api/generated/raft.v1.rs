@@ -1652,6 +1652,51 @@ pub struct GetStopNoticeResponse {
     pub is_announced: bool,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetTraceRequest {}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetTraceResponse {
+    /// The last 32 steps, oldest first.
+    #[prost(message, repeated, tag = "1")]
+    pub steps: ::prost::alloc::vec::Vec<TraceStep>,
+    /// The last 12 entries of the log, oldest first.
+    #[prost(message, repeated, tag = "2")]
+    pub entries: ::prost::alloc::vec::Vec<TraceEntry>,
+    #[prost(uint64, tag = "3")]
+    pub commit_index: u64,
+    /// The time until the node starts an election. Absent on a leader, and on a node that cannot be elected.
+    #[prost(uint64, optional, tag = "4")]
+    pub election_in_ms: ::core::option::Option<u64>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TraceStep {
+    /// The time on the monotonic clock of the node's machine. Each step has a later time than the step before.
+    #[prost(uint64, tag = "1")]
+    pub mono_us: u64,
+    /// exit_noticed, timeout, pre_vote_request, pre_vote, pre_vote_refused, vote_request, vote, vote_refused, leader,
+    /// first_commit, follower, quorum_lost or truncation.
+    #[prost(string, tag = "2")]
+    pub kind: ::prost::alloc::string::String,
+    /// The term that the step concerns.
+    #[prost(uint64, tag = "3")]
+    pub term: u64,
+    /// The candidate or the leader that the step concerns, if that is another node.
+    #[prost(uint64, tag = "4")]
+    pub peer: u64,
+    /// The last committed entry, or the first truncated one.
+    #[prost(uint64, tag = "5")]
+    pub index: u64,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TraceEntry {
+    #[prost(uint64, tag = "1")]
+    pub index: u64,
+    #[prost(uint64, tag = "2")]
+    pub term: u64,
+    /// Whether the entry has a client's command. Leaders append the other entries for their own work.
+    #[prost(bool, tag = "3")]
+    pub is_command: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct BackupRequest {}
 /// While the node prepares the snapshot, it sends an empty response every second. Then it sends the file in the order
 /// of its bytes. The file is complete only if the last response has arrived.
@@ -1867,6 +1912,32 @@ pub mod cluster_rpc_client {
                 .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetDigest"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the node's latest steps in elections, its last entries and its election timer. The node records steps only
+        /// for 10 s after such a request.
+        pub async fn get_trace(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetTraceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetTraceResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/GetTrace",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetTrace"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Sends a file with a snapshot of the state, which contains every write that was acknowledged before the request.
         /// `raft-server restore` makes a new cluster from it. Every member serves this call, one backup at a time. It needs
         /// the leader only to learn which writes were acknowledged.
@@ -2020,6 +2091,17 @@ pub mod cluster_rpc_server {
             request: tonic::Request<super::GetDigestRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetDigestResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Returns the node's latest steps in elections, its last entries and its election timer. The node records steps only
+        /// for 10 s after such a request.
+        async fn get_trace(
+            &self,
+            request: tonic::Request<super::GetTraceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetTraceResponse>,
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
@@ -2309,6 +2391,51 @@ pub mod cluster_rpc_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetDigestSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/GetTrace" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetTraceSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::GetTraceRequest>
+                    for GetTraceSvc<T> {
+                        type Response = super::GetTraceResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetTraceRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::get_trace(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetTraceSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -205,6 +205,12 @@ impl EntryInspection {
         Self { id: entry.id, hash: fnv(&bytes), clock_ms, content }
     }
 
+    /// Whether an entry has a command for the state machine. Internal.
+    #[doc(hidden)]
+    pub fn is_command(entry: &Entry) -> bool {
+        matches!(Content::of(entry), Some(Content::Command { .. }))
+    }
+
     /// The id of the session that an entry opens. `None` for other entries.
     pub fn session(entry: &Entry) -> Option<u64> {
         match Content::of(entry)? {

@@ -16,6 +16,7 @@ mod requests;
 mod shutdown;
 #[cfg(test)]
 mod tests;
+mod trace;
 mod watchdog;
 
 use std::pin::Pin;
@@ -39,6 +40,7 @@ use self::held_appends::HeldAppends;
 use self::inspections::StoreGauges;
 use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
+use self::trace::StepRecorder;
 use self::watchdog::{STALL_MAX, Watchdog};
 use crate::handle::{DriverChannels, Inquiry, NodeView, Rejection};
 use crate::identity::{ClusterIdentity, used};
@@ -83,6 +85,7 @@ pub(crate) struct Driver<S: StateMachine> {
     sends: bool,
     /// Requests for the node's status, which are answered after this turn.
     inquirers: Vec<Inquiry>,
+    trace: Option<StepRecorder>,
     watchdog: Watchdog,
     /// Information from leaders about the end of the log.
     leader_commit: LeaderCommit,
@@ -184,6 +187,7 @@ impl<S: StateMachine> Driver<S> {
             unwritten: Vec::new(),
             sends: false,
             inquirers: Vec::new(),
+            trace: None,
             watchdog: Watchdog::default(),
             leader_commit: LeaderCommit::default(),
             pre_vote: None,
@@ -323,6 +327,11 @@ impl<S: StateMachine> Driver<S> {
         if let Some(divergence) = self.replica.divergence() {
             fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));
         }
+        self.trace.take_if(|trace| trace.until < now);
+        if let Some(trace) = &mut self.trace {
+            trace.note_turn(self.replica.node(), &events);
+            trace.note_messages(&send);
+        }
         self.sends |= !send.is_empty();
         self.outputs.peers.send(send);
         self.announce_commit(now);
@@ -346,6 +355,10 @@ impl<S: StateMachine> Driver<S> {
             );
         }
         self.publish(events);
+        self.answer_inquiries(now);
+    }
+
+    fn answer_inquiries(&mut self, now: Instant) {
         if !self.inquirers.is_empty() {
             self.outputs.identity.note_unmet(self.replica.node().unmet_founders());
         }
@@ -353,6 +366,10 @@ impl<S: StateMachine> Driver<S> {
             match inquiry {
                 Inquiry::Status(reply) => {
                     send_reply(reply, (self.replica.status(now), self.replica.digest()));
+                }
+                Inquiry::Trace(reply) => {
+                    let trace = self.trace.get_or_insert_default();
+                    send_reply(reply, trace.read(self.replica.node(), now));
                 }
                 Inquiry::Machine(_) if self.replica.is_loading() => (),
                 Inquiry::Machine(read) => read(self.replica.applied(), self.replica.machine()),
@@ -429,6 +446,9 @@ impl<S: StateMachine> Driver<S> {
         let now = self.clock.now();
         match done {
             Completion::Persisted { seq, then_send } => {
+                if let Some(trace) = &mut self.trace {
+                    trace.note_messages(&then_send);
+                }
                 self.outputs.peers.send(then_send);
                 self.watchdog.finished(now, seq);
                 self.replica.persisted(now, seq);

@@ -61,6 +61,7 @@ pub(crate) struct Pending {
 pub(crate) enum Inquiry {
     /// Asks for the node's status, and for the digest of its state machine at the same entry.
     Status(oneshot::Sender<(Status, Option<u64>)>),
+    Trace(oneshot::Sender<raft_api::pb::GetTraceResponse>),
     /// The driver drops the function while a snapshot replaces the state.
     Machine(MachineReader),
 }
@@ -296,6 +297,13 @@ impl Handle {
         let (answer, status) = oneshot::channel();
         self.inquiries.send(Inquiry::Status(answer)).await.ok()?;
         status.await.ok()
+    }
+
+    /// Returns the node's latest steps and entries. `None` if the node is stopping.
+    pub(crate) async fn trace(&self) -> Option<raft_api::pb::GetTraceResponse> {
+        let (answer, trace) = oneshot::channel();
+        self.inquiries.send(Inquiry::Trace(answer)).await.ok()?;
+        trace.await.ok()
     }
 
     /// Reads the state machine, whose type must be `S`. Also returns the index of the last applied entry.

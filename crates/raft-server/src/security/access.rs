@@ -81,6 +81,7 @@ fn need_of(path: &str) -> Need {
         "ClusterRpc/GetDigest"
         | "ClusterRpc/GetIdentity"
         | "ClusterRpc/GetMemory"
+        | "ClusterRpc/GetTrace"
         | "ManagementRpc/GetConfiguration"
         | "ManagementRpc/GetLeader"
         | "ManagementRpc/Status" => Need::Nothing,

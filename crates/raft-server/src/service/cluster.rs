@@ -92,6 +92,14 @@ impl ClusterRpc for Management {
         Ok(Response::new(pb::GetDigestResponse { applied_index, state_hash, digest }))
     }
 
+    async fn get_trace(
+        &self,
+        _request: Request<pb::GetTraceRequest>,
+    ) -> Result<Response<pb::GetTraceResponse>, Status> {
+        let stopping = || Status::unavailable(format!("{} is shutting down", self.context.node.id));
+        self.context.handle.trace().await.map(Response::new).ok_or_else(stopping)
+    }
+
     async fn backup(
         &self,
         _request: Request<pb::BackupRequest>,

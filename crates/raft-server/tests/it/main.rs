@@ -105,6 +105,8 @@ mod support;
 #[cfg(test)]
 mod tls;
 #[cfg(test)]
+mod trace;
+#[cfg(test)]
 mod typed;
 #[cfg(test)]
 mod unread;
