@@ -89,6 +89,7 @@ struct Node {
     expected_exit: Option<ExpectedExit>,
     /// Since when faults of links keep the node from a majority.
     cut_off: Option<Instant>,
+    steps: states::RecordedSteps,
 }
 
 impl Node {
@@ -101,6 +102,7 @@ impl Node {
             paused: None,
             expected_exit: None,
             cut_off: None,
+            steps: states::RecordedSteps::default(),
         }
     }
 }
@@ -479,9 +481,7 @@ impl Supervisor {
         let pause = match (&self.election, joining) {
             (Some(_), _) => Duration::from_millis(20),
             (None, true) => Duration::from_millis(50),
-            (None, false) if self.states.is_some() || self.sink.is_some() => {
-                Duration::from_millis(100)
-            }
+            (None, false) if self.is_observed() => Duration::from_millis(100),
             (None, false) => Duration::from_secs(1),
         };
         self.polled + pause

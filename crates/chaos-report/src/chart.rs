@@ -8,6 +8,7 @@ mod frame;
 mod lanes;
 pub(crate) mod legend;
 mod load;
+mod logs;
 pub(crate) mod outages;
 pub(crate) mod palette;
 pub(crate) mod picture;

@@ -52,7 +52,8 @@ const CONTENT: &str = r#"<main>
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
 ///   state of a node, as in `states.jsonl`;
 /// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us` is the
-///   time since the start of the run, which the page shows. The page lists the field `words`, a sentence. `stopped` and `verdict` end the run. An event of kind `verdict` has
+///   time since the start of the run, which the page shows. The page lists the field `words`, a sentence. An event of kind `step` belongs to an election.
+///   `stopped` and `verdict` end the run. An event of kind `verdict` has
 ///   the fields `verdict` and `why`. After it, an event of kind `report` may contain the report of the
 ///   run in the field `html`;
 /// * `{"mono_us":…,"length_us":…,"ok":…,"failed":…,"unknown":…,"p50_us":…,"p99_us":…,"max_us":…}`
@@ -100,9 +101,13 @@ pub fn dashboard_page(token: &str) -> String {
         "<span class=\"hint\" id=\"lab\" hidden>To cut links, start the cluster with <code>up --lab</code>.</span></p>\n\
          <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n\
          <section id=\"members\" aria-label=\"Nodes\"><h2>Nodes</h2><table id=\"nodes\"><tbody></tbody></table></section>\n\
+         <section id=\"election\" hidden><h2>Latest election</h2><table class=\"events steps\"><tbody></tbody></table></section>\n\
          <section id=\"history\" aria-label=\"Timeline\"><svg id=\"live\" class=\"chart\" role=\"img\" \
          aria-label=\"timeline of the last minutes\"></svg>\n\
-         <p class=\"hint\">L: leader, F: follower, C: candidate, N: learner, U: up, x: down, P: paused, S: no answer</p></section>\n\
+         <p class=\"hint\">L: leader, F: follower, C: candidate, N: learner, U: up, x: down, P: paused, S: no answer. \
+         t2: term 2. \
+         Entries behind are dark if the node lacks them, and light if it has not committed them. A node catches up by \
+         receiving these entries, or a snapshot of the whole state.</p></section>\n\
          <section aria-label=\"Events\"><h2>Events</h2><table class=\"events\"><tbody id=\"log\"></tbody></table></section>\n\
          <noscript><p class=\"missing\">This page needs JavaScript. The report of the run does not.</p></noscript>\n\
          </main>\n<script>\n",

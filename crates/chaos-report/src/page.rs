@@ -12,7 +12,7 @@ use std::fmt::Display;
 
 use chaos_run::fault::FaultResult;
 
-use crate::chart::{close_ups, curves, outages, palette, timeline};
+use crate::chart::{close_ups, curves, legend, outages, palette, timeline};
 use crate::run::{Part, Run, clients};
 use crate::text::{Escaped, put};
 
@@ -51,6 +51,7 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     verdict::strip(&mut out, run);
     out.push_str("<main>\n");
     violations::section(&mut out, results);
+    near(&mut out, run);
     if let Some(calm) = calm {
         compare::calm_and_chaos(&mut out, calm, run);
     }
@@ -58,7 +59,6 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     verdict::tiles(&mut out, run);
     verdict::claims(&mut out, results);
     faults::table(&mut out, results);
-    near(&mut out, run);
     spreads(&mut out, run);
     integrity::section(&mut out, run);
     environment::environment(&mut out, run);
@@ -130,6 +130,10 @@ fn near(out: &mut String, run: &Run) {
     let Ok(history) = &run.history else { return };
     let Some(figures) = close_ups::draw(run) else { return };
     open(out, "near", "Each fault up close");
+    for cost in crate::costs(&run.results) {
+        put!(out, "<p class=\"cost\">{}</p>\n", Escaped(cost));
+    }
+    legend::paragraph(out, &[run]);
     put!(
         out,
         "<p class=\"lead\">{} Each chart shows the answered operations of the {} clients, and the nodes below. The line marks the fault.</p>\n",

@@ -5,6 +5,7 @@ pub(crate) mod events;
 pub(crate) mod files;
 pub(crate) mod history;
 pub(crate) mod latency;
+pub(crate) mod logs;
 pub(crate) mod percentiles;
 pub(crate) mod span;
 pub(crate) mod states;
@@ -64,12 +65,13 @@ impl Run {
         if let (Ok(history), Some(judgement)) = (&mut history, &results.judgement) {
             history.line_counts.expect(judgement.operations);
         }
-        let mut states = States::read(&dir.join("states.jsonl"), span);
+        let events = events::read(&dir.join("events.jsonl"), span);
+        let changes = events.as_ref().map_or(&[][..], |events| &events.changes);
+        let mut states = States::read(&dir.join("states.jsonl"), span, changes);
         if let (Ok(states), Some(lines)) = (&mut states, results.lines.get("states.jsonl")) {
             states.line_counts.expect(*lines);
         }
         let percentiles = percentiles::read(&dir.join("load").join("bench"));
-        let events = events::read(&dir.join("events.jsonl"), span);
         let files = files::list(dir);
         Ok(Self { results, span, history, states, percentiles, events, files, close })
     }
@@ -81,7 +83,8 @@ impl Run {
         };
         let history = self.history.as_ref().map(|it| note("history.jsonl", it.line_counts));
         let states = self.states.as_ref().map(|it| note("states.jsonl", it.line_counts));
-        let notes = [history, states].into_iter();
+        let events = self.events.iter().map(|it| Ok(note("events.jsonl", it.line_counts)));
+        let notes = [history, states].into_iter().chain(events);
         notes.filter_map(|it| it.unwrap_or_else(|why| Some(why.clone()))).collect()
     }
 

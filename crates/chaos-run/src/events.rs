@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::fault::{FaultKind, FaultOutcome};
 use crate::named::named_enum;
 use crate::states::Role;
+use crate::step::ElectionStep;
 
 /// A line of the file. A reader that shows events of every kind takes a JSON map for `E`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -203,6 +204,11 @@ events! {
             after_us: Option<u64>,
             /// How the previous leader was lost.
             cause: Option<LeaderLoss>,
+        },
+        /// A node has reported a step. Only runs that record or show the states have this event.
+        Step {
+            /// The step, with the time at which the node took it.
+            step: ElectionStep,
         },
         /// A node was started again.
         Start {

@@ -53,9 +53,20 @@ pub struct StateLine {
     /// Its applied index.
     #[serde(default)]
     pub applied: u64,
+    /// The index of its last entry, if the system reports it.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub last: u64,
+    /// The number of bytes of snapshots that its process has received.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub snapshot_bytes: u64,
     /// Whether faults of links keep it from a majority, whatever the state of its process.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_cut_off: bool,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 impl StateLine {

@@ -15,7 +15,7 @@ use tokio::sync::{SetOnce, broadcast};
 use super::load_total::{LoadSample, LoadTotal};
 use super::status_board::StatusBoard;
 use crate::control::{Answer, ControlCommand, ask};
-use crate::events::{Event, EventSink, monotonic_us};
+use crate::events::{Event, EventSink, Traces, monotonic_us};
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::process::run_dir::RunDir;
@@ -247,7 +247,7 @@ impl EventSink for Feed {
         shared.send_status();
     }
 
-    fn states(&self, states: &[StateLine]) {
+    fn states(&self, states: &[StateLine], _traces: &Traces) {
         let nodes: BTreeMap<_, _> = states.iter().map(|it| (it.node, it.state)).collect();
         let now_us = monotonic_us();
         let mut shared = self.shared();
@@ -330,7 +330,7 @@ mod tests {
     fn new_reader_receives_the_kept_lines() {
         let feed = Feed::new(RunKind::Scenario);
         let line = |state| StateLine { node: 1, state, ..StateLine::default() };
-        let states = |state| feed.states(&[line(state)]);
+        let states = |state| feed.states(&[line(state)], &Traces::new());
         states(NodeState::Up);
         for _ in 0..10 {
             states(NodeState::Up);

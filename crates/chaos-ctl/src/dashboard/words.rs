@@ -58,6 +58,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("{}, {} after the {cause}", leads(*node, *term), Shown(*after_us))
         }
         Event::Leader { node, term, .. } => leads(*node, *term),
+        Event::Step { step } => step.sentence(),
         Event::Start { node, down_us, .. } => {
             format!("n{node} started; it was down for {}", Shown(*down_us))
         }

@@ -1,5 +1,6 @@
 //! Distributes the events of a run.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
@@ -10,11 +11,13 @@ use std::time::{Duration, Instant, SystemTime};
 use chaos_run::events::{Event, EventLine};
 use chaos_run::progress::BenchProgress;
 use chaos_run::states::StateLine;
+use raft_api::pb::GetTraceResponse;
 
 use super::clock::{micros, monotonic_ns};
 use super::cost::CostTracker;
 use super::summary::Summary;
 use super::text::{is_news, text_line};
+use crate::NodeId;
 use crate::exit::Failure;
 use crate::output::{self, Output, TextWidth};
 
@@ -40,14 +43,17 @@ impl Format {
     }
 }
 
+/// The latest steps and entries of the nodes that have answered.
+pub(crate) type Traces = BTreeMap<NodeId, GetTraceResponse>;
+
 /// Receives what happens in a run while the run goes on. The run waits for the calls, so they must
 /// return at once.
 pub(crate) trait EventSink: fmt::Debug + Send + Sync {
     /// An event, with its line in events.jsonl.
     fn event(&self, event: &Event, line: &str);
 
-    /// The states of all nodes.
-    fn states(&self, states: &[StateLine]);
+    /// The states of all nodes, and their traces.
+    fn states(&self, states: &[StateLine], traces: &Traces);
 
     /// The progress of the bench with this number.
     fn bench_progress(&self, bench: u64, progress: &BenchProgress);

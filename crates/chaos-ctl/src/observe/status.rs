@@ -7,14 +7,16 @@ use chaos_run::states;
 use chaos_system::{BuiltinClient, channel};
 use futures_util::future::join_all;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_api::pb::{Role, StatusRequest, StatusResponse};
+use raft_api::pb::{GetTraceRequest, Role, StatusRequest, StatusResponse};
 use raft_api::status_warnings;
 use raft_sdk::{ClientCertificate, health};
 use tonic::transport::{Channel, Endpoint};
 
 use super::probes::Probes;
 use crate::NodeId;
+use crate::events::Traces;
 use crate::exit::Failure;
 use crate::system::System;
 
@@ -32,7 +34,7 @@ pub(crate) struct StatusPoller {
 /// The client of one node.
 #[derive(Clone, Debug)]
 enum NodeClient {
-    Management(ManagementClient),
+    Management(Channel),
     Builtin(BuiltinClient, NodeId),
     /// A client script is asked all the time, and this gives its latest answer.
     Script(Probes, NodeId),
@@ -54,7 +56,7 @@ impl StatusPoller {
             let client = match (&probes, &system.builtin) {
                 (Some(probes), _) => NodeClient::Script(probes.clone(), node.id),
                 (None, Some(builtin)) => NodeClient::Builtin(builtin.clone(), node.id),
-                (None, None) => NodeClient::Management(watch.client(node)?),
+                (None, None) => NodeClient::Management(watch.channel(node)?),
             };
             watch.clients.insert(node.id, client);
         }
@@ -71,12 +73,16 @@ impl StatusPoller {
 
     /// Adds a node.
     pub(crate) fn add(&mut self, node: &NodeConfig) -> Result<(), Failure> {
-        self.clients.insert(node.id, NodeClient::Management(self.client(node)?));
+        self.clients.insert(node.id, NodeClient::Management(self.channel(node)?));
         Ok(())
     }
 
     /// Creates the management client of a node. The connection is made when it is needed.
     pub(crate) fn client(&self, node: &NodeConfig) -> Result<ManagementClient, Failure> {
+        self.channel(node).map(ManagementRpcClient::new)
+    }
+
+    fn channel(&self, node: &NodeConfig) -> Result<Channel, Failure> {
         let (id, addr) = (node.id, &node.client);
         let endpoint = Endpoint::from_shared(format!("http://{addr}"));
         let endpoint = endpoint
@@ -85,7 +91,7 @@ impl StatusPoller {
         // connection after too many resets.
         let endpoint = endpoint.http2_max_local_error_reset_streams(None);
         let endpoint = endpoint.connect_timeout(Duration::from_millis(500));
-        Ok(ManagementRpcClient::new(channel::lazy(&endpoint, self.certificate.as_ref())))
+        Ok(channel::lazy(&endpoint, self.certificate.as_ref()))
     }
 
     /// Removes a node.
@@ -141,6 +147,22 @@ impl StatusPoller {
         self.poll_nodes(|_all| true, time_limit).await
     }
 
+    /// Asks some of the nodes for their traces. Only this project's servers have one.
+    pub(crate) async fn traces(
+        &self,
+        who: impl Fn(NodeId) -> bool,
+        time_limit: Duration,
+    ) -> Traces {
+        let asked = self.clients.iter().filter(|(id, _)| who(**id));
+        let answers = asked.map(async |(id, client)| {
+            let NodeClient::Management(channel) = client else { return None };
+            let mut client = ClusterRpcClient::new(channel.clone());
+            let answer = tokio::time::timeout(time_limit, client.get_trace(GetTraceRequest {}));
+            Some((*id, answer.await.ok()?.ok()?.into_inner()))
+        });
+        join_all(answers).await.into_iter().flatten().collect()
+    }
+
     /// Asks some of the nodes at once.
     pub(crate) async fn poll_nodes(
         &self,
@@ -157,7 +179,8 @@ impl StatusPoller {
 async fn ask(client: NodeClient, time_limit: Duration) -> Result<StatusResponse, String> {
     let asking = async {
         match client {
-            NodeClient::Management(mut client) => {
+            NodeClient::Management(channel) => {
+                let mut client = ManagementRpcClient::new(channel);
                 client.status(StatusRequest::default()).await.map(tonic::Response::into_inner)
             }
             NodeClient::Builtin(client, id) => client.status(id.0).await,

@@ -354,7 +354,11 @@ impl Supervisor {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        let view = self.watch.poll_nodes(running, time_limit).await;
+        let is_traced = |id| self.is_observed() && running(id);
+        let (view, traces) = tokio::join!(
+            self.watch.poll_nodes(running, time_limit),
+            self.watch.traces(is_traced, time_limit)
+        );
         self.polled = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
@@ -362,7 +366,8 @@ impl Supervisor {
         }
         self.compare_hashes(&view);
         self.catch_up.note(&view);
-        self.write_states(&view);
+        self.record_steps(&traces);
+        self.write_states(&view, &traces);
         self.note_leader(&view);
         self.note_caught_up(&view);
         view

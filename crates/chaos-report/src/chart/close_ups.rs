@@ -1,6 +1,7 @@
 //! Close-ups of faults: a small chart for each, in bins of 10 ms.
 
 use chaos_run::fault::{FaultResult, ordinal};
+use chaos_run::step::StepKind;
 
 use super::palette;
 use crate::run::Run;
@@ -13,12 +14,18 @@ const LEFT: f64 = 26.0;
 const HIGH: f64 = 64.0;
 const LANE: f64 = 9.0;
 
+/// The maximum number of steps below a chart.
+const STEPS_MAX: usize = 24;
+
 /// Draws a figure for each fault that has a close-up.
 pub(crate) fn draw(run: &Run) -> Option<String> {
     let history = run.history.as_ref().ok()?;
     let mut out = String::new();
-    for (place, window) in run.close.iter().zip(&history.windows) {
+    for (nth, (place, window)) in run.close.iter().zip(&history.windows).enumerate() {
         figure(&mut out, run, &run.results.faults[*place], window);
+        // A wide page has three figures in its first row.
+        election(&mut out, run, &run.results.faults[*place], nth < 3);
+        out.push_str("</figure>\n");
     }
     (!out.is_empty()).then_some(out)
 }
@@ -28,10 +35,12 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     let lanes = states.map_or(0, |states| states.nodes.len().min(9));
     let high = HIGH + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
     let gap = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
+    let later = fault.gap_us.filter(|_| fault.gap_us != gap);
+    let later = later.map(|us| format!(", and later {}", text::micros(us))).unwrap_or_default();
     let gap = gap.map_or_else(|| "unknown time".to_owned(), text::micros);
     put!(
         out,
-        "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write</span></figcaption>\
+        "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later}</span></figcaption>\
          <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations answered around fault {}\">",
         ordinal(fault.number),
         Escaped(&fault.what),
@@ -63,7 +72,31 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
         );
         tick += step_us;
     }
-    out.push_str("</svg></figure>\n");
+    out.push_str("</svg>");
+}
+
+/// Lists the steps from the fault until the first commit of a new leader, or else until its end.
+fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
+    let all = run.events.as_ref().map_or(&[][..], |events| &events.steps);
+    let during = fault.at_mono_us..fault.until_mono_us.unwrap_or(fault.at_mono_us);
+    let steps: Vec<_> = all.iter().filter(|step| during.contains(&step.mono_us)).collect();
+    let Some(steps) = steps.split_inclusive(|it| it.kind == StepKind::FirstCommit).next() else {
+        return;
+    };
+    let open = if is_open { " open" } else { "" };
+    put!(
+        out,
+        "<details{open}><summary>The election, step by step</summary><table class=\"events steps\">"
+    );
+    for step in steps.iter().take(STEPS_MAX) {
+        let after = text::micros(step.mono_us - fault.at_mono_us);
+        put!(
+            out,
+            "<tr><td class=\"number dim\">+{after}</td><td>{}</td></tr>",
+            Escaped(step.sentence())
+        );
+    }
+    out.push_str("</table></details>");
 }
 
 /// Draws how many operations were answered in each bin, and how many failed or had an unknown

@@ -132,7 +132,14 @@ fn rect(frame: &mut Frame, node: u64, interval: StateInterval) {
 }
 
 /// Writes the label of a time interval. The label is hidden until zooming makes enough room for it.
-fn label(frame: &mut Frame, time_us: [u64; 2], at: [f64; 2], class: &str, name: &str, fits: bool) {
+pub(super) fn label(
+    frame: &mut Frame,
+    time_us: [u64; 2],
+    at: [f64; 2],
+    class: &str,
+    name: &str,
+    fits: bool,
+) {
     let [from, to] = time_us.map(|us| px(real(us) / 1e3));
     let [x, y] = at.map(px);
     let hidden = if fits { "" } else { " style=\"display:none\"" };

@@ -39,8 +39,13 @@ impl Scales {
     }
 }
 
-/// Draws the three rows.
-pub(crate) fn draw(frame: &mut Frame, history: &History, scales: Scales) {
+/// Draws the three rows for the group of clients with this name.
+pub(crate) fn draw(frame: &mut Frame, history: &History, clients: &str, scales: Scales) {
+    let bin = micros(frame.span.bin_us);
+    frame.title(
+        "Answered",
+        &format!("operations of the {clients} clients per second, in intervals of {bin}"),
+    );
     throughput(frame, history, scales.ok_most.max(1));
     not_ok(frame, history, scales.not_ok_most);
     latency(frame, history, scales.latency_us);
@@ -55,7 +60,6 @@ fn open(frame: &mut Frame, high: f64) {
 
 fn throughput(frame: &mut Frame, history: &History, most: u64) {
     let bin_us = frame.span.bin_us;
-    frame.title("Answered", &format!("operations per second, in intervals of {}", micros(bin_us)));
     let (top, lines) = scale(real(most) * 1e6 / real(bin_us));
     let y = |ok: u64| HIGH - real(ok) * 1e6 / real(bin_us) / top * HIGH;
     let grid: Vec<_> =

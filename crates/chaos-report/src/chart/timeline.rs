@@ -2,7 +2,7 @@
 
 use super::frame::{Frame, LEFT};
 use super::load::Scales;
-use super::{lanes, load, palette};
+use super::{lanes, load, logs, palette};
 use crate::run::history::{Bin, History};
 use crate::run::span::Span;
 use crate::run::{Run, clients};
@@ -10,6 +10,9 @@ use crate::text::{self, put, px, real};
 
 /// Width of the plots in the report.
 const WIDE: f64 = 1000.0;
+
+/// The page lists the indexes of all nodes in all bins, unless they are more.
+const LOG_POINTS_MAX: usize = 6000;
 
 /// What two timelines of a page have in common or apart.
 #[derive(Clone, Copy, Debug)]
@@ -39,7 +42,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
         lanes::terms(&mut frame, states);
     }
     if let Ok(history) = &run.history {
-        load::draw(&mut frame, history, layout.scales);
+        load::draw(&mut frame, history, clients::recorded(&run.results).0, layout.scales);
     }
     if let Ok(states) = &run.states {
         frame.y += 12.0;
@@ -47,6 +50,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
             if run.states_with_leaders().is_some() { "with the reported roles; " } else { "" };
         frame.title("Nodes", &format!("{roles}underlined during a fault"));
         lanes::nodes(&mut frame, states, &run.results.faults);
+        logs::draw(&mut frame, &states.logs);
     }
     frame.y += 8.0;
     frame.title("Faults", "from start to end");
@@ -131,6 +135,14 @@ pub(crate) fn numbers(run: &Run) -> String {
     if history.total.not_ok() > 0 {
         let (failed, unknown) = (list(&|bin| bin.ended.failed), list(&|bin| bin.ended.unknown));
         put!(out, ",\"failed\":[{failed}],\"unknown\":[{unknown}]");
+    }
+    let logs = run.states.as_ref().ok().map(|states| &states.logs.nodes);
+    let points = logs.into_iter().flatten().map(|(_, points)| points.len()).sum::<usize>();
+    if let Some(logs) = logs.filter(|_| (1..=LOG_POINTS_MAX).contains(&points)) {
+        let nodes = logs.iter().map(|(node, points)| {
+            (node, points.iter().map(|it| [it.last, it.commit]).collect::<Vec<_>>())
+        });
+        put!(out, ",\"logs\":{}", serde_json::json!(nodes.collect::<Vec<_>>()));
     }
     out.push('}');
     out

@@ -5,9 +5,10 @@
  * @typedef {{mono_us: number, length_us: number, ok: number, failed: number, unknown: number,
  *   p50_us: ?number, p99_us: ?number, max_us: ?number}} Sample The load in a short interval.
  * @typedef {{mono_us: number, node: number, state: string, role: string, term: number,
- *   applied: number}} NodeState
+ *   commit: number, last?: number, snapshot_bytes?: number}} NodeState
+ * @typedef {{at: number, last: number, commit: number, longest: number, bytes: number, hasSnapshot: boolean}} LogPoint
  * @typedef {{mono_ns: number, at_us?: number, kind: string, node?: number, number?: number, fault?: string,
- *   what?: string, words?: string}} ClusterEvent
+ *   what?: string, words?: string, role?: string, step?: {mono_us: number, kind: string}}} ClusterEvent
  * @typedef {{from: number, to: number, is: string, term: number}} Span The time of a node in a role.
  *
  * @param {SVGElement} svg
@@ -20,8 +21,12 @@ function liveChart(svg) {
   /** On a narrow screen, the chart shows less time. */
   const NARROW = 600, NARROW_US = 30e6;
   const RIGHT = 40;
+  /** The heights are so small that a laptop shows the whole chart. */
+  const PLOT = 75, LANE = 19, ROW = 22;
   /** @type {Map<number, Span[]>} */
   const nodes = new Map();
+  /** @type {Map<number, LogPoint[]>} */
+  const logs = new Map();
   /** @type {{samples: Sample[], leaderTerms: {at: number, node: number, term: number}[],
    *   faults: {kind: string, number?: number, node?: number, from: number, to: number, what: string}[]}} */
   const kept = { samples: [], leaderTerms: [], faults: [] };
@@ -35,8 +40,22 @@ function liveChart(svg) {
     if (!line.role) return 'up';
     return line.role in LETTER ? line.role : line.role === 'pre-candidate' ? 'candidate' : 'other';
   }
+  /** A node that does not answer keeps the end of its log. @param {NodeState} line */
+  function onLog(line) {
+    const points = logs.get(line.node) || [], before = points[points.length - 1];
+    if (!line.last && !before) return;
+    const { last, commit } = line.last ? line : before, bytes = line.snapshot_bytes || 0;
+    const point = { at: line.mono_us, last: last, commit: commit, longest: last, bytes: bytes, hasSnapshot: bytes > 0 && !!before && bytes !== before.bytes };
+    logs.set(line.node, points);
+    points.push(point);
+    // All states of one poll have the same time.
+    const latest = Array.from(logs.values(), function (it) { return it[it.length - 1]; }).filter(function (it) { return it.at === point.at; });
+    const longest = Math.max(...latest.map(function (it) { return it.last; }));
+    for (const it of latest) it.longest = longest;
+  }
   /** @param {NodeState} line */
   function onState(line) {
+    onLog(line);
     const spans = nodes.get(line.node) || [], is = role(line), last = spans[spans.length - 1];
     nodes.set(line.node, spans);
     if (last) last.to = Math.min(line.mono_us, last.to);
@@ -72,6 +91,7 @@ function liveChart(svg) {
   function select() {
     const start = now - KEPT_US;
     nodes.forEach(function (spans) { while (spans.length && spans[0].to < start) spans.shift(); });
+    logs.forEach(function (points) { while (points.length > 1 && points[0].at < start) points.shift(); });
     Object.assign(kept, since(start));
     ({ samples, leaderTerms, faults } = since(now - shown));
   }
@@ -118,37 +138,62 @@ function liveChart(svg) {
     const rate = function (it) { return it.ok * 1e6 / it.length_us; };
     const most = Math.max.apply(null, samples.map(rate).concat(1));
     head(y - 6, 'Requests per second');
-    side(y + 10, Math.round(most)); side(y + 106, 0);
-    well(y, 110);
-    make(svg, 'path', { class: 'ok', d: steps(function (it) { return y + 110 - rate(it) / most * 106; }, true, y + 110) });
+    side(y + 10, Math.round(most)); side(y + PLOT, 0);
+    well(y, PLOT);
+    make(svg, 'path', { class: 'ok', d: steps(function (it) { return y + PLOT - rate(it) / most * (PLOT - 4); }, true, y + PLOT) });
     for (const it of samples) {
-      if (it.failed + it.unknown) block(y + 113, 8, it.mono_us - it.length_us, it.mono_us, { class: it.failed ? 'failed' : 'unknown' }, it.failed + ' failed, ' + it.unknown + ' unknown');
+      if (it.failed + it.unknown) block(y + PLOT + 5, 8, it.mono_us - it.length_us, it.mono_us, { class: it.failed ? 'failed' : 'unknown' }, it.failed + ' failed, ' + it.unknown + ' unknown');
     }
-    side(y + 121, 'errors');
+    side(y + PLOT + 13, 'errors');
   }
   function latency(y) {
-    const high = function (us) { return 100 - Math.min(Math.max(Math.log10(Math.max(us, 1)) - 2, 0), 5) / 5 * 100; };
+    const high = function (us) { return PLOT - Math.min(Math.max(Math.log10(Math.max(us, 1)) - 2, 0), 5) / 5 * PLOT; };
     head(y - 6, 'Latency, logarithmic');
     ['100 µs', '1 ms', '10 ms', '100 ms', '1 s', '10 s'].forEach(function (name, place) {
-      make(svg, 'path', { class: 'grid', d: 'M' + left + ' ' + (y + 100 - place * 20) + 'h' + wide });
-      side(y + 104 - place * 20, name);
+      make(svg, 'path', { class: 'grid', d: 'M' + left + ' ' + (y + PLOT - place * PLOT / 5) + 'h' + wide });
+      side(y + PLOT + 4 - place * PLOT / 5, name);
     });
     ['max', 'p99', 'p50'].forEach(function (name, place) {
       const value = function (it) { return it.ok && it[name + '_us'] ? y + high(it[name + '_us']) : null; };
       make(svg, 'path', { class: 'line ' + name, d: steps(value, false, y) });
-      make(svg, 'text', { class: 'tag ' + name, x: left + wide + 6, y: y + 30 + place * 14 }, name);
+      make(svg, 'text', { class: 'tag ' + name, x: left + wide + 6, y: y + 24 + place * 14 }, name);
     });
   }
   function lane(y, id, spans) {
-    side(y + 15, 'n' + id, true);
-    well(y, 22);
+    side(y + 14, 'n' + id, true);
+    well(y, LANE);
     for (const it of spans) {
       if (it.to < now - shown) continue;
       const paint = /down|paused|silent/.test(it.is) ? { fill: 'url(#c-' + it.is + ')' } : { class: it.is === 'up' ? 'follower' : it.is };
-      const end = Math.min(it.to, now), width = block(y, 22, it.from, end, paint, 'n' + id + ' ' + it.is + (it.term ? ' in term ' + it.term : ''));
+      const end = Math.min(it.to, now), width = block(y, LANE, it.from, end, paint, 'n' + id + ' ' + it.is + (it.term ? ' in term ' + it.term : ''));
       const name = it.is === 'leader' && it.term ? 'L t' + it.term : LETTER[it.is];
-      if (width > 7 * name.length + 6) make(svg, 'text', { class: 'in ' + it.is, x: (x(Math.max(it.from, now - shown)) + x(end)) / 2, y: y + 15 }, name);
+      if (width > 7 * name.length + 6) make(svg, 'text', { class: 'in ' + it.is, x: (x(Math.max(it.from, now - shown)) + x(end)) / 2, y: y + 14 }, name);
     }
+  }
+  /** Draws how far each node is behind the longest log. @param {number} y @returns {number} The next free y. */
+  function logLanes(y) {
+    const visible = function (it) { return it.at >= now - shown; };
+    const most = Array.from(logs.values()).flat().filter(visible).reduce(function (most, it) { return Math.max(most, it.longest - it.last); }, 1);
+    head(y + 12, 'Entries behind the longest log, up to ' + most);
+    y += 18;
+    for (const id of Array.from(logs.keys()).sort(function (a, b) { return a - b; })) {
+      const points = logs.get(id).filter(visible);
+      side(y + 14, 'n' + id, true);
+      well(y, LANE);
+      for (const [name, index] of points.length ? [['uncommitted', 'commit'], ['missing-entries', 'last']] : []) {
+        const path = points.map(function (it) { return 'H' + x(it.at).toFixed(1) + 'V' + (y + LANE - Math.min((it.longest - it[index]) / most, 1) * LANE).toFixed(0); });
+        make(svg, 'path', { class: name, d: 'M' + x(points[0].at) + ' ' + (y + LANE) + path.join('') + 'V' + (y + LANE) + 'Z' });
+      }
+      let since = 0, hasSnapshot = false;
+      for (const it of points) {
+        hasSnapshot = hasSnapshot || it.hasSnapshot;
+        if (it.longest - it.last > most / 4) { since = since || it.at; continue; }
+        if (since && it.at - since > 5e5 && x(it.at) + 70 < left + wide + RIGHT) make(svg, 'text', { class: 'tick', x: x(it.at) + 3, y: y + 14 }, hasSnapshot ? 'by snapshot' : 'by entries');
+        [since, hasSnapshot] = [0, false];
+      }
+      y += ROW;
+    }
+    return y;
   }
   function draw() {
     const width = Math.max(svg.parentElement.clientWidth, 300), isNarrow = width < NARROW;
@@ -159,7 +204,7 @@ function liveChart(svg) {
     wide = width - left - RIGHT;
     svg.textContent = '';
     if (leaderTerms.length) side(14, 'leader');
-    let y = 44, free = 0;
+    let y = 40, free = 0;
     for (const it of leaderTerms) {
       if (it.at >= now - shown) make(svg, 'path', { class: 'term-start', d: 'M' + x(it.at) + ' 0v20' });
       // A later label replaces an earlier one that it would cover.
@@ -170,10 +215,11 @@ function liveChart(svg) {
       }
     }
     const top = y;
-    if (samples.length) { throughput(y); y += 156; latency(y); y += 128; }
+    if (samples.length) { throughput(y); y += PLOT + 42; latency(y); y += PLOT + 28; }
     for (const it of faults) if (samples.length && it.from >= now - shown) make(svg, 'path', { class: 'moment', d: 'M' + x(it.from) + ' ' + top + 'V' + (y - 28) });
     head(y - 6, 'Nodes');
-    for (const id of Array.from(nodes.keys()).sort(function (a, b) { return a - b; })) { lane(y, id, nodes.get(id)); y += 26; }
+    for (const id of Array.from(nodes.keys()).sort(function (a, b) { return a - b; })) { lane(y, id, nodes.get(id)); y += ROW; }
+    if (logs.size) y = logLanes(y);
     y += 18;
     if (faults.length) head(y - 6, 'Faults');
     for (const kind of Array.from(new Set(faults.map(function (it) { return it.kind; }))).sort()) {
@@ -197,6 +243,8 @@ function liveChart(svg) {
     /** @param {number} us The time of the latest message. */
     tick: function (us) { begun = begun || us; now = Math.max(now, us); },
     draw: draw,
+    /** @param {number} node @returns {LogPoint|undefined} */
+    log: function (node) { return (logs.get(node) || []).slice(-1)[0]; },
     /**
      * The load in the last second, or in the latest sample if it is longer. Errors are of the whole
      * chart.

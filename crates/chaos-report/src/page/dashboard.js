@@ -8,7 +8,7 @@
  *   acts: string[], own_load: ?boolean, system?: string}} Status
  */
 (function () {
-  const LOG_MAX = 100;
+  const LOG_MAX = 100, STEPS_MAX = 24;
   /** The labels of the actions on a node. */
   const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'cut off', heal: 'heal' };
   const HARMFUL = ['kill', 'pause', 'partition'];
@@ -23,7 +23,11 @@
   let status = null;
   /** @type {?EventSource} */
   let source = null;
-  let isDrawn = false, isOver = false;
+  /** @type {{at: number, words: string}[]} */
+  let steps = [];
+  /** @type {?{at: number, words: string}} The latest fault that has caused no election yet. */
+  let cause = null;
+  let isDrawn = false, isOver = false, isElected = true, isShown = false;
 
   /** @param {number} us */
   function time(us) { return us < 1e3 ? us + ' µs' : us < 1e6 ? (us / 1e3).toPrecision(3) + ' ms' : (us / 1e6).toPrecision(3) + ' s'; }
@@ -70,7 +74,9 @@
         const cell = row.insertCell();
         for (const act of it.acts) cell.append(button(act, 'n' + it.node), ' ');
       }
-      row.cells[1].textContent = it.text;
+      const log = chart.log(it.node), detail = document.createElement('small');
+      detail.textContent = log ? 'log ends at ' + log.last + ', committed ' + log.commit : '';
+      row.cells[1].replaceChildren(it.text, detail);
     });
     while (body.rows.length > next.nodes.length) body.deleteRow(-1);
     by('nodes').parentElement.hidden = !next.nodes.length;
@@ -90,6 +96,8 @@
   /** @param {ClusterEvent & {cluster?: string, verdict?: string, why?: string, html?: string}} line */
   function onEvent(line) {
     if (line.kind === 'report') return link(line.html);
+    onElection(line);
+    if (line.step) return;
     chart.event(line);
     if (line.cluster && !(status && status.system)) by('name').textContent = line.cluster;
     const words = line.words || line.verdict && line.verdict + ': ' + line.why;
@@ -101,6 +109,28 @@
     }
     if (line.kind === 'verdict') finish(line.verdict, line.why);
     if (line.kind === 'stopped') finish('STOPPED', 'The cluster has stopped. To start it again, repeat the command in the terminal.');
+  }
+  /** Lists the steps of the latest election, after the fault that caused it. @param {ClusterEvent} line */
+  function onElection(line) {
+    const at = line.step ? line.step.mono_us : line.mono_ns / 1e3;
+    const isCause = line.kind === 'fault' || (line.kind === 'kill' || line.kind === 'pause') && line.role === 'leader';
+    if (isCause) cause = { at: at, words: line.words };
+    if (!line.step) return;
+    const kind = line.step.kind, begins = ['timeout', 'exit_noticed', 'quorum_lost', 'vote_request'].includes(kind);
+    if (begins && (cause || isElected)) [steps, isShown, cause, isElected] = [cause ? [cause] : [], !!cause, null, false];
+    if (isElected || steps.length >= STEPS_MAX) return;
+    // A node that is cut off asks for pre-votes in vain. That is no election, and must not hide the last one.
+    isShown = isShown || kind === 'vote_request';
+    isElected = kind === 'first_commit' || kind === 'follower' && !isShown;
+    steps.push({ at: at, words: line.words });
+    steps.sort(function (a, b) { return a.at - b.at; });
+    if (!isShown) return;
+    by('election').hidden = false;
+    by('election').querySelector('tbody').replaceChildren(...steps.map(function (it) {
+      const row = document.createElement('tr');
+      for (const text of ['+' + time(Math.round(it.at - steps[0].at)), it.words]) row.insertCell().textContent = text;
+      return row;
+    }));
   }
   /** @param {string} verdict @param {string} why */
   function finish(verdict, why) {
@@ -149,6 +179,7 @@
   }
   function draw() {
     isDrawn = false;
+    if (status) onStatus(status);
     chart.draw();
     cards();
   }

@@ -75,6 +75,9 @@
       if (bins.failed) text += '   ' + bins.failed[bin] + ' failed, ' + bins.unknown[bin] + ' unknown';
       if (bins.ok[bin]) text += '\np50 ' + us(bins.p50[bin]) + '   p99 ' + us(bins.p99[bin]) + '   max ' + us(bins.max[bin]);
     }
+    for (const [node, points] of bins.logs || []) {
+      if (points[bin]) text += '\nn' + node + ' log ends at ' + points[bin][0] + ', committed ' + points[bin][1];
+    }
     reading.textContent = text;
     reading.hidden = false;
     const box = svg.getBoundingClientRect(), x = at.x / svg.viewBox.baseVal.width * box.width;

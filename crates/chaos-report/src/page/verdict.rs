@@ -7,7 +7,6 @@ use raft_console::exit::Verdict;
 
 use super::{cell, close, open};
 use crate::run::Run;
-use crate::run::history::History;
 use crate::run::span::Span;
 use crate::text::{self, Escaped, count, micros, put};
 use crate::violation::{found, in_short};
@@ -102,14 +101,6 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
     let faults =
         if confirmed == all { confirmed.to_string() } else { format!("{confirmed} of {all}") };
     tiles.push((faults, "faults confirmed"));
-    let outages = results.outages();
-    if let (Some(median), Some(longest)) = (outages.get(outages.len() / 2), outages.last()) {
-        tiles.push((micros(*median), "median outage of a fault"));
-        tiles.push((micros(*longest), "longest outage of a fault"));
-    }
-    if let Some((_, length_us)) = run.history.as_ref().ok().and_then(History::silence) {
-        tiles.push((micros(length_us), "longest time without any answer"));
-    }
     if let Some(states) = run.states_with_leaders() {
         tiles.push((states.leader_changes().to_string(), "leader changes"));
     }

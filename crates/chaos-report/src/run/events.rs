@@ -5,6 +5,8 @@ use std::path::Path;
 use chaos_run::events::EventLine;
 use chaos_run::lines;
 use chaos_run::results::value_text;
+use chaos_run::states::{NodeState, Role, StateLine};
+use chaos_run::step::{ElectionStep, StepKind};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -13,6 +15,9 @@ use super::span::Span;
 
 /// Maximum number of events on the page.
 const EVENTS_MAX: usize = 300;
+
+/// Maximum number of steps, and of changes of a state.
+const STEPS_MAX: usize = 100_000;
 
 /// Maximum length of an event on the page, in characters.
 const WORDS_MAX: usize = 240;
@@ -24,10 +29,16 @@ pub(crate) struct Event {
     pub(crate) words: String,
 }
 
-/// The first events of a run, and the number of all events.
+/// The first events of a run, and the number of all events. Steps do not count as events.
+#[derive(Default)]
 pub(crate) struct Events {
     pub(crate) shown: Vec<Event>,
     pub(crate) count: u64,
+    pub(crate) line_counts: lines::LineCounts,
+    /// The steps of elections, in the order of their times.
+    pub(crate) steps: Vec<ElectionStep>,
+    /// The states that signals and steps have caused, with their true times and in their order.
+    pub(crate) changes: Vec<StateLine>,
 }
 
 /// An event of any kind, also of a later version.
@@ -46,8 +57,14 @@ const PLAIN: [&str; 3] = ["pid", "config", "number"];
 const REPORTED: [&str; 3] = ["node", "term", "entries"];
 
 pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
-    let mut events = Events { shown: Vec::new(), count: 0 };
-    lines::each(path, |line: EventLine<AnyEvent>| {
+    let mut events = Events::default();
+    events.line_counts = lines::each(path, |line: EventLine<AnyEvent>| {
+        let step = line.event.more.get("step").and_then(|it| ElectionStep::deserialize(it).ok());
+        let change = step.map_or_else(|| line.event.signal(line.mono_ns / 1_000), role_after);
+        events.changes.extend(change.filter(|_| events.changes.len() < STEPS_MAX));
+        if step.is_some() {
+            return events.steps.extend(step.filter(|_| events.steps.len() < STEPS_MAX));
+        }
         events.count += 1;
         if events.shown.len() < EVENTS_MAX {
             events.shown.push(line.event.shown(span.offset(line.mono_ns / 1_000)));
@@ -56,10 +73,34 @@ pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     if events.count == 0 {
         return Err("events.jsonl contains no readable lines".to_owned());
     }
+    events.steps.sort_by_key(|step| step.mono_us);
+    events.changes.sort_by_key(|state| state.mono_us);
     Ok(events)
 }
 
+/// The state of a node after a step that changes its role.
+fn role_after(ElectionStep { mono_us, node, kind, term, .. }: ElectionStep) -> Option<StateLine> {
+    let role = match kind {
+        StepKind::PreVoteRequest | StepKind::VoteRequest => Role::Candidate,
+        StepKind::Leader => Role::Leader,
+        StepKind::Vote | StepKind::QuorumLost => Role::Follower,
+        _ => return None,
+    };
+    Some(StateLine { mono_us, node, state: NodeState::Up, role, term, ..StateLine::default() })
+}
+
 impl AnyEvent {
+    /// The state of a node after this event, if the event kills or pauses it.
+    fn signal(&self, mono_us: u64) -> Option<StateLine> {
+        let state = match &*self.kind {
+            "kill" => NodeState::Down,
+            "pause" => NodeState::Paused,
+            _ => return None,
+        };
+        let node = self.more.get("node")?.as_u64()?;
+        Some(StateLine { mono_us, node, state, ..StateLine::default() })
+    }
+
     fn shown(self, at_us: u64) -> Event {
         let more = self.more.iter().filter(|(name, value)| {
             let is_unreported = REPORTED.contains(&name.as_str()) && value.as_u64() == Some(0);

@@ -1,12 +1,13 @@
 //! Reads `states.jsonl`, which has the state of each node ten times a second, and joins equal
 //! states into intervals.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use chaos_run::lines;
 use chaos_run::states::{NodeState, Role, StateLine};
 
+use super::logs::Logs;
 use super::span::Span;
 
 /// How long the last observed state of a node counts, unless a new observation arrives.
@@ -113,13 +114,29 @@ pub(crate) struct LeaderTerm {
 pub(crate) struct States {
     pub(crate) nodes: BTreeMap<u64, Vec<StateInterval>>,
     pub(crate) leader_terms: Vec<LeaderTerm>,
+    pub(crate) logs: Logs,
     pub(crate) line_counts: lines::LineCounts,
 }
 
 impl States {
-    pub(crate) fn read(path: &Path, span: Span) -> Result<Self, String> {
-        let mut states = Self::default();
-        states.line_counts = lines::each(path, |line: StateLine| states.add(&line, span))?;
+    /// `changes` are the states whose true times are known. The file sees them only at the next poll.
+    pub(crate) fn read(path: &Path, span: Span, changes: &[StateLine]) -> Result<Self, String> {
+        let (mut states, mut changes) = (Self::default(), changes.iter().peekable());
+        let mut outdated = BTreeSet::new();
+        states.line_counts = lines::each(path, |line: StateLine| {
+            while let Some(change) = changes.next_if(|it| it.mono_us <= line.mono_us) {
+                if states.nodes.contains_key(&change.node) {
+                    states.add(change, span);
+                    outdated.insert(change.node);
+                }
+            }
+            states.logs.add(&line, span);
+            // The node may have answered the poll before the change.
+            if !outdated.remove(&line.node) {
+                states.add(&line, span);
+            }
+        })?;
+        states.logs.complete();
         if states.nodes.is_empty() {
             return Err("states.jsonl contains no readable lines".to_owned());
         }

@@ -9,6 +9,8 @@ mod damage;
 #[cfg(test)]
 mod dashboard;
 #[cfg(test)]
+mod elections;
+#[cfg(test)]
 mod foreign;
 #[cfg(test)]
 mod golden;

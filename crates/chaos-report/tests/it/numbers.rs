@@ -55,7 +55,7 @@ fn latencies_are_those_of_the_history() {
 }
 
 #[test]
-fn median_outage_counts_confirmed_faults() {
+fn the_costs_count_confirmed_faults() {
     let dir = crate::support::copy();
     let results = results(dir.path());
     let faults = results["faults"].as_array().unwrap();
@@ -65,8 +65,9 @@ fn median_outage_counts_confirmed_faults() {
     assert_eq!(gaps, [30_000, 50_000, 240_000]);
     assert_eq!(results["gaps"]["median_us"], gaps[1], "and as the run itself says");
     let page = report(dir.path());
-    assert!(page.contains("<b>50.0 ms</b><span>median outage of a fault</span>"));
-    assert!(page.contains("<b>240 ms</b><span>longest outage of a fault</span>"));
+    for cost in ["1 kill: writes stopped for 50 ms", "1 leader kill: writes stopped for 240 ms"] {
+        assert!(page.contains(cost), "{cost}");
+    }
     assert!(page.contains("<b>3 of 4</b><span>faults confirmed</span>"));
     assert!(page.contains("<b>1</b><span>leader changes</span>"));
 }
@@ -86,7 +87,6 @@ fn the_longest_silence_is_that_of_the_history() {
         "between answers, of which the silence is what fills whole hundredths"
     );
     let page = report(crate::support::copy().path());
-    assert!(page.contains("<b>250 ms</b><span>longest time without any answer</span>"));
     assert!(page.contains("was 250 ms. It began at 0.99 s."));
 }
 

@@ -19,10 +19,7 @@ fn an_outage_of_two_faults_counts_once() {
     assert_eq!(dots(&page), 2);
     let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
     assert!(row.contains(">same outage as #2</td>"), "{row}");
-    assert!(
-        page.contains("<b>240 ms</b><span>median outage of a fault</span>"),
-        "of 30 and 240 ms"
-    );
+    assert!(page.contains("1 kill: no further outage"));
 }
 
 /// Each kind has a row with its name, so that no two kinds look the same.

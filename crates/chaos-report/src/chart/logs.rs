@@ -1,0 +1,84 @@
+//! Draws how far each node's log and commit index are behind the longest log.
+
+use super::frame::{Frame, LEFT};
+use super::lanes::label;
+use crate::run::logs::{LogPoint, Logs};
+use crate::text::{count, put, px, real};
+
+const HIGH: f64 = 30.0;
+
+/// The maximum number of labels in a lane.
+const LABELS_MAX: usize = 50;
+
+/// Draws a lane for each node.
+pub(crate) fn draw(frame: &mut Frame, logs: &Logs) {
+    let behind = |points: &[LogPoint], index: fn(&LogPoint) -> u64| -> Vec<u64> {
+        let bins = points.iter().enumerate();
+        bins.map(|(bin, point)| logs.longest(bin).saturating_sub(index(point))).collect()
+    };
+    let missing = logs.nodes.values().flat_map(|points| behind(points, |it| it.last));
+    let Some(most) = missing.max() else { return };
+    frame.y += 8.0;
+    let scale =
+        format!("entries behind, up to {}; dark: not stored, light: not committed", count(most));
+    frame.title("Logs", &scale);
+    let bin_ms = px(real(frame.span.bin_us) / 1e3);
+    for (node, points) in &logs.nodes {
+        frame.side(frame.y + 19.0, "name", &format!("n{node}"));
+        frame.open(HIGH);
+        put!(frame.body, "<rect class=\"well\" width=\"{}\" height=\"{HIGH}\"/>", px(frame.long()));
+        let missing = behind(points, |it| it.last);
+        for (class, entries) in
+            [("uncommitted", &behind(points, |it| it.commit)), ("missing-entries", &missing)]
+        {
+            let path = area(entries, most.max(1));
+            put!(
+                frame.body,
+                "<path class=\"{class}\" transform=\"scale({bin_ms} 1)\" d=\"{path}\"/>"
+            );
+        }
+        frame.body.push_str("</svg>\n");
+        catch_ups(frame, points, &missing, most);
+        let (x, y) = (px(LEFT + frame.wide + 4.0), px(frame.y + 19.0));
+        let end = count(points.last().map_or(0, |it| it.last));
+        put!(
+            frame.body,
+            "<text class=\"tick\" x=\"{x}\" y=\"{y}\"><title>the last entry</title>{end}</text>\n"
+        );
+        frame.y += HIGH + 3.0;
+    }
+}
+
+/// An area with a step for each change of its height. Its horizontal unit is one bin.
+fn area(entries: &[u64], most: u64) -> String {
+    let (mut path, mut before) = (format!("M0 {HIGH}"), HIGH.to_string());
+    for (bin, entries) in entries.iter().enumerate() {
+        let y = format!("{:.0}", HIGH - real(*entries.min(&most)) / real(most) * HIGH);
+        if y != before {
+            put!(path, "H{bin}V{y}");
+            before = y;
+        }
+    }
+    format!("{path}H{}V{HIGH}Z", entries.len())
+}
+
+/// Says how the node has caught up after each time in which it was visibly behind.
+fn catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], most: u64) {
+    let is_behind = |entries: &u64| most / 4 < *entries;
+    let (mut bin, mut labels) = (0, 0);
+    for stretch in missing.chunk_by(|one, next| is_behind(one) == is_behind(next)) {
+        let from = bin;
+        bin += stretch.len();
+        let is_over = bin < points.len();
+        if is_behind(&stretch[0]) && stretch.len() > 1 && is_over && labels < LABELS_MAX {
+            labels += 1;
+            let by_snapshot = points[from..=bin].iter().any(|it| it.has_snapshot);
+            let name = if by_snapshot { "by snapshot" } else { "by entries" };
+            let at_us = bin as u64 * frame.span.bin_us;
+            let until_us = at_us + frame.span.length_us / 12;
+            let x = f64::midpoint(frame.x(at_us), frame.x(until_us));
+            let fits = until_us <= frame.span.length_us && frame.wide >= 900.0;
+            label(frame, [at_us, until_us], [x, frame.y + 19.0], "tick mid", name, fits);
+        }
+    }
+}

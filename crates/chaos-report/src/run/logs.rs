@@ -1,0 +1,60 @@
+//! Where the log of each node ends and what the node has committed, at the end of each bin.
+
+use std::collections::BTreeMap;
+
+use chaos_run::states::{NodeState, StateLine};
+
+use super::span::Span;
+
+/// The log of a node. A node that does not answer keeps its last values.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct LogPoint {
+    pub(crate) last: u64,
+    pub(crate) commit: u64,
+    /// Whether the node has received a part of a snapshot in this bin.
+    pub(crate) has_snapshot: bool,
+    snapshot_bytes: u64,
+}
+
+/// A point for each node and bin. Empty if the system does not report the ends of its logs.
+#[derive(Debug, Default)]
+pub(crate) struct Logs {
+    pub(crate) nodes: BTreeMap<u64, Vec<LogPoint>>,
+}
+
+/// The page has room for the logs of this many nodes.
+const NODES_MAX: usize = 9;
+
+impl Logs {
+    pub(super) fn add(&mut self, state: &StateLine, span: Span) {
+        let has_room = self.nodes.len() < NODES_MAX || self.nodes.contains_key(&state.node);
+        let Some(bin) = span.bin(state.mono_us) else { return };
+        if state.state != NodeState::Up || state.last == 0 || !has_room {
+            return;
+        }
+        let StateLine { last, commit, snapshot_bytes, .. } = *state;
+        let points = self.nodes.entry(state.node).or_default();
+        let first = LogPoint { last, commit, has_snapshot: false, snapshot_bytes };
+        extend(points, bin + 1, first);
+        let before = points[bin];
+        let has_received = snapshot_bytes != 0 && snapshot_bytes != before.snapshot_bytes;
+        points[bin] = LogPoint { has_snapshot: before.has_snapshot || has_received, ..first };
+    }
+
+    /// Gives all nodes the same number of points.
+    pub(super) fn complete(&mut self) {
+        let bins = self.nodes.values().map(Vec::len).max().unwrap_or(0);
+        self.nodes.values_mut().for_each(|points| extend(points, bins, LogPoint::default()));
+    }
+
+    /// The end of the longest log in a bin.
+    pub(crate) fn longest(&self, bin: usize) -> u64 {
+        self.nodes.values().map(|points| points[bin].last).max().unwrap_or(0)
+    }
+}
+
+/// Repeats the last point, or else `first`, up to this length.
+fn extend(points: &mut Vec<LogPoint>, length: usize, first: LogPoint) {
+    let last = points.last().copied().unwrap_or(first);
+    points.resize(length.max(points.len()), LogPoint { has_snapshot: false, ..last });
+}

@@ -1,0 +1,66 @@
+//! A step of a node in an election, as the node reports it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::named::named_enum;
+
+named_enum! {
+    /// What a node has noticed or done.
+    pub enum StepKind {
+        Timeout = "timeout",
+        ExitNoticed = "exit_noticed",
+        PreVoteRequest = "pre_vote_request",
+        PreVote = "pre_vote",
+        PreVoteRefused = "pre_vote_refused",
+        VoteRequest = "vote_request",
+        Vote = "vote",
+        VoteRefused = "vote_refused",
+        Leader = "leader",
+        FirstCommit = "first_commit",
+        Follower = "follower",
+        QuorumLost = "quorum_lost",
+        Truncation = "truncation",
+    }
+}
+
+/// A step with its time.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ElectionStep {
+    /// When the node took the step, on the monotonic clock.
+    pub mono_us: u64,
+    /// The id of the node.
+    pub node: u64,
+    /// The kind of the step.
+    pub kind: StepKind,
+    /// The term that the step concerns.
+    pub term: u64,
+    /// The candidate or the leader that the step concerns, if that is another node.
+    pub peer: u64,
+    /// The last committed entry, or the first truncated one.
+    pub index: u64,
+}
+
+impl ElectionStep {
+    /// The step in words.
+    pub fn sentence(&self) -> String {
+        let Self { node, term, peer, index, .. } = self;
+        let what = match self.kind {
+            StepKind::Timeout => "has heard no leader for an election timeout".to_owned(),
+            StepKind::ExitNoticed => format!("notices that the process of n{peer} has exited"),
+            StepKind::PreVoteRequest => "asks who would vote for it (pre-vote)".to_owned(),
+            StepKind::PreVote => format!("would vote for n{peer}"),
+            StepKind::PreVoteRefused => format!("would not vote for n{peer}"),
+            StepKind::VoteRequest => format!("votes for itself in term {term}, and asks for votes"),
+            StepKind::Vote => format!("votes for n{peer}"),
+            StepKind::VoteRefused => format!("refuses its vote to n{peer}"),
+            StepKind::Leader => format!("has a majority of the votes, and leads term {term}"),
+            StepKind::FirstCommit => "commits the first entry of its term".to_owned(),
+            StepKind::Follower => format!("follows n{peer}"),
+            StepKind::QuorumLost => "hears no majority, and stops leading".to_owned(),
+            StepKind::Truncation => format!("replaces its entries from {index} on by the leader's"),
+            StepKind::Other(name) => name.replace('_', " "),
+        };
+        format!("n{node} {what}")
+    }
+}
