@@ -10,6 +10,8 @@ mod load_total;
 mod own_load;
 mod page_service;
 mod request;
+mod single_write;
+mod slow_motion;
 mod status_board;
 mod words;
 
@@ -20,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{Mutex, Semaphore, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -93,6 +95,7 @@ impl Dashboard {
             token,
             feed: feed.clone(),
             load: load.clone(),
+            writes: Mutex::default(),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
         };
         let (over, is_over) = oneshot::channel();

@@ -5,9 +5,12 @@ use crate::chart::palette;
 use crate::page::STYLE;
 use crate::text::{Escaped, put};
 
-/// The chart, and then the script that uses it.
-const SCRIPTS: [&str; 2] =
-    [include_str!("page/dashboard-chart.js"), include_str!("page/dashboard.js")];
+/// The chart and the view of the slow motion, and then the script that uses them.
+const SCRIPTS: [&str; 3] = [
+    include_str!("page/dashboard-chart.js"),
+    include_str!("page/dashboard-slow.js"),
+    include_str!("page/dashboard.js"),
+];
 const LIVE_STYLE: &str = include_str!("page/dashboard.css");
 
 /// Content security policy: as strict as the report's, except that the page may connect to the
@@ -35,7 +38,19 @@ const CONTENT: &str = r#"<main>
 <li><b id="age">0 s</b><span>run time</span></li>
 </ul>
 <section id="actions" aria-label="Load and faults"><p class="acts">
-<button type="button" id="load" hidden disabled></button> "#;
+<button type="button" id="load" hidden disabled></button>
+<button type="button" id="write" hidden disabled>write a key</button> "#;
+
+/// The section that only the slow motion shows.
+const SLOW_MOTION: &str = r#"<section id="slow" aria-label="Logs" hidden>
+<p id="try"><b>Try this.</b> 1. Write a key. 2. Cut off the leader, and write a key within 5 s. 3. Wait for the new leader, and end all faults.</p>
+<div id="logs"></div><table id="writes"><tbody></tbody></table>
+<p class="hint">Each box is an entry of a node's log. An entry is <b>committed</b>, and so final, when the leader knows that a majority stores it.
+A box is <b>filled</b> once its node knows this, and <b>dashed</b> before. Its colour is its <b>term</b>, the period of one leader.
+Each new leader begins with an entry without a write, whose commit settles the entries before it.</p>
+<p class="hint">The <b>ring</b> is the election timer, which each message of the leader restarts. When it runs out, the node becomes a <b>candidate</b>.
+It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. A node refuses while it hears a leader, or if its log is newer.</p></section>
+"#;
 
 /// Returns a page that shows the current state of a cluster and has buttons to inject faults and to
 /// heal them.
@@ -48,7 +63,8 @@ const CONTENT: &str = r#"<main>
 ///   (`good`, `degraded`, `bad` or `neutral`) and a `text`. `nodes` has a row for each node: its id
 ///   `node`, a `text`, and the actions `acts` that are useful now. `acts` lists the useful actions on the whole
 ///   cluster, for example `kill leader`. `own_load` tells whether the load of the page runs; it is
-///   `null` if the page cannot start one. `system` names a foreign system with its settings;
+///   `null` if the page cannot start one. `system` names a foreign system with its settings. In slow motion,
+///   `slow` has the logs, the timers and the writes, and `POST /write?token=…` writes a key;
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
 ///   state of a node, as in `states.jsonl`;
 /// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us` is the
@@ -99,7 +115,10 @@ pub fn dashboard_page(token: &str) -> String {
     }
     out.push_str(
         "<span class=\"hint\" id=\"lab\" hidden>To cut links, start the cluster with <code>up --lab</code>.</span></p>\n\
-         <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n\
+         <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n",
+    );
+    out.push_str(SLOW_MOTION);
+    out.push_str("\
          <section id=\"members\" aria-label=\"Nodes\"><h2>Nodes</h2><table id=\"nodes\"><tbody></tbody></table></section>\n\
          <section id=\"election\" hidden><h2>Latest election</h2><table class=\"events steps\"><tbody></tbody></table></section>\n\
          <section id=\"history\" aria-label=\"Timeline\"><svg id=\"live\" class=\"chart\" role=\"img\" \

@@ -115,6 +115,9 @@ pub(super) fn cluster_name(text: &str) -> Result<String, String> {
 /// The name of a created cluster, unless the user chooses one.
 const USUAL_NAME: &str = "local";
 
+/// The name of the cluster of `up --slow`.
+pub(super) const SLOW_NAME: &str = "slow-motion";
+
 /// The cluster that `up` has created here under this name, whether it runs or not.
 fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     let file = Path::new(".raft").join(name).join("cluster.yaml");
@@ -123,11 +126,12 @@ fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
 
 /// Creates a cluster for a user who has no cluster file, in `.raft/NAME`. If it exists already, it is
 /// used again. A new cluster has three nodes by default. It gets the usual ports if they are free and
-/// the user has chosen nothing, and otherwise other free ports.
+/// the user has chosen nothing, and otherwise other free ports. `more` is added to its file.
 pub(super) fn create_cluster(
     nodes: Option<u16>,
     name: Option<&str>,
     fresh: bool,
+    more: &str,
 ) -> Result<ClusterSpec, Failure> {
     let is_usual = nodes.is_none() && name.is_none();
     let name = name.unwrap_or(USUAL_NAME);
@@ -140,8 +144,9 @@ pub(super) fn create_cluster(
         if !fresh {
             let what =
                 format!("{} contains a cluster of {} nodes", dir.display(), known.nodes.len());
-            return Err(Failure::usage(what)
-                .hint("--fresh replaces it and removes its data; --name creates another cluster"));
+            let other = if name == SLOW_NAME { "" } else { "; --name creates another cluster" };
+            let hint = format!("--fresh replaces it and removes its data{other}");
+            return Err(Failure::usage(what).hint(hint));
         }
     }
     let nodes = nodes.unwrap_or(3);
@@ -150,7 +155,7 @@ pub(super) fn create_cluster(
     let listed = (1..=nodes).map(|id| format!("{{id: {id}}}")).collect::<Vec<_>>().join(", ");
     let yaml = format!(
         "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: {base}}}\nnodes: \
-         [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n"
+         [{listed}]\nstorage: {{dir: 'n{{id}}'}}\nrunner: {{logs: {{dir: logs}}}}\n{more}"
     );
     let hint = "choose another directory in .raft with --name";
     ScratchCluster { dir: &dir, mark: MADE, hint, yaml: &yaml, name, ids: nodes }.write()

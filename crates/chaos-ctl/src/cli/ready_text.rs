@@ -8,6 +8,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_api::discovery::{self, Discovered};
 use raft_console::table::table_within;
 
+use super::cluster_args::SLOW_NAME;
 use super::status_text::leads;
 use crate::NodeId;
 use crate::events::{Shown, counted, micros};
@@ -65,8 +66,12 @@ impl ReadyText<'_> {
         } else {
             format!(" --config {}", near(&self.config.path))
         };
+        let (command, arguments) = match &*self.config.name {
+            SLOW_NAME => ("status", ""),
+            _ => ("bench", " -c 10 -z 30s --verify"),
+        };
         format!(
-            "try     {client} bench{file} -c 10 -z 30s --verify\n\
+            "try     {client} {command}{file}{arguments}\n\
              state   {own} status{file}\n\
              logs    {own} logs --follow{file}\n\
              stop    {own} down{file}"

@@ -13,7 +13,7 @@ use clap::{Args, ValueEnum};
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::{DurationRange, HumanDuration};
 
-use super::cluster_args::{ClusterArgs, cluster_name, create_cluster};
+use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
 use super::ready_text::{ReadyText, near};
 use crate::NodeId;
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
@@ -33,6 +33,12 @@ use crate::supervisor::{COMPARE_MAX, EndReason, FaultTimer, ReadyNodes, Recovery
 /// The headings of the options.
 const RANDOM: &str = "Random faults";
 const SETUP: &str = "Setup of the nodes";
+
+/// The times of the cluster in slow motion. A node gives up a connection after 2 s without an answer, so
+/// two delays must be shorter.
+const SLOW_TIMES: &str = "raft: {heartbeat: 2s, election_timeout: 8-16s, fast_failover: false}\n";
+const SLOW_DELAY: Duration = Duration::from_millis(800);
+const SLOW_START_MAX: Duration = Duration::from_mins(2);
 
 /// Start a cluster, and run it until Ctrl-C
 ///
@@ -64,6 +70,12 @@ pub(super) struct UpArgs {
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", conflicts_with = "detach")]
     dashboard: Option<LoopbackAddress>,
+    /// With --dashboard: show Raft in slow motion
+    ///
+    /// The command creates a cluster in .raft/slow-motion, whose messages take 0.8 s and whose election
+    /// timeouts are 8 to 16 s. The page draws its logs and timers, and writes single keys.
+    #[arg(long, requires = "dashboard", conflicts_with_all = ["config", "port_offset", "name", "tls"])]
+    slow: bool,
     #[command(flatten)]
     place: BackgroundArgs,
     /// Print the events as JSON, one object on each line
@@ -166,23 +178,31 @@ impl UpArgs {
     }
 
     fn creates_cluster(&self) -> Result<bool, Failure> {
-        Ok(self.nodes.is_some() || self.name.is_some() || self.which.has_no_file()?)
+        Ok(self.slow || self.nodes.is_some() || self.name.is_some() || self.which.has_no_file()?)
     }
 
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
-        let config = if self.creates_cluster()? {
-            create_cluster(self.nodes, self.name.as_deref(), self.fresh)?
+    fn config(&self) -> Result<ClusterSpec, Failure> {
+        let config = if self.slow {
+            let mut config = create_cluster(self.nodes, Some(SLOW_NAME), self.fresh, SLOW_TIMES)?;
+            config.runner.ready_timeout = SLOW_START_MAX;
+            config
+        } else if self.creates_cluster()? {
+            create_cluster(self.nodes, self.name.as_deref(), self.fresh, "")?
         } else {
             self.which.load_to_start()?
         };
-        let config = if self.tls { secure(&config, self.bin.as_deref(), 0)? } else { config };
+        if self.tls { secure(&config, self.bin.as_deref(), 0) } else { Ok(config) }
+    }
+
+    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+        let config = self.config()?;
         if self.place.detach && !self.place.background {
             return self.detach(&config).await;
         }
         let random = self.random_faults(&config)?;
         let (warnings, data) = (config.warnings(), self.data(&config));
         let mut capabilities = Capabilities::default();
-        if self.lab {
+        if self.lab || self.slow {
             let run_dir = RunDir::of(&config);
             // If another process runs this cluster, this fails before the simulated disks of that
             // cluster are replaced.
@@ -190,7 +210,6 @@ impl UpArgs {
             let seed = rand::random();
             capabilities = Capabilities::for_commands(&config, seed, run_dir.dir()).await?;
         }
-        let extra = capabilities.extra.clone();
         let other_ports = if self.creates_cluster()? {
             "create another cluster with --name: it gets free ports"
         } else {
@@ -199,13 +218,14 @@ impl UpArgs {
         let setup = ClusterSetup {
             bin: self.bin.clone(),
             fresh: self.fresh,
-            extra,
+            extra: capabilities.extra.clone(),
             other_ports,
             fault_period_max: random.as_ref().map(RandomFaults::period_max),
             ..ClusterSetup::default()
         };
+        let kind = if self.slow { RunKind::SlowMotion } else { RunKind::Cluster };
         let dashboard = match self.dashboard {
-            Some(place) => Some(Dashboard::open(place, RunKind::Cluster).await?),
+            Some(place) => Some(Dashboard::open(place, kind).await?),
             None => None,
         };
         let supervisor = Supervisor::prepare(config, &setup, self.log_format).await?;
@@ -219,6 +239,9 @@ impl UpArgs {
         for warning in warnings {
             let warning = format!("warning  {warning}");
             supervisor.journal().say(&TextWidth::of_stdout().fold(&warning, 9));
+        }
+        if self.slow {
+            supervisor.journal().say("the first election takes 8 to 16 s");
         }
         let seed = random.as_ref().map(|random| random.seed);
         // A cluster without planned faults is started to be used, so a majority is enough. Faults need
@@ -234,6 +257,9 @@ impl UpArgs {
         let lasts = self.duration.map(|duration| duration.0);
         if let Some(random) = random {
             supervisor.fault_timer = FaultTimer::new(random, lasts);
+        }
+        if self.slow {
+            faults.delay_links(SLOW_DELAY).await?;
         }
         let ending = faults.drive_for(lasts).await?;
         let code = finish(&mut faults, ending).await;

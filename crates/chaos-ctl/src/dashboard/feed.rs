@@ -13,7 +13,9 @@ use serde::Serialize;
 use tokio::sync::{SetOnce, broadcast};
 
 use super::load_total::{LoadSample, LoadTotal};
+use super::slow_motion::WriteAnswer;
 use super::status_board::StatusBoard;
+use crate::NodeId;
 use crate::control::{Answer, ControlCommand, ask};
 use crate::events::{Event, EventSink, Traces, monotonic_us};
 use crate::exit::Failure;
@@ -35,6 +37,8 @@ const PICTURE_EVERY_US: u64 = 800_000;
 pub(crate) enum RunKind {
     /// A cluster of `chaos-ctl up`.
     Cluster,
+    /// The same with `--slow`.
+    SlowMotion,
     /// A scenario, which ends with a verdict.
     Scenario,
 }
@@ -141,7 +145,7 @@ impl Feed {
             picture: VecDeque::with_capacity(PICTURE_MAX),
             samples: VecDeque::with_capacity(PICTURE_MAX),
             total: LoadTotal::default(),
-            board: StatusBoard::new(kind == RunKind::Cluster),
+            board: StatusBoard::new(kind),
             status: None,
             kept_us: 0,
             nodes: BTreeMap::new(),
@@ -182,6 +186,18 @@ impl Feed {
         let mut shared = self.shared();
         shared.board.own_load = Some(runs);
         shared.send_status();
+    }
+
+    /// Lists a new write of the page, and returns its node and its number.
+    pub(super) fn begin_write(&self) -> Result<(NodeId, u64), &'static str> {
+        self.shared().board.slow.as_mut().ok_or("single writes need `up --slow`")?.begin_write()
+    }
+
+    /// Records the answer to a write of the page.
+    pub(super) fn end_write(&self, number: u64, answer: WriteAnswer) {
+        if let Some(slow) = &mut self.shared().board.slow {
+            slow.end_write(number, answer);
+        }
     }
 
     /// Sends the verdict of a scenario.
@@ -241,13 +257,13 @@ impl EventSink for Feed {
         let mut shared = self.shared();
         let words = shared.board.note(monotonic_us(), event);
         // The last event of a scenario must be its verdict.
-        if self.kind == RunKind::Cluster || !matches!(event, Event::Stopped { .. }) {
+        if self.kind != RunKind::Scenario || !matches!(event, Event::Stopped { .. }) {
             shared.send_event(&with_words(line, words.as_deref()));
         }
         shared.send_status();
     }
 
-    fn states(&self, states: &[StateLine], _traces: &Traces) {
+    fn states(&self, states: &[StateLine], traces: &Traces) {
         let nodes: BTreeMap<_, _> = states.iter().map(|it| (it.node, it.state)).collect();
         let now_us = monotonic_us();
         let mut shared = self.shared();
@@ -262,7 +278,7 @@ impl EventSink for Feed {
                 keep(&mut shared.picture, line, PICTURE_MAX);
             }
         }
-        shared.board.see(now_us, states);
+        shared.board.see(now_us, states, traces);
         shared.send_status();
     }
 

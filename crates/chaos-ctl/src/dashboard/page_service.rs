@@ -16,12 +16,14 @@ use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpStream;
-use tokio::sync::Semaphore;
+use tokio::sync::{Mutex, Semaphore};
+use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::feed::{Feed, FeedLine};
 use super::own_load::OwnLoad;
 use super::request::FaultRequest;
+use super::single_write;
 use crate::events::monotonic_us;
 use crate::exit::Failure;
 
@@ -46,6 +48,8 @@ pub(super) struct PageService {
     pub(super) feed: Feed,
     /// The load of the page. `None` if the run has its own load.
     pub(super) load: Option<OwnLoad>,
+    /// The writes of the slow motion that wait for their answers.
+    pub(super) writes: Mutex<JoinSet<()>>,
     pub(super) readers: Arc<Semaphore>,
 }
 
@@ -152,7 +156,11 @@ impl PageService {
                 require_json(request.headers())?;
                 self.switch_load(starts).await
             }
-            (_, "/" | "/events" | "/do" | "/load/start" | "/load/stop") => Err((
+            (&Method::POST, "/write") => {
+                require_json(request.headers())?;
+                answer(single_write::start(&self.feed, &self.writes).await)
+            }
+            (_, "/" | "/events" | "/do" | "/write" | "/load/start" | "/load/stop") => Err((
                 StatusCode::METHOD_NOT_ALLOWED,
                 "this request needs another method".to_owned(),
             )),
@@ -202,7 +210,7 @@ impl PageService {
     }
 
     async fn switch_load(&self, starts: bool) -> Result<Response, Refusal> {
-        let none = || (StatusCode::CONFLICT, "a scenario has its own load".to_owned());
+        let none = || (StatusCode::CONFLICT, "this page cannot start a load".to_owned());
         let load = self.load.as_ref().ok_or_else(none)?;
         answer(if starts { load.start().await } else { load.stop().await })
     }

@@ -9,8 +9,10 @@ use serde::Serialize;
 
 use super::cluster_picture::{ClusterPicture, Headline, NodeControls};
 use super::fault_cost::FaultHeadline;
+use super::feed::RunKind;
+use super::slow_motion::SlowMotion;
 use super::words;
-use crate::events::Event;
+use crate::events::{Event, Traces};
 
 /// Collects what happens, and describes it.
 #[derive(Debug, Default)]
@@ -19,6 +21,7 @@ pub(super) struct StatusBoard {
     pub(super) fault: FaultHeadline,
     /// Whether the page has started a load. `None` if it cannot start one.
     pub(super) own_load: Option<bool>,
+    pub(super) slow: Option<SlowMotion>,
 }
 
 /// The texts of the page.
@@ -31,11 +34,14 @@ struct Status {
     own_load: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     system: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    slow: Option<serde_json::Value>,
 }
 
 impl StatusBoard {
-    pub(super) fn new(can_load: bool) -> Self {
-        Self { own_load: can_load.then_some(false), ..Self::default() }
+    pub(super) fn new(kind: RunKind) -> Self {
+        let slow = (kind == RunKind::SlowMotion).then(SlowMotion::default);
+        Self { own_load: (kind == RunKind::Cluster).then_some(false), slow, ..Self::default() }
     }
 
     /// Takes an event into account. Returns it as a sentence, if the page lists it.
@@ -54,11 +60,17 @@ impl StatusBoard {
             _ => words::event(event),
         };
         self.cluster.note(event);
+        if let Some(slow) = &mut self.slow {
+            slow.note(event, words.as_deref());
+        }
         words
     }
 
-    pub(super) fn see(&mut self, now_us: u64, states: &[StateLine]) {
+    pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         self.cluster.see(now_us, states);
+        if let Some(slow) = &mut self.slow {
+            slow.see(states, traces);
+        }
     }
 
     /// All texts as JSON.
@@ -70,6 +82,7 @@ impl StatusBoard {
             acts: self.cluster.acts(),
             own_load: self.own_load,
             system: self.cluster.foreign.clone(),
+            slow: self.slow.as_ref().map(SlowMotion::json),
         };
         serde_json::to_string(&status).expect("plain data becomes JSON")
     }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use chaos_intercept::Disk;
 use chaos_net::Net;
@@ -23,6 +23,8 @@ use crate::system::{System, node_of, own_program};
 pub(crate) struct Capabilities {
     /// The proxies of the links, for each port at which the nodes reach each other.
     pub(crate) nets: Vec<Net>,
+    /// The delay of every link, with or without a fault.
+    pub(crate) delay: Duration,
     /// The simulated disks, if the nodes have them.
     pub(crate) disks: Option<SimulatedDisks>,
     /// The directory of the files that set the clocks of the nodes, if the clocks can be changed.

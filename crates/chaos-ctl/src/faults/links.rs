@@ -122,6 +122,12 @@ impl FaultInjector {
         }
     }
 
+    /// Delays all messages from now on. This is no fault, and does not end.
+    pub(crate) async fn delay_links(&mut self, delay: Duration) -> Result<(), Failure> {
+        self.capabilities.delay = delay;
+        self.apply_links(None).await
+    }
+
     /// Sets the fault of every link. It combines all active faults and the `new` fault.
     async fn apply_links(&mut self, new: Option<&LinkFaults>) -> Result<(), Failure> {
         let active = self.active.iter().filter_map(|active| match &active.undo {
@@ -133,7 +139,8 @@ impl FaultInjector {
             let merged = wanted.entry(*link).or_default();
             *merged = merge(*merged, *shape);
         }
-        let wanted = |link| wanted.get(&link).copied().unwrap_or_default();
+        let delayed = |it: Shape| Shape { delay: it.delay + self.capabilities.delay, ..it };
+        let wanted = |link| delayed(wanted.get(&link).copied().unwrap_or_default());
         self.supervisor.note_cuts(|from, to| wanted(Link::new(from, to)).cut != Cut::None);
         // A managed node sends only over the connections that it has dialled.
         let is_one_way = self.capabilities.system.is_managed();

@@ -381,3 +381,52 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     assert_eq!(results["faults"][0]["outcome"], "installed", "{results:#}");
 }
+
+#[test]
+fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
+    let Some(program) = chromium() else {
+        eprintln!("SKIPPED: there is no Chromium on this machine, so no page was opened");
+        return;
+    };
+    let stage = Stage::new();
+    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    command.args(["up", "--dashboard", "--slow", "--bin"]).arg(built("raft-server"));
+    command.current_dir(stage.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    let page = Page::of(&mut child);
+    let url = format!("http://{}/?token={}", page.address, page.token);
+    let mut browser = Browser::start(&program, &stage.path("browser"));
+    let tab = browser.open(&url, [1280, 800]);
+    let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
+        let boxes = format!("[...document.querySelectorAll('{class} b')]");
+        let boxes = format!("{boxes}.filter(it => it.textContent === '{name}').length");
+        wait_for(&format!("{count} × {class} {name}"), || {
+            (browser.value(&tab, &boxes) == count).then_some(())
+        });
+    };
+
+    browser.click(&tab, "#write");
+    await_boxes(&mut browser, ".entry.committed", "x=1", 3);
+    browser.text(&tab, "#writes", |text| text.contains("has acknowledged it"));
+
+    browser.click(&tab, "[data-do=partition][data-target=leader]");
+    browser.text(&tab, "#nodes", |text| text.contains("cut off (old leader)"));
+    browser.click(&tab, "#write");
+    await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=2", 1);
+    // Two candidates can split the votes, so there may be several elections. The timers change each second.
+    let mut seen = String::new();
+    let is_superseded = (0..2000).any(|_| {
+        seen = browser.text(&tab, "#slow", |now| now != seen);
+        seen.contains("x=2 will never be acknowledged")
+    });
+    assert!(is_superseded, "{seen}");
+    browser.text(&tab, "#election", |text| text.contains(" votes for n"));
+
+    browser.click(&tab, "[data-do=heal][data-target=all]");
+    await_boxes(&mut browser, ".entry", "x=2", 0);
+    let why = "was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
+    browser.text(&tab, "#writes", |text| text.contains("now replaced") && text.contains(why));
+    assert!(browser.console.is_empty(), "{:?}", browser.console);
+    signal(&child, Signal::SIGINT);
+    finish(child);
+}

@@ -5,7 +5,7 @@
  *
  * @typedef {{tone: 'good'|'degraded'|'bad'|'neutral', text: string}} Headline
  * @typedef {{cluster: Headline, fault: ?Headline, nodes: {node: number, text: string, acts: string[]}[],
- *   acts: string[], own_load: ?boolean, system?: string}} Status
+ *   acts: string[], own_load: ?boolean, system?: string, slow?: Slow}} Status
  */
 (function () {
   const LOG_MAX = 100, STEPS_MAX = 24;
@@ -41,6 +41,8 @@
     }
     // Only a cluster of `up` can have a load of the page. The links of a scenario depend on its faults.
     by('lab').hidden = isOver || !status || status.own_load === null || status.nodes.length < 3 || status.acts.includes('partition minority');
+    by('write').hidden = !(status && status.slow);
+    by('write').disabled = isOver || by('write').hidden || !status.slow.can_write || pending.has('write');
     const load = by('load'), runs = status && status.own_load;
     load.hidden = !status || status.own_load === null;
     load.disabled = isOver || !status || pending.has('load');
@@ -54,7 +56,13 @@
     if (next.system) by('name').textContent = next.system;
     by('state').className = next.cluster.tone;
     by('state').firstElementChild.textContent = next.cluster.text;
-    if (next.fault) {
+    if (next.slow) {
+      document.body.classList.add('slow-motion');
+      by('slow').hidden = false;
+      by('cost').className = '';
+      if (by('cost').textContent !== next.slow.news) by('cost').textContent = next.slow.news;
+      drawSlowMotion(next.slow, next.nodes);
+    } else if (next.fault) {
       by('cost').className = next.fault.tone;
       // A screen reader waits until the sentence does not count any more.
       by('cost').setAttribute('aria-busy', String(next.fault.tone === 'bad'));
@@ -164,6 +172,7 @@
   document.addEventListener('click', function (event) {
     const pressed = event.target.closest('button');
     if (!pressed) return;
+    if (pressed.id === 'write') return send('write', '/write', {});
     if (pressed.id === 'load') return send('load', status.own_load ? '/load/stop' : '/load/start', {});
     const body = { do: pressed.dataset.do, target: pressed.dataset.target };
     send(body.do + ' ' + body.target, '/do', body);

@@ -30,7 +30,7 @@ const IMPORTS: [(&str, &[&str]); 23] = [
     ("raft-bench", &["chaos-client", "chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-client", &["chaos-run", "raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
     ("chaos-system", &["lin-check", "raft-api", "raft-console", "raft-sdk"]),
-    ("chaos-ctl", &["chaos-client", "chaos-intercept", "chaos-net", "chaos-report", "chaos-run", "chaos-system", "lin-check", "raft-api", "raft-console", "raft-features", "raft-sdk"]),
+    ("chaos-ctl", &["chaos-client", "chaos-intercept", "chaos-net", "chaos-report", "chaos-run", "chaos-system", "lin-check", "raft-api", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
 ];
 
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.

@@ -1,0 +1,344 @@
+//! What the page shows in slow motion: the logs and timers of the nodes, what becomes of each write of the
+//! page, and a sentence about the latest change.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use chaos_run::states::{NodeState, Role, StateLine};
+use chaos_run::step::StepKind;
+use raft_api::pb::{GetTraceResponse, TraceEntry};
+use serde_json::{Value, json};
+
+use crate::NodeId;
+use crate::events::{Event, Traces};
+
+/// The number of writes that the page lists.
+const WRITES_MAX: usize = 5;
+
+const STARTING: &str = "The nodes start. The first one whose timer runs out will ask for votes.";
+
+/// The nodes and the writes.
+#[derive(Debug, Default)]
+pub(super) struct SlowMotion {
+    /// The state of each node, and the last trace that it has reported.
+    nodes: BTreeMap<u64, (StateLine, GetTraceResponse)>,
+    writes: VecDeque<PageWrite>,
+    news: String,
+}
+
+/// How a write has ended for its client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum WriteAnswer {
+    Acknowledged { index: u64 },
+    Refused(String),
+    Unknown,
+}
+
+/// A write that sets `x` to its number.
+#[derive(Debug, Default)]
+struct PageWrite {
+    number: u64,
+    /// The node that got the write, its term, and the end of its log before.
+    node: u64,
+    term: u64,
+    after: u64,
+    index: Option<u64>,
+    /// The highest number of nodes that had the entry at once.
+    copies: usize,
+    fate: EntryFate,
+    was_cut_off: bool,
+    answer: Option<WriteAnswer>,
+    text: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum EntryFate {
+    #[default]
+    Open,
+    Committed,
+    /// Another entry is committed at its index.
+    Superseded,
+    /// The node that got the write has another entry at its index.
+    Replaced,
+}
+
+impl SlowMotion {
+    /// Takes an event into account. `words` is its sentence.
+    pub(super) fn note(&mut self, event: &Event, words: Option<&str>) {
+        let is_news = match event {
+            // The attempts of a node that is cut off, or has just come back, would hide what the others do.
+            Event::Step { step } => {
+                let is_cut_off = self.nodes.get(&step.node).is_some_and(|it| it.0.is_cut_off);
+                let has_leader = self.claimant().is_some_and(|it| !it.0.is_cut_off);
+                match step.kind {
+                    StepKind::QuorumLost | StepKind::FirstCommit | StepKind::Follower => true,
+                    _ => !is_cut_off && !has_leader,
+                }
+            }
+            Event::Fault { .. } | Event::Over { .. } | Event::Kill { .. } => true,
+            other => {
+                matches!(other, Event::Pause { .. } | Event::Start { .. } | Event::Resume { .. })
+            }
+        };
+        if let Some(words) = words.filter(|_| is_news) {
+            self.news = format!("{words}.");
+        }
+    }
+
+    /// Takes the states and the traces of the nodes into account.
+    pub(super) fn see(&mut self, states: &[StateLine], traces: &Traces) {
+        for state in states {
+            let (before, trace) = self.nodes.entry(state.node).or_default();
+            let (node, leads) = (state.node, state.role == Role::Leader);
+            if leads && state.is_cut_off && !before.is_cut_off {
+                self.news = format!(
+                    "n{node} is cut off, but still believes that it leads: write a key within 5 s."
+                );
+            } else if leads && self.news.is_empty() {
+                self.news = format!(
+                    "n{node} leads, and its regular messages restart the timers of the others."
+                );
+            } else if before.role == Role::Leader
+                && matches!(state.state, NodeState::Down | NodeState::Paused)
+            {
+                self.news = format!(
+                    "n{node} is {}, so no message restarts the timers of the others.",
+                    state.state
+                );
+            }
+            *before = *state;
+            if let Some(latest) = traces.get(&NodeId(node)) {
+                trace.clone_from(latest);
+            }
+        }
+        self.follow_writes();
+    }
+
+    /// The node that claims to lead the latest term. A client does not know whether it is cut off.
+    fn claimant(&self) -> Option<&(StateLine, GetTraceResponse)> {
+        self.nodes.values().filter(|it| it.0.role == Role::Leader).max_by_key(|it| it.0.term)
+    }
+
+    /// Lists a new write, and returns its node and its number.
+    pub(super) fn begin_write(&mut self) -> Result<(NodeId, u64), &'static str> {
+        let (state, trace) = self.claimant().ok_or("no node leads")?;
+        let write = PageWrite {
+            number: self.writes.back().map_or(1, |last| last.number + 1),
+            node: state.node,
+            term: state.term,
+            after: trace.entries.last().map_or(0, |last| last.index),
+            ..PageWrite::default()
+        };
+        if self.writes.len() == WRITES_MAX {
+            self.writes
+                .pop_front_if(|it| it.answer.is_some())
+                .ok_or("too many writes are waiting")?;
+        }
+        let begun = (NodeId(write.node), write.number);
+        self.writes.push_back(write);
+        Ok(begun)
+    }
+
+    /// Records the answer to a write.
+    pub(super) fn end_write(&mut self, number: u64, answer: WriteAnswer) {
+        if let Some(write) = self.writes.iter_mut().find(|it| it.number == number) {
+            write.answer = Some(answer);
+        }
+    }
+
+    fn follow_writes(&mut self) {
+        let mut taken = (0, 0);
+        for write in &mut self.writes {
+            let (own, trace) = &self.nodes[&write.node];
+            // A node appends its writes in their order.
+            let is_next = |it: &&TraceEntry| {
+                it.is_command
+                    && it.term == write.term
+                    && write.after < it.index
+                    && taken < (it.term, it.index)
+            };
+            write.index = match write.answer {
+                Some(WriteAnswer::Acknowledged { index }) => Some(index),
+                Some(WriteAnswer::Refused(_)) => None,
+                _ => write.index.or(trace.entries.iter().find(is_next).map(|it| it.index)),
+            };
+            taken = write.index.map_or(taken, |index| (write.term, index));
+            write.was_cut_off |= own.is_cut_off && write.fate == EntryFate::Open;
+            write.compare(&self.nodes);
+            let text = write.sentence(own, self.nodes.len());
+            if text != write.text {
+                self.news.clone_from(&text);
+                write.text = text;
+            }
+        }
+    }
+
+    /// Everything that the page draws.
+    pub(super) fn json(&self) -> Value {
+        let nodes = self.nodes.values().map(|(state, trace)| {
+            let entries = trace.entries.iter().map(|entry| {
+                let is_its =
+                    |it: &&PageWrite| (it.index, it.term) == (Some(entry.index), entry.term);
+                let other = if entry.is_command { "write" } else { "" };
+                let name =
+                    self.writes.iter().find(is_its).map_or(other.to_owned(), PageWrite::name);
+                json!({"index": entry.index, "term": entry.term, "name": name})
+            });
+            json!({
+                "node": state.node,
+                "term": state.term,
+                "timer_ms": trace.election_in_ms.filter(|_| state.state == NodeState::Up),
+                "commit": trace.commit_index,
+                "entries": entries.collect::<Vec<_>>(),
+            })
+        });
+        let writes = self.writes.iter().rev().map(|it| {
+            let is_acknowledged = matches!(it.answer, Some(WriteAnswer::Acknowledged { .. }));
+            let is_committed = it.fate == EntryFate::Committed;
+            let stages = [
+                it.index.is_some(),
+                self.nodes.len() < 2 * it.copies,
+                is_committed,
+                is_acknowledged,
+            ];
+            json!({"name": it.name(), "stages": stages, "text": it.text})
+        });
+        json!({
+            "news": if self.news.is_empty() { STARTING } else { &self.news },
+            "can_write": self.claimant().is_some(),
+            "nodes": nodes.collect::<Vec<_>>(),
+            "writes": writes.collect::<Vec<_>>(),
+        })
+    }
+}
+
+impl PageWrite {
+    fn name(&self) -> String {
+        format!("x={}", self.number)
+    }
+
+    /// Compares the entry with what the nodes have at its index.
+    fn compare(&mut self, nodes: &BTreeMap<u64, (StateLine, GetTraceResponse)>) {
+        let mut copies = 0;
+        for (id, (_, trace)) in nodes {
+            let Some(entry) = trace.entries.iter().find(|it| Some(it.index) == self.index) else {
+                continue;
+            };
+            copies += usize::from(entry.term == self.term);
+            let fate = match (entry.term == self.term, entry.index <= trace.commit_index) {
+                (true, true) => EntryFate::Committed,
+                (false, _) if *id == self.node => EntryFate::Replaced,
+                (false, true) => EntryFate::Superseded,
+                (_, false) => EntryFate::Open,
+            };
+            self.fate = self.fate.max(fate);
+        }
+        self.copies = self.copies.max(copies);
+    }
+
+    fn sentence(&self, own: &StateLine, all: usize) -> String {
+        let (name, node, copies, needed) = (self.name(), self.node, self.copies, all / 2 + 1);
+        let leads = own.role == Role::Leader && own.term == self.term && !own.is_cut_off;
+        let cause =
+            if self.was_cut_off { format!("n{node} was cut off, so ") } else { String::new() };
+        let too_few =
+            format!("{cause}only {copies} of {all} nodes stored it, and a commit needs {needed}");
+        match (&self.answer, self.fate) {
+            (Some(WriteAnswer::Refused(why)), _) => format!("n{node} has refused {name}: {why}."),
+            (Some(WriteAnswer::Acknowledged { .. }), _) => {
+                format!(
+                    "{name} is committed, because a majority stores it, and n{node} has acknowledged it."
+                )
+            }
+            (Some(WriteAnswer::Unknown), EntryFate::Committed) => {
+                format!(
+                    "{name} is committed after all, but its client had no answer from n{node} in time."
+                )
+            }
+            (None, EntryFate::Committed) => format!("{name} is committed."),
+            (_, EntryFate::Replaced) => {
+                format!(
+                    "{name} was never acknowledged, and is now replaced: {too_few}. Its client must write again."
+                )
+            }
+            (_, EntryFate::Superseded) => format!(
+                "{name} will never be acknowledged: {too_few}. The others have committed another entry in its place."
+            ),
+            (Some(WriteAnswer::Unknown), _) if self.index.is_none() => {
+                format!("n{node} has not answered {name}.")
+            }
+            _ if self.index.is_none() => format!("{name} is on its way to n{node}."),
+            _ if copies < needed && !leads => {
+                format!("{name} is not acknowledged: {too_few}.")
+            }
+            _ if copies < needed => {
+                format!(
+                    "n{node} has appended {name} to its log, and waits until a majority stores it."
+                )
+            }
+            _ if !leads => format!(
+                "A majority stores {name}, but n{node} cannot commit it any more. The next leader decides about it."
+            ),
+            _ => format!(
+                "A majority stores {name}. The leader commits it when it has their replies."
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Shows three nodes, each with the terms of its entries and its commit index. n1 leads term 1.
+    fn see(page: &mut SlowMotion, is_cut_off: bool, logs: [(&[u64], u64); 3]) -> String {
+        let state =
+            |node| StateLine { node, state: NodeState::Up, term: 1, ..StateLine::default() };
+        let states = [StateLine { role: Role::Leader, is_cut_off, ..state(1) }, state(2), state(3)];
+        let traces = (1..).map(NodeId).zip(logs).map(|(id, (terms, commit_index))| {
+            let entry = |(index, &term)| TraceEntry { index, term, is_command: true };
+            let entries = (1..).zip(terms).map(entry).collect();
+            (id, GetTraceResponse { entries, commit_index, ..GetTraceResponse::default() })
+        });
+        page.see(&states, &traces.collect());
+        page.news.clone()
+    }
+
+    #[test]
+    fn the_entry_of_a_leader_that_is_cut_off_is_replaced() {
+        let (mut page, old, new) = (SlowMotion::default(), (&[1][..], 1), (&[1, 2][..], 2));
+        assert_eq!(page.begin_write(), Err("no node leads"));
+        see(&mut page, false, [old; 3]);
+        assert!(see(&mut page, true, [old; 3]).ends_with("write a key within 5 s."));
+        assert_eq!(page.begin_write(), Ok((NodeId(1), 1)));
+        let why = "n1 was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
+        for (is_cut_off, logs, start) in [
+            (true, [(&[1, 1][..], 1), old, old], "x=1 is not acknowledged"),
+            (true, [(&[1, 1][..], 1), new, new], "x=1 will never be acknowledged"),
+            (false, [new; 3], "x=1 was never acknowledged, and is now replaced"),
+        ] {
+            let news = see(&mut page, is_cut_off, logs);
+            assert!(news.starts_with(&format!("{start}: {why}")), "{news}");
+        }
+        assert_eq!(page.json()["writes"][0]["stages"], json!([true, false, false, false]));
+    }
+
+    #[test]
+    fn a_leader_that_is_cut_off_promises_no_commit() {
+        let (mut page, old, new) = (SlowMotion::default(), (&[1][..], 1), (&[1, 1][..], 1));
+        see(&mut page, false, [old; 3]);
+        page.begin_write().unwrap();
+        assert!(see(&mut page, false, [new; 3]).contains("The leader commits it"));
+        assert!(see(&mut page, true, [new; 3]).contains("The next leader decides"));
+    }
+
+    #[test]
+    fn each_of_two_quick_writes_has_its_own_entry() {
+        let (mut page, old) = (SlowMotion::default(), (&[1][..], 1));
+        see(&mut page, false, [old; 3]);
+        assert!(page.begin_write().is_ok() && page.begin_write().is_ok());
+        see(&mut page, false, [(&[1, 1, 1], 1), (&[1, 1], 1), old]);
+        let stages = |place: usize| page.json()["writes"][place]["stages"].clone();
+        assert_eq!(stages(1), json!([true, true, false, false]));
+        assert_eq!(stages(0), json!([true, false, false, false]));
+    }
+}
