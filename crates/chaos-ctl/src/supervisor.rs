@@ -59,6 +59,8 @@ pub(crate) struct Supervisor {
     /// The last known leader and its term.
     leader: Option<(NodeId, u64)>,
     election: Option<Election>,
+    /// Since when the polls have found no leader.
+    leaderless: Option<Instant>,
     /// Decides when random faults begin, if there are any.
     pub(crate) fault_timer: FaultTimer,
     hashes: StateHashes,
@@ -193,6 +195,7 @@ impl Supervisor {
             signals,
             leader: None,
             election: None,
+            leaderless: None,
             fault_timer: FaultTimer::default(),
             hashes: StateHashes::default(),
             catch_up: CatchUp::default(),

@@ -146,6 +146,14 @@ impl ClusterPicture {
         self.leader.map(|(leader, _)| leader)
     }
 
+    /// The nodes that are down, paused or cut off.
+    pub(super) fn missing(&self) -> Vec<u64> {
+        let is_missing = |it: &NodeReport| {
+            it.is_cut_off || matches!(it.state, NodeState::Down | NodeState::Paused)
+        };
+        self.nodes.iter().filter(|(_, it)| is_missing(it)).map(|(id, _)| *id).collect()
+    }
+
     /// The leader with its term.
     pub(super) fn leader_term(&self) -> Option<(u64, u64)> {
         self.leader
@@ -189,7 +197,8 @@ impl ClusterPicture {
         let row = |(node, report): (&u64, &NodeReport)| {
             let is_leader = self.leader() == Some(*node);
             let role = match report.role {
-                Role::Leader if !is_leader => "old leader",
+                Role::Leader if !is_leader && self.leader.is_some() => "old leader",
+                Role::Leader if !is_leader && !report.is_cut_off => "leader without a majority",
                 Role::PreCandidate => "candidate",
                 Role::Unknown => "up",
                 other => other.name(),
@@ -348,12 +357,7 @@ mod tests {
         for (nodes, tone, text, row) in [
             ([THIRD, leader, THIRD], Tone::Degraded, "n2 leads (term 4)", "follower"),
             ([THIRD, down, THIRD], Tone::Bad, "no leader for 0 ms: 2 of 3 nodes up", "follower"),
-            (
-                [leader, THIRD, THIRD],
-                Tone::Bad,
-                "no leader for 0 ms: 3 of 3 nodes up",
-                "old leader",
-            ),
+            ([leader, THIRD, THIRD], Tone::Bad, "no leader for 0 ms: 3 of 3 nodes up", "leader"),
         ] {
             let mut states = states(&nodes);
             states[0].is_cut_off = true;

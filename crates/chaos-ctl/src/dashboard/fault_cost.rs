@@ -22,6 +22,8 @@ pub(super) struct FaultHeadline {
     pub(super) costs: CostTracker,
     /// Whether the system does not tell which node leads.
     pub(super) hides_leader: bool,
+    /// The nodes that are down, paused or cut off.
+    pub(super) missing: Vec<u64>,
     latest: Option<LatestFault>,
     is_stopping: bool,
 }
@@ -31,6 +33,8 @@ pub(super) struct FaultHeadline {
 struct LatestFault {
     at_us: u64,
     causes: Vec<Cause>,
+    /// The nodes that earlier faults had taken away.
+    missing: Vec<u64>,
     hit_leader: bool,
     old_leader: Option<LeaderTerm>,
     /// The new leader, and when it was seen.
@@ -144,7 +148,12 @@ impl FaultHeadline {
     fn current(&mut self, old_leader: Option<LeaderTerm>) -> Option<&mut LatestFault> {
         let span = self.costs.latest().filter(|_| !self.is_stopping)?.span;
         self.latest.take_if(|fault| fault.at_us != span.at_us);
-        let new = || LatestFault { at_us: span.at_us, old_leader, ..LatestFault::default() };
+        let new = || LatestFault {
+            at_us: span.at_us,
+            old_leader,
+            missing: self.missing.clone(),
+            ..LatestFault::default()
+        };
         let fault = self.latest.get_or_insert_with(new);
         fault.hit_leader = span.hit_leader;
         Some(fault)
@@ -174,6 +183,11 @@ impl LatestFault {
         hides_leader: bool,
     ) -> String {
         let what = self.causes.iter().map(Cause::text).collect::<Vec<_>>().join(", then ");
+        let what = match &self.missing[..] {
+            [] => what,
+            [node] => format!("{what} while n{node} was missing"),
+            nodes => format!("{what} while {} were missing", words::nodes(nodes)),
+        };
         let has_writes = matches!(effect, WriteEffect::None | WriteEffect::Stopped(_));
         let leads = match (self.new_leader, leader) {
             (Some((node, seen_us)), _) if effect == WriteEffect::Unknown => {

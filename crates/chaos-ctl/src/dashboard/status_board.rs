@@ -50,7 +50,9 @@ impl StatusBoard {
         let words = match event {
             Event::Over { number, fault, outcome, evidence } => {
                 match (self.cluster.faults.get(number), *outcome) {
-                    (Some(what), FaultOutcome::Installed) => Some(format!("healed: {what}")),
+                    (Some(what), FaultOutcome::Installed) => {
+                        Some(format!("this fault is over: {what}"))
+                    }
                     (Some(what), _) => Some(format!("{what}: not confirmed: {evidence}")),
                     // Kills and pauses have events of their own.
                     (None, FaultOutcome::Installed) => None,
@@ -68,6 +70,7 @@ impl StatusBoard {
 
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         self.cluster.see(now_us, states);
+        self.fault.missing = self.cluster.missing();
         if let Some(slow) = &mut self.slow {
             slow.see(states, traces);
         }
@@ -105,7 +108,10 @@ mod tests {
             let evidence = "8 bytes held back".to_owned();
             board.note(2, &Event::Over { number, fault, outcome, evidence })
         };
-        assert_eq!(over(1, FaultOutcome::Installed).unwrap(), "healed: n3 cut off from all others");
+        assert_eq!(
+            over(1, FaultOutcome::Installed).unwrap(),
+            "this fault is over: n3 cut off from all others"
+        );
         assert_eq!(over(2, FaultOutcome::Installed), None);
         assert_eq!(over(3, FaultOutcome::Skipped).unwrap(), "partition skipped: 8 bytes held back");
     }

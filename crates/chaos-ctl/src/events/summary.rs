@@ -77,9 +77,7 @@ impl fmt::Display for Summary {
         }
         if let Some((median, longest)) = self.election_times() {
             let (median, longest) = (Shown(median), Shown(longest));
-            let leaderless = Shown(self.elections_us.iter().sum());
             write!(f, "; new leader seen after {median} (median), {longest} at most")?;
-            write!(f, "; {leaderless} without a leader in total")?;
         }
         write!(f, "\n{}", counted(self.crashes, "unexpected exit"))?;
         match self.hung {
@@ -106,7 +104,7 @@ mod tests {
             summary.note(&Event::Leader { node: 2, term: 2, after_us, cause });
         }
         let text = "3 kills (3 leader), 3 failovers; new leader seen after 80 ms (median), 900 ms at \
-                    most; 1.04 s without a leader in total\n0 unexpected exits";
+                    most\n0 unexpected exits";
         assert_eq!(summary.to_string(), text);
     }
 

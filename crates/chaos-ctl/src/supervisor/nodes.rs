@@ -395,7 +395,11 @@ impl Supervisor {
     /// Notices a new leader. Followers may still name a leader that was killed. So only a node that
     /// calls itself leader counts.
     fn note_leader(&mut self, view: &View) {
-        let Some((leader, claim)) = view.leader() else { return };
+        let leaderless = self.leaderless.take();
+        let Some((leader, claim)) = view.leader() else {
+            self.leaderless = self.leader.and(leaderless.or(Some(view.at)));
+            return;
+        };
         let seen = (leader, claim.term);
         // A leader that was suspended and resumed may still be the leader.
         let back =
@@ -413,7 +417,7 @@ impl Supervisor {
         let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
         let loss = election.map(|election| (election.cause, election.since));
         let (cause, since) = loss.or(cut_off.map(|since| (LeaderLoss::Partition, since))).unzip();
-        let after_us = since.map(|since| micros(view.at.duration_since(since)));
+        let after_us = since.or(leaderless).map(|since| micros(view.at.duration_since(since)));
         if self.leader != Some(seen) {
             self.leader = Some(seen);
             let term = self.shown_term(seen.1);

@@ -199,7 +199,11 @@ fn the_page_says_what_a_fault_has_cost() {
     browser.click(wide, "[data-do=kill][data-target=leader]");
     for tab in &tabs {
         browser.text(tab, "#state b", |text| text.ends_with(": 1 of 3 nodes up, 2 needed"));
-        browser.text(tab, "#cost", |text| text.contains("; writes have been stopped for "));
+        browser.text(tab, "#cost", |text| {
+            text.contains(&format!(
+                " killed while {killed} was missing; writes have been stopped for "
+            ))
+        });
         browser.text(tab, "#verdict", |text| text == "NO LEADER");
         let kill = browser.value(tab, "document.querySelector('[data-do=kill]').disabled");
         assert_eq!(kill, true, "there is no leader to kill");
@@ -410,7 +414,7 @@ fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
     browser.text(&tab, "#writes", |text| text.contains("has acknowledged it"));
 
     browser.click(&tab, "[data-do=partition][data-target=leader]");
-    browser.text(&tab, "#nodes", |text| text.contains("cut off (old leader)"));
+    browser.text(&tab, "#nodes", |text| text.contains("cut off (leader)"));
     browser.click(&tab, "#write");
     await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=2", 1);
     // Two candidates can split the votes, so there may be several elections. The timers change each second.
