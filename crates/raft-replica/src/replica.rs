@@ -407,6 +407,8 @@ impl<S: StateMachine> Replica<S> {
             self.note_applied();
         }
         self.limit_history();
+        // The driver reads the state when it takes an answer, so a turn that drops the state must answer no read.
+        self.reload_if_due();
         self.ready.extend(reads.into_iter().map(|read| (read.index, read.token)));
         self.answer_ready();
         self.refuse_stranded();
@@ -422,7 +424,6 @@ impl<S: StateMachine> Replica<S> {
         self.turn.events = events;
         self.open_backups();
         self.follow_transfer();
-        self.reload_if_due();
         self.build_snapshot_if_due();
         let turn = std::mem::take(&mut self.turn);
         self.end_turn();

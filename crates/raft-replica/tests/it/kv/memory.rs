@@ -3,7 +3,7 @@
 use raft_core::Token;
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
 use raft_kv::request::{Request, Revoke};
-use raft_replica::{LEVEL_MAX, MemoryUse, Outcome, Refused, Relief};
+use raft_replica::{Consistency, LEVEL_MAX, MemoryUse, Outcome, Refused, Relief};
 
 use super::{KvNode, command, grant, new_leader, put, start_at, txn};
 use crate::mem_disk::MemDisk;
@@ -188,4 +188,21 @@ fn reload_moves_the_state_once_and_changes_nothing() {
     node.run(&Request::Revoke(Revoke::new(1)));
     (0..5).for_each(|_| node.settle());
     assert_eq!(address(&node), second);
+}
+
+/// The driver reads the state when it takes the answer.
+#[test]
+fn turn_that_begins_a_reload_answers_no_read() {
+    let mut node = new_leader();
+    node.run(&put("key", 100));
+    // After the first reload, the snapshot has the present state, so the second begins at once.
+    for relief in [Relief::Reload, Relief::None] {
+        node.replica.set_relief(relief);
+        (0..5).for_each(|_| node.settle());
+    }
+    node.replica.set_relief(Relief::Reload);
+    node.replica.await_machine(node.now(), Token(1000), Consistency::Stale);
+    let answers = node.replica.take().answers;
+    assert!(node.replica.is_loading());
+    assert!(answers.is_empty(), "{answers:?}");
 }
