@@ -20,9 +20,9 @@ use tonic::{Code, Request, Response, Status};
 use crate::cause::NodeFault;
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
+use crate::kv::etcd::{EtcdReply, EtcdRequest};
 use crate::link::{Connection, Link};
 use crate::session::Ticket;
-use crate::store::etcd::{EtcdReply, EtcdRequest};
 use crate::trace::TracedAnswer;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
 

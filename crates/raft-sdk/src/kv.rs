@@ -1,21 +1,35 @@
 //! The handle for applications that use the key-value store.
 
+mod commands;
+mod error;
+pub(crate) mod etcd;
+mod keys;
+mod lease;
+mod lock;
 mod mirror;
+mod read;
 mod scan;
+mod txn;
+mod watch;
 
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_kv::messages::ResponseHeader;
 use tokio::time::{Instant, timeout};
 
+pub use self::commands::{CasOutcome, Page};
+pub(crate) use self::commands::{undecodable_answer, undecodable_result};
+pub use self::error::StoreError;
+pub use self::keys::{KeyValue, Keys};
+pub use self::lease::{KeepAlive, Lease, LeaseId, LeaseStatus};
+pub use self::lock::Lock;
 pub use self::mirror::Mirror;
+pub use self::read::{Listing, Pages, Read};
 pub use self::scan::Scan;
-use crate::store::copy;
-use crate::{
-    Call, CasOutcome, Client, ClientError, Consistency, Failed, Fault, FaultKind, KeepAlive,
-    KeyValue, Keys, LeaseId, Listing, Lock, Read, ReadCall, StoreError, Txn, TxnResult, Unknown,
-    Watch,
-};
+pub use self::txn::{Condition, Op, OpResult, Relation, Txn, TxnResult};
+pub use self::watch::{Event, Watch};
+use crate::{Call, Client, ClientError, Consistency, Failed, Fault, FaultKind, ReadCall, Unknown};
 
 /// The key-value store of a cluster. Clones share their connections.
 ///
@@ -192,6 +206,14 @@ impl Kv {
         let name = copy(name);
         Call::new(&self.0, |client| async move { client.elected(name).await })
     }
+}
+
+fn copy(bytes: impl AsRef<[u8]>) -> Bytes {
+    Bytes::copy_from_slice(bytes.as_ref())
+}
+
+fn revision_of(header: Option<ResponseHeader>) -> i64 {
+    header.map_or(0, |header| header.revision)
 }
 
 /// Makes the error of the last attempt of an update describe the whole call.

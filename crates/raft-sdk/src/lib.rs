@@ -56,7 +56,6 @@ mod options;
 mod random;
 mod retry;
 mod session;
-mod store;
 #[doc(hidden)]
 pub mod survey;
 mod trace;
@@ -78,7 +77,11 @@ use connect::NoCertificate as ClientCertificate;
 pub use counters::Counters;
 pub use error::{ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, Unknown};
 pub use identity::{NodeIdentity, by_cluster};
-pub use kv::{Kv, Mirror, Scan};
+pub use kv::{
+    CasOutcome, Condition, Event, KeepAlive, KeyValue, Keys, Kv, Lease, LeaseId, LeaseStatus,
+    Listing, Lock, Mirror, Op, OpResult, Page, Pages, Read, Relation, Scan, StoreError, Txn,
+    TxnResult, Watch,
+};
 pub use membership::{
     ChangeError, Changed, Configuration, Difference, Edit, Lagging, Member, MemberRole,
     MembershipChange, PlanError, Refused, Safeguards, differences, edited,
@@ -90,10 +93,6 @@ pub use raft_api::pb;
 #[cfg(feature = "typed")]
 pub use raft_typed::Typed;
 pub use session::SessionState;
-pub use store::{
-    CasOutcome, Condition, Event, KeepAlive, KeyValue, Keys, Lease, LeaseId, LeaseStatus, Listing,
-    Lock, Op, OpResult, Page, Pages, Read, Relation, StoreError, Txn, TxnResult, Watch,
-};
 pub use trace::{Outcome, Step, Tracer};
 pub use transfer::{TransferError, Transferred};
 #[cfg(feature = "typed")]

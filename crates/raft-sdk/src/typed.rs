@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use bytes::Bytes;
 use raft_typed::{Typed, message};
 
-use crate::store::{undecodable_answer, undecodable_result};
+use crate::kv::{undecodable_answer, undecodable_result};
 use crate::{Call, Client, ClientError, ReadCall};
 
 /// The client of the state machine `T`. Clones share their connections.

@@ -1,25 +1,8 @@
-//! Typed methods for the key-value store that this project ships.
-
-mod error;
-pub(crate) mod etcd;
-mod keys;
-mod lease;
-mod lock;
-mod read;
-mod txn;
-mod watch;
+//! The commands and queries of the store that need no revisions, and that every version understands.
 
 use bytes::Bytes;
-use raft_kv::messages::ResponseHeader;
 use raft_kv::{Answer, Command, Query, Reply};
 
-pub use self::error::StoreError;
-pub use self::keys::{KeyValue, Keys};
-pub use self::lease::{KeepAlive, Lease, LeaseId, LeaseStatus};
-pub use self::lock::Lock;
-pub use self::read::{Listing, Pages, Read};
-pub use self::txn::{Condition, Op, OpResult, Relation, Txn, TxnResult};
-pub use self::watch::{Event, Watch};
 use crate::{
     Applied, Client, ClientError, Consistency, Failed, FailedKind, Fault, FaultKind, Found,
     Reasons, Unknown,
@@ -158,14 +141,6 @@ impl Client {
             expect(answer).ok_or_else(|| undecodable_answer(&"an answer of another kind"))?;
         Ok(Found { value, receipt })
     }
-}
-
-pub(crate) fn copy(bytes: impl AsRef<[u8]>) -> Bytes {
-    Bytes::copy_from_slice(bytes.as_ref())
-}
-
-fn revision_of(header: Option<ResponseHeader>) -> i64 {
-    header.map_or(0, |header| header.revision)
 }
 
 /// The client cannot decode the answer, so the server has a different state machine.
