@@ -52,7 +52,7 @@ pub async fn connect(
 }
 
 /// A handle on a cluster. Clones share the connections, the session and the known leader. [`Client::kv`] has the
-/// operations of the key-value store in their simplest form.
+/// operations of the key-value store. The few of them that the client has too return a [`Receipt`].
 ///
 /// The client sends its requests to the leader. If it cannot connect to the leader's address, any other
 /// node that it reaches forwards its writes and serves its reads, with the same guarantees.

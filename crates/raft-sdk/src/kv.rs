@@ -59,7 +59,7 @@ impl Client {
 }
 
 impl Kv {
-    /// The client below this handle. Its methods also return the term and the index of each operation.
+    /// The client below this handle, which also manages the cluster.
     pub fn client(&self) -> &Client {
         &self.0
     }
@@ -72,12 +72,33 @@ impl Kv {
         })
     }
 
-    /// Reads keys with their revisions, all at one revision.
+    /// Reads keys with their revisions. All keys are from the same revision, however many they are.
+    ///
+    /// ```no_run
+    /// use raft_sdk::{Keys, Kv, Read, StoreError};
+    ///
+    /// # async fn example(kv: &Kv) -> Result<(), StoreError> {
+    /// let now = kv.read(Keys::prefix("config/")).await?;
+    /// let before = Read::new(Keys::prefix("config/")).at(now.revision - 1).keys_only();
+    /// println!("{} keys, {} before the last write", now.count, kv.read(before).await?.count);
+    /// # Ok(())
+    /// # }
+    /// ```
     pub fn read(&self, read: impl Into<Read>) -> ReadCall<'static, Listing> {
         let read = read.into();
         ReadCall::new(&self.0, |client, consistency| async move {
             client.read(if consistency == Consistency::Stale { read.stale() } else { read }).await
         })
+    }
+
+    /// Like [`Kv::read`], but returns pages of a few MiB. If the revision is compacted meanwhile, the next page fails.
+    pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
+        self.0.read_pages(read)
+    }
+
+    /// Counts keys.
+    pub fn count(&self, keys: Keys) -> Call<'static, u64> {
+        Call::new(&self.0, |client| async move { client.count(keys).await })
     }
 
     /// Streams the keys that begin with the prefix, which must not be empty.
@@ -95,6 +116,17 @@ impl Kv {
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Call<'static, bool> {
         let key = copy(key);
         Call::new(&self.0, |client| async move { Ok(client.delete(key).await?.value) })
+    }
+
+    /// Removes keys in one step. Returns their number.
+    pub fn delete_keys(&self, keys: Keys) -> Call<'static, u64> {
+        Call::new(&self.0, |client| async move { Ok(client.delete_keys(keys).await?.value) })
+    }
+
+    /// Appends to the value of a key. Returns the new length.
+    pub fn append(&self, key: impl AsRef<[u8]>, data: impl AsRef<[u8]>) -> Call<'static, u64> {
+        let (key, data) = (copy(key), copy(data));
+        Call::new(&self.0, |client| async move { Ok(client.append(key, data).await?.value) })
     }
 
     /// Replaces the value of a key by the result of `change`, as one step, and returns the new value. `None` means
@@ -160,6 +192,31 @@ impl Kv {
         Call::new(&self.0, move |client| async move {
             Ok(KeepAlive::start(&client, client.grant_lease(ttl).await?))
         })
+    }
+
+    /// Like [`Kv::lease`], but nothing renews the lease. So its keys end after `ttl`.
+    pub fn grant(&self, ttl: Duration) -> Call<'static, Lease> {
+        Call::new(&self.0, move |client| async move { client.grant_lease(ttl).await })
+    }
+
+    /// Gives a lease its full time to live again.
+    pub fn renew(&self, lease: LeaseId) -> Call<'static, Lease> {
+        Call::new(&self.0, move |client| async move { client.renew_lease(lease).await })
+    }
+
+    /// Renews a lease now, and then in the background until the result is dropped.
+    pub fn keep_alive(&self, lease: LeaseId) -> Call<'static, KeepAlive> {
+        Call::new(&self.0, move |client| async move { client.keep_alive(lease).await })
+    }
+
+    /// Reads the remaining time and the keys of a lease.
+    pub fn lease_status(&self, lease: LeaseId) -> Call<'static, LeaseStatus> {
+        Call::new(&self.0, move |client| async move { client.lease_status(lease).await })
+    }
+
+    /// Lists all leases.
+    pub fn leases(&self) -> Call<'static, Vec<LeaseId>> {
+        Call::new(&self.0, |client| async move { client.leases().await })
     }
 
     /// Sets a key, which the store deletes when the lease ends.

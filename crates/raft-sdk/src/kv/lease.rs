@@ -88,6 +88,8 @@ impl Lease {
     }
 }
 
+// Applications use these calls through `Kv`.
+#[doc(hidden)]
 impl Client {
     /// Creates a lease. The client rounds the time to live up to whole seconds, and the cluster raises it
     /// to at least 1.5 election timeouts.

@@ -108,6 +108,8 @@ fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
     Err(StoreError::Invalid(format!("its name is the prefix of the ordinary key `{key}`")))
 }
 
+// Applications use these calls through `Kv`.
+#[doc(hidden)]
 impl Client {
     /// Waits without a time limit until this client holds the lock. Clients get it in the order in which
     /// they asked. If a holder dies, the lock is free after about `ttl`.

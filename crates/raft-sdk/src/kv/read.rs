@@ -77,7 +77,7 @@ pub struct Listing {
     pub count: u64,
 }
 
-/// The pages of a read. See [`Client::read_pages`].
+/// The pages of a read. See [`Kv::read_pages`](crate::Kv::read_pages).
 #[derive(Debug)]
 pub struct Pages {
     client: Client,
@@ -137,19 +137,10 @@ impl Pages {
     }
 }
 
+// Applications use these calls through `Kv`.
+#[doc(hidden)]
 impl Client {
     /// Reads keys with their revisions. All keys are from the same revision, however many they are.
-    ///
-    /// ```no_run
-    /// use raft_sdk::{Client, Keys, Read, StoreError};
-    ///
-    /// # async fn example(client: &Client) -> Result<(), StoreError> {
-    /// let now = client.read(Keys::prefix("config/")).await?;
-    /// let before = Read::new(Keys::prefix("config/")).at(now.revision - 1).keys_only();
-    /// println!("{} keys, {} before the last write", now.count, client.read(before).await?.count);
-    /// # Ok(())
-    /// # }
-    /// ```
     pub async fn read(&self, read: impl Into<Read>) -> Result<Listing, StoreError> {
         let mut pages = self.read_pages(read);
         let mut all = pages.next().await?.unwrap_or_default();

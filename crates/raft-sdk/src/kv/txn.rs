@@ -195,6 +195,8 @@ impl TxnResult {
     }
 }
 
+// Applications use these calls through `Kv`.
+#[doc(hidden)]
 impl Client {
     /// Runs a transaction. The cluster applies it once, however often the client has to send it.
     pub async fn txn(&self, txn: Txn) -> Result<Found<TxnResult>, StoreError> {

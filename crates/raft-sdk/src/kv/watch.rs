@@ -93,9 +93,7 @@ impl Watch {
     /// After [`StoreError::Compacted`], events are lost: read the keys again, and start a new watch. A
     /// [`Mirror`](crate::Mirror) does this by itself.
     ///
-    /// A watch of [`Kv`](crate::Kv) waits through outages. A watch of [`Client`] returns a
-    /// [transient](StoreError::is_transient) error if no node serves it within the time limit of an
-    /// operation, and the next call continues where the watch was.
+    /// The watch waits through every outage of the cluster.
     pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
         loop {
             match self.next_events().await {
@@ -164,8 +162,11 @@ impl Watch {
     }
 }
 
+// Applications use these calls through `Kv`.
+#[doc(hidden)]
 impl Client {
-    /// Watches the changes after this call.
+    /// Watches the changes after this call. If no node serves the watch within the time limit of an operation, it
+    /// returns a [transient](StoreError::is_transient) error, and its next call continues where it was.
     pub async fn watch(&self, keys: Keys) -> Result<Watch, StoreError> {
         let revision = self.current_revision(&keys).await?;
         self.watch_after(keys, revision).await

@@ -91,6 +91,24 @@ async fn scan_returns_all_pages_at_one_revision() {
     assert!(matches!(results[..], [Err(StoreError::Invalid(_))]), "{results:?}");
 }
 
+#[tokio::test]
+async fn handle_counts_deletes_and_manages_leases() {
+    let cluster = Cluster::<KvStore>::start(1).await.unwrap();
+    let kv = cluster.kv();
+    assert_eq!((kv.append("k/1", "ab").await, kv.append("k/1", "c").await), (Ok(2), Ok(3)));
+    let lease = kv.grant(TTL).await.unwrap().id;
+    kv.put_with_lease("k/2", "", lease).await.unwrap();
+    assert_eq!(kv.leases().await, Ok(vec![lease]));
+    assert_eq!(kv.lease_status(lease).await.unwrap().keys, ["k/2"]);
+    assert_eq!(kv.renew(lease).await.unwrap().ttl, TTL);
+    assert_eq!(kv.keep_alive(lease).await.unwrap().id(), lease);
+    assert_eq!(kv.count(Keys::prefix("k/")).await, Ok(2));
+    assert_eq!(kv.read_pages(Keys::all()).next().await.unwrap().unwrap().pairs.len(), 2);
+    assert_eq!(kv.delete_keys(Keys::prefix("k/")).await, Ok(2));
+    kv.revoke(lease).await.unwrap();
+    assert_eq!(kv.renew(lease).await, Err(StoreError::LeaseNotFound));
+}
+
 /// The calls have short time limits, which must not apply to the later work of their results.
 #[tokio::test]
 async fn watch_and_lease_outlast_their_call_and_an_outage() {
