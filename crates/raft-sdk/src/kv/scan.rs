@@ -32,6 +32,8 @@ pub struct Scan {
     /// `None` while a page is read, and after the end.
     pages: Option<Pages>,
     reading: Option<PageRead>,
+    /// The outcome of the first page.
+    revision: Option<Result<i64, StoreError>>,
 }
 
 type PageRead = BoxFuture<'static, (Result<Option<Listing>, StoreError>, Pages)>;
@@ -39,7 +41,7 @@ type PageRead = BoxFuture<'static, (Result<Option<Listing>, StoreError>, Pages)>
 impl Scan {
     pub(super) fn new(client: &Client, keys: Keys) -> Self {
         let pages = Some(client.read_pages(keys));
-        Self { limit: None, page: vec::IntoIter::default(), pages, reading: None }
+        Self { limit: None, page: vec::IntoIter::default(), pages, reading: None, revision: None }
     }
 
     /// Sets the time limit for each page.
@@ -56,6 +58,41 @@ impl Scan {
     pub async fn next(&mut self) -> Result<Option<KeyValue>, StoreError> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await.transpose()
     }
+
+    /// The revision of the scanned keys. A watch from the next revision gets all their later changes. The call reads the
+    /// first page, unless [`Scan::next`] has done so.
+    ///
+    /// ```no_run
+    /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
+    /// let mut jobs = kv.scan("jobs/");
+    /// let changes = kv.watch_from(raft_sdk::Keys::prefix("jobs/"), jobs.revision().await? + 1).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn revision(&mut self) -> Result<i64, StoreError> {
+        loop {
+            match &self.revision {
+                Some(revision) => return revision.clone(),
+                None => poll_fn(|context| self.poll_page(context)).await?,
+            };
+        }
+    }
+
+    /// Reads the next page. Returns whether there was one.
+    fn poll_page(&mut self, context: &mut Context<'_>) -> Poll<Result<bool, StoreError>> {
+        if let Some(pages) = self.pages.take() {
+            let mut pages = pages.ending_after(self.limit);
+            self.reading = Some(Box::pin(async move { (pages.next().await, pages) }));
+        }
+        let Some(reading) = &mut self.reading else { return Poll::Ready(Ok(false)) };
+        let (page, pages) = ready!(reading.as_mut().poll(context));
+        self.reading = None;
+        let Some(page) = page.transpose() else { return Poll::Ready(Ok(false)) };
+        self.revision
+            .get_or_insert_with(|| page.as_ref().map(|it| it.revision).map_err(Clone::clone));
+        (self.page, self.pages) = (page?.pairs.into_iter(), Some(pages));
+        Poll::Ready(Ok(true))
+    }
 }
 
 impl Stream for Scan {
@@ -66,16 +103,8 @@ impl Stream for Scan {
             if let Some(pair) = self.page.next() {
                 return Poll::Ready(Some(Ok(pair)));
             }
-            if let Some(pages) = self.pages.take() {
-                let mut pages = pages.ending_after(self.limit);
-                self.reading = Some(Box::pin(async move { (pages.next().await, pages) }));
-            }
-            let Some(reading) = &mut self.reading else { return Poll::Ready(None) };
-            let (page, pages) = ready!(reading.as_mut().poll(context));
-            self.reading = None;
-            match page {
-                Ok(Some(page)) => (self.page, self.pages) = (page.pairs.into_iter(), Some(pages)),
-                ended => return Poll::Ready(ended.err().map(Err)),
+            if !ready!(self.poll_page(context))? {
+                return Poll::Ready(None);
             }
         }
     }

@@ -92,6 +92,25 @@ async fn scan_returns_all_pages_at_one_revision() {
 }
 
 #[tokio::test]
+async fn watch_continues_a_scan_without_a_gap() {
+    let cluster = Cluster::<KvStore>::start(1).await.unwrap();
+    let kv = cluster.kv();
+    kv.put("jobs/before", "").await.unwrap();
+    for (prefix, scanned) in [("jobs/", 1), ("none/", 0)] {
+        let mut scan = kv.scan(prefix);
+        let revision = scan.revision().await.unwrap();
+        let between = format!("{prefix}between");
+        kv.put(&between, "").await.unwrap();
+        assert_eq!(scan.by_ref().count().await, scanned);
+        assert_eq!(scan.revision().await, Ok(revision));
+        let mut watch = kv.watch_from(Keys::prefix(prefix), revision + 1).await.unwrap();
+        assert_eq!(watch.next().await.unwrap()[0].key(), &between);
+    }
+    let mut refused = kv.scan("");
+    assert!(refused.next().await.is_err() && refused.revision().await.is_err());
+}
+
+#[tokio::test]
 async fn handle_counts_deletes_and_manages_leases() {
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
