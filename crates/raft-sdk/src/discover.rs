@@ -139,6 +139,11 @@ impl Directory {
         self.binding.is_chosen()
     }
 
+    /// The state machine of the cluster, if it is not the key-value store.
+    pub(crate) fn other_machine(&self) -> Option<&str> {
+        self.binding.other_machine.get().map(String::as_str)
+    }
+
     /// See [`Client::set_needs_store`](crate::Client::set_needs_store).
     pub(crate) fn set_needs_store(&self, needs_store: bool) {
         self.binding.needs_store.store(needs_store, Ordering::Relaxed);

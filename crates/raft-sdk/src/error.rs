@@ -45,6 +45,13 @@ pub enum ClientError {
 }
 
 impl ClientError {
+    /// The state machine has not accepted a request.
+    pub(crate) fn refusal(kind: FailedKind, fault: impl Into<NodeFault>) -> Self {
+        let mut reasons = Reasons::default();
+        reasons.add(&"the state machine".into(), fault);
+        Self::Failed(Failed { kind, after: Duration::ZERO, reasons })
+    }
+
     /// The client refused the operation and sent nothing, because it could not succeed.
     pub(crate) fn out_of_bounds(why: String) -> Self {
         let mut reasons = Reasons::default();

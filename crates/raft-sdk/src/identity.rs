@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use raft_api::pb;
 
@@ -286,6 +286,8 @@ pub(crate) struct ClusterBinding {
     members: Mutex<BTreeMap<u64, String>>,
     /// Whether the client's requests are for the key-value store.
     pub(crate) needs_store: AtomicBool,
+    /// The state machine that a node has named, if it is not the key-value store.
+    pub(crate) other_machine: OnceLock<String>,
 }
 
 impl ClusterBinding {
@@ -336,12 +338,14 @@ impl ClusterBinding {
 
     /// Whether the node's state machine may understand the client's requests.
     pub(crate) fn check_state_machine(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
-        match node.state_machine.as_deref() {
-            Some(name) if self.needs_store.load(Ordering::Relaxed) && !STORES.contains(&name) => {
-                Err(NodeFault::of_other_state_machine(name))
-            }
-            _ => Ok(()),
+        let Some(name) = node.state_machine.as_deref().filter(|name| !STORES.contains(name)) else {
+            return Ok(());
+        };
+        self.other_machine.get_or_init(|| name.to_owned());
+        if self.needs_store.load(Ordering::Relaxed) {
+            return Err(NodeFault::of_other_state_machine(name));
         }
+        Ok(())
     }
 
     /// Whether the node belongs to the client's cluster, as far as the client knows its cluster.

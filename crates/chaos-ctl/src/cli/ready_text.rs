@@ -8,7 +8,6 @@ use raft_api::cluster::ClusterSpec;
 use raft_api::discovery::{self, Discovered};
 use raft_console::table::table_within;
 
-use super::cluster_args::SLOW_NAME;
 use super::status_text::leads;
 use crate::NodeId;
 use crate::events::{Shown, counted, micros};
@@ -29,6 +28,8 @@ pub(super) struct ReadyText<'a> {
     pub(super) pids: BTreeMap<NodeId, i32>,
     /// This program as the user has started it.
     pub(super) own: String,
+    /// A command of `raft-client` that suits the cluster, and its arguments.
+    pub(super) trial: [&'static str; 2],
 }
 
 impl ReadyText<'_> {
@@ -66,10 +67,7 @@ impl ReadyText<'_> {
         } else {
             format!(" --config {}", near(&self.config.path))
         };
-        let (command, arguments) = match &*self.config.name {
-            SLOW_NAME => ("status", ""),
-            _ => ("bench", " -c 10 -z 30s --verify"),
-        };
+        let [command, arguments] = self.trial;
         format!(
             "try     {client} {command}{file}{arguments}\n\
              state   {own} status{file}\n\
@@ -114,6 +112,7 @@ mod tests {
             more: "no data yet, target/release/raft-server".to_owned(),
             pids: [(NodeId(1), 4219), (NodeId(2), 4220)].into(),
             own: "target/release/chaos-ctl".to_owned(),
+            trial: ["bench", " -c 10 -z 30s --verify"],
         };
         expect_view("up.txt", |width| ready.text(width));
     }

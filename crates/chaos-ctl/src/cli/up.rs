@@ -331,11 +331,18 @@ impl UpArgs {
             more,
             pids: config.nodes.iter().filter_map(|node| pid(node.id)).collect(),
             own: own_name(),
+            trial: self.trial(),
         };
         let random = random.map(|random| self.announce(random, config.nodes.len()));
         let end = (!self.place.background).then(|| "Ctrl-C stops all.".to_owned());
         let more = random.into_iter().chain(end).map(|line| width.fold(&line, 8) + "\n");
         format!("{}\n{}", ready.text(width), more.collect::<String>())
+    }
+
+    /// Another program may have its own state machine, which refuses a bench. In slow motion, a bench times out.
+    fn trial(&self) -> [&'static str; 2] {
+        let is_other = self.bin.as_ref().is_some_and(|program| !program.ends_with("raft-server"));
+        if is_other || self.slow { ["status", ""] } else { ["bench", " -c 10 -z 30s --verify"] }
     }
 
     /// Describes the random faults.
@@ -413,6 +420,7 @@ impl UpArgs {
                     more: format!("supervisor {pid} in the background"),
                     pids: pids.collect(),
                     own: own_name(),
+                    trial: self.trial(),
                 };
                 output.line(&ready.text(TextWidth::of_stdout()));
                 return Ok(print_problems(&state.problems, &mut output));

@@ -9,6 +9,7 @@ use tokio::time::{Instant, timeout};
 
 use super::{Client, DISCOVERY_TIMEOUT_MIN, LeaderInfo, NodeStatus};
 use crate::attempt::{ask_node, knock};
+use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::NodeIdentity;
 use crate::link::Link;
@@ -84,6 +85,12 @@ impl Client {
     #[doc(hidden)]
     pub fn set_needs_store(&self, needs_store: bool) {
         self.0.directory.set_needs_store(needs_store);
+    }
+
+    /// The error for a refused request to the key-value store, if the cluster has another state machine.
+    pub(crate) fn lack_of_store(&self) -> Option<ClientError> {
+        let fault = NodeFault::of_other_state_machine(self.0.directory.other_machine()?);
+        Some(ClientError::refusal(FailedKind::Rejected, fault))
     }
 
     /// The identity of the node at this address: its process and its cluster.

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use raft_kv::{Answer, Command, Query, Reply};
 
 use crate::{
-    Applied, Client, ClientError, Consistency, Failed, FailedKind, Fault, FaultKind, Found,
-    Reasons, Unknown,
+    Applied, Client, ClientError, Consistency, FailedKind, Fault, FaultKind, Found, Reasons,
+    Unknown,
 };
 
 /// The result of a compare-and-swap.
@@ -119,14 +119,25 @@ impl Client {
     ) -> Result<Found<T>, ClientError> {
         let command = command.encode();
         raft_kv::validate(&command).map_err(ClientError::out_of_bounds)?;
-        let Applied { result, receipt } = self.propose(command).await?;
+        let Applied { result, receipt } =
+            self.propose(command).await.map_err(|error| self.with_cause(error))?;
         let reply = Reply::decode(&result).map_err(|error| undecodable_result(&error))?;
         if let Reply::Invalid(reason) = reply {
-            return Err(refused(FailedKind::Invalid, FaultKind::Invalid, reason));
+            return Err(ClientError::refusal(
+                FailedKind::Invalid,
+                Fault::new(FaultKind::Invalid, reason),
+            ));
         }
         let value =
             expect(reply).ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
         Ok(Found { value, receipt })
+    }
+
+    /// Another state machine refuses the requests of the store as invalid, in its own words.
+    pub(super) fn with_cause(&self, error: ClientError) -> ClientError {
+        let is_invalid =
+            matches!(&error, ClientError::Failed(it) if it.kind == FailedKind::Invalid);
+        self.lack_of_store().filter(|_| is_invalid).unwrap_or(error)
     }
 
     async fn look_up<T>(
@@ -135,7 +146,8 @@ impl Client {
         consistency: Consistency,
         expect: impl FnOnce(Answer) -> Option<T>,
     ) -> Result<Found<T>, ClientError> {
-        let Found { value, receipt } = self.query(query.encode(), consistency).await?;
+        let found = self.query(query.encode(), consistency).await;
+        let Found { value, receipt } = found.map_err(|error| self.with_cause(error))?;
         let answer = Answer::decode(&value).map_err(|error| undecodable_answer(&error))?;
         let value =
             expect(answer).ok_or_else(|| undecodable_answer(&"an answer of another kind"))?;
@@ -145,7 +157,8 @@ impl Client {
 
 /// The client cannot decode the answer, so the server has a different state machine.
 pub(crate) fn undecodable_answer(why: &dyn std::fmt::Display) -> ClientError {
-    refused(FailedKind::Rejected, FaultKind::Rejected, format!("invalid answer: {why}"))
+    let fault = Fault::new(FaultKind::Rejected, format!("invalid answer: {why}"));
+    ClientError::refusal(FailedKind::Rejected, fault)
 }
 
 /// The state machine applied the command, but the client cannot decode the result.
@@ -155,10 +168,4 @@ pub(crate) fn undecodable_result(why: &dyn std::fmt::Display) -> ClientError {
     reasons.add(&"the state machine".into(), Fault::new(FaultKind::OutcomeUnknown, detail));
     let after = std::time::Duration::ZERO;
     ClientError::Unknown(Unknown { after, session_lost: false, reasons })
-}
-
-fn refused(kind: FailedKind, fault: FaultKind, detail: String) -> ClientError {
-    let mut reasons = Reasons::default();
-    reasons.add(&"the state machine".into(), Fault::new(fault, detail));
-    ClientError::Failed(Failed { kind, after: std::time::Duration::ZERO, reasons })
 }

@@ -186,7 +186,12 @@ impl Client {
             _ => Box::pin(self.read_from_leader(ask, tries)).await,
         };
         match reply {
-            Ok(reply) => Ok(*reply.etcd.expect("each `EtcdRequest` gets an `EtcdReply`")),
+            Ok(reply) => match *reply.etcd.expect("each `EtcdRequest` gets an `EtcdReply`") {
+                EtcdReply::Refused(Refusal::NotUpgraded) => {
+                    Err(self.lack_of_store().map_or(StoreError::NotUpgraded, StoreError::from))
+                }
+                reply => Ok(reply),
+            },
             Err(RequestError::Over(error)) => Err(error.into()),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),
         }

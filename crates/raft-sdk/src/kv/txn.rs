@@ -213,7 +213,7 @@ impl Client {
         // The decoder limits the number of all operations together.
         Request::decode(&command).map_err(StoreError::of_refusal)?;
         let Applied { result, receipt } =
-            self.propose(command).await.map_err(|error| match error {
+            self.propose(command).await.map_err(|error| match self.with_cause(error) {
                 // The request has passed the store's checks, so the leader does not know such requests.
                 ClientError::Failed(failed) if failed.kind == FailedKind::Invalid => {
                     StoreError::NotUpgraded

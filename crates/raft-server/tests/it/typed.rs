@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use futures_util::FutureExt as _;
-use raft_server::client::{ClientError, FailedKind};
+use raft_server::client::{ClientError, FailedKind, Op, Txn};
 use raft_server::testing::{Cluster, assert_deterministic, assert_deterministic_raw};
 use raft_server::{Image as _, KvStore, StateMachine, Typed};
 use serde::{Deserialize, Serialize};
@@ -256,4 +256,23 @@ async fn cluster_refuses_senseless_requests() {
     assert_eq!(cluster.restart(2).await.unwrap_err().to_string(), "the cluster has no node 2");
     let error = cluster.rolling_update::<Faulty>().await.map(drop).unwrap_err().to_string();
     assert!(error.contains("node 1 has not started") && error.contains("faulty"), "{error}");
+}
+
+#[tokio::test]
+async fn refusals_name_their_real_cause() {
+    let cluster = Cluster::<Faulty>::start(1).await.unwrap();
+    let kv = cluster.raw_client().kv();
+    let errors = [
+        kv.put("k", "v").await.unwrap_err(),
+        kv.get("k").await.unwrap_err(),
+        kv.txn(Txn::new().then(Op::put("k", "v"))).await.unwrap_err(),
+        kv.scan("k").next().await.unwrap_err(),
+        kv.lock("k", Duration::from_secs(5)).await.unwrap_err(),
+    ];
+    for error in errors.map(|error| error.to_string()) {
+        assert!(error.contains("runs the state machine `faulty`"), "{error}");
+    }
+    let bare = cluster.raw_client().propose("Version".into()).await.unwrap_err().to_string();
+    assert!(bare.contains("a word needs quotes"), "{bare}");
+    assert_eq!(cluster.client().propose(Command::Version).await, Ok(Reply::Number(2)));
 }
