@@ -140,7 +140,8 @@ impl<S: StateMachine> State<S> {
                 Outcome::SessionOpened { id, session }
             }
             Content::Command { session: None, command, .. } => {
-                let result = self.machine.apply_by_rules(command, self.rules);
+                let result =
+                    self.machine.apply_by_rules(command, self.rules, self.sessions.clock_ms());
                 Outcome::Applied { id, result, duplicate: false }
             }
             Content::Command { session: Some(header), client, command } => {
@@ -202,7 +203,8 @@ impl<S: StateMachine> State<S> {
     ) -> Outcome {
         match self.sessions.look_up(client, header, id.index.0) {
             Verdict::New => {
-                let result = self.machine.apply_by_rules(command, self.rules);
+                let result =
+                    self.machine.apply_by_rules(command, self.rules, self.sessions.clock_ms());
                 self.sessions.remember(header, id, result.clone());
                 Outcome::Applied { id, result, duplicate: false }
             }

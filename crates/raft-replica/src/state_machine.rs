@@ -122,10 +122,10 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
-    /// [`StateMachine::apply`] for a state machine that does not store the `version` of its rules. Internal.
+    /// [`StateMachine::apply`] with the `version` of the rules and the log's time. Internal.
     #[doc(hidden)]
-    fn apply_by_rules(&mut self, command: &Bytes, version: u32) -> Bytes {
-        let _ = version;
+    fn apply_by_rules(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
+        let _ = (version, time_ms);
         self.apply(command)
     }
 

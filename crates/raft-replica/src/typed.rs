@@ -1,6 +1,7 @@
 //! Makes each [`Typed`] a [`StateMachine`].
 
 use std::io::{self, BufReader, BufWriter, Read, Write};
+use std::time::{Duration, UNIX_EPOCH};
 
 use bytes::Bytes;
 use raft_typed::{Typed, message};
@@ -84,6 +85,17 @@ fn find_loss(old: &Value, new: &Value) -> Option<String> {
     }
 }
 
+fn decode_and_apply<T: Typed>(state: &mut T, command: &Bytes, version: u32) -> Bytes {
+    // The leader has decoded the command, so its program differs. A node that skipped the command would
+    // continue with another state.
+    let command = message::decode(command).unwrap_or_else(|why| {
+        panic!("this program cannot decode a command that another program has accepted: {why}")
+    });
+    let reply = message::encode(&Typed::apply(state, command, version));
+    // A panic would stop all nodes. The text of the error could differ between their programs.
+    reply.map_or(Bytes::from_static(message::UNENCODABLE_REPLY), Bytes::from)
+}
+
 /// The replica passes the version of the rules with each command. A direct call of `apply` or `validate` uses
 /// the newest rules.
 impl<T: Typed> StateMachine for T {
@@ -92,18 +104,12 @@ impl<T: Typed> StateMachine for T {
     const NAME: &'static str = <T as Typed>::NAME;
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
-        self.apply_by_rules(command, T::VERSION)
+        decode_and_apply(self, command, T::VERSION)
     }
 
-    fn apply_by_rules(&mut self, command: &Bytes, version: u32) -> Bytes {
-        // The leader has decoded the command, so its program differs. A node that skipped the command would
-        // continue with another state.
-        let command = message::decode(command).unwrap_or_else(|why| {
-            panic!("this program cannot decode a command that another program has accepted: {why}")
-        });
-        let reply = message::encode(&Typed::apply(self, command, version));
-        // A panic would stop all nodes. The text of the error could differ between their programs.
-        reply.map_or(Bytes::from_static(message::UNENCODABLE_REPLY), Bytes::from)
+    fn apply_by_rules(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
+        self.set_time(UNIX_EPOCH + Duration::from_millis(time_ms), version);
+        decode_and_apply(self, command, version)
     }
 
     fn version(&self) -> u32 {

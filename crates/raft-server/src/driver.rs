@@ -86,6 +86,8 @@ pub(crate) struct Driver<S: StateMachine> {
     /// Requests for the node's status, which are answered after this turn.
     inquirers: Vec<Inquiry>,
     trace: Option<StepRecorder>,
+    /// See [`Inquiry::TimeOffset`].
+    time_offset_ms: u64,
     watchdog: Watchdog,
     /// Information from leaders about the end of the log.
     leader_commit: LeaderCommit,
@@ -188,6 +190,7 @@ impl<S: StateMachine> Driver<S> {
             sends: false,
             inquirers: Vec::new(),
             trace: None,
+            time_offset_ms: 0,
             watchdog: Watchdog::default(),
             leader_commit: LeaderCommit::default(),
             pre_vote: None,
@@ -312,6 +315,9 @@ impl<S: StateMachine> Driver<S> {
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
             self.requests.proposed(StdInstant::now(), &self.outputs.stages);
+            if self.time_offset_ms > 0 {
+                self.replica.skip_time(now, wall_ms().saturating_add(self.time_offset_ms));
+            }
             self.replica.propose_for(now, wall_ms(), proposals);
         }
         self.note_reachability();
@@ -370,6 +376,10 @@ impl<S: StateMachine> Driver<S> {
                 Inquiry::Trace(reply) => {
                     let trace = self.trace.get_or_insert_default();
                     send_reply(reply, trace.read(self.replica.node(), now));
+                }
+                Inquiry::TimeOffset(ms, reply) => {
+                    self.time_offset_ms = ms;
+                    send_reply(reply, ());
                 }
                 Inquiry::Machine(_) if self.replica.is_loading() => (),
                 Inquiry::Machine(read) => read(self.replica.applied(), self.replica.machine()),

@@ -62,6 +62,8 @@ pub(crate) enum Inquiry {
     /// Asks for the node's status, and for the digest of its state machine at the same entry.
     Status(oneshot::Sender<(Status, Option<u64>)>),
     Trace(oneshot::Sender<raft_api::pb::GetTraceResponse>),
+    /// Keeps the log's time this many milliseconds ahead of the wall clock. Only tests do this.
+    TimeOffset(u64, oneshot::Sender<()>),
     /// The driver drops the function while a snapshot replaces the state.
     Machine(MachineReader),
 }
@@ -304,6 +306,13 @@ impl Handle {
         let (answer, trace) = oneshot::channel();
         self.inquiries.send(Inquiry::Trace(answer)).await.ok()?;
         trace.await.ok()
+    }
+
+    /// See [`Inquiry::TimeOffset`]. `None` if the node is stopping.
+    pub(crate) async fn set_time_offset(&self, ms: u64) -> Option<()> {
+        let (answer, done) = oneshot::channel();
+        self.inquiries.send(Inquiry::TimeOffset(ms, answer)).await.ok()?;
+        done.await.ok()
     }
 
     /// Reads the state machine, whose type must be `S`. Also returns the index of the last applied entry.

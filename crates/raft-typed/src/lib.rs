@@ -4,6 +4,8 @@
 #[doc(hidden)]
 pub mod message;
 
+use std::time::SystemTime;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -43,8 +45,8 @@ use serde::de::DeserializeOwned;
 /// # Determinism
 ///
 /// All nodes must compute the same state and the same replies from the same commands. So [`Typed::apply`] must not read
-/// a clock or use random numbers, and the state and the replies must not contain a `HashMap` or a `HashSet`, whose order
-/// differs between nodes.
+/// the machine's clock or use random numbers, and the state and the replies must not contain a `HashMap` or a `HashSet`, whose order
+/// differs between nodes. [`Typed::set_time`] gives a time on which all nodes agree.
 ///
 /// # Encoding
 ///
@@ -75,6 +77,15 @@ pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static
     /// The method must not panic. The command is in the log of every node, so every node would exit, also after a
     /// restart, until its program is corrected.
     fn apply(&mut self, command: Self::Command, version: u32) -> Self::Reply;
+
+    /// Tells the state the time of the command that it applies next. Keep the time in a field to read it in
+    /// [`Typed::apply`], or let timeouts end here. The rules of `apply` hold for this method too.
+    ///
+    /// This is the time of the log, so it is the same on every node, and never goes back. It begins with the wall clock
+    /// of the first leader, and stops while no node runs. So it measures durations, and is no calendar.
+    fn set_time(&mut self, now: SystemTime, version: u32) {
+        let _ = (now, version);
+    }
 
     /// Answers a query from the current state. A panic ends the node.
     fn query(&self, query: Self::Query) -> Self::Answer;

@@ -214,6 +214,12 @@ impl<S: StateMachine> Replica<S> {
         self.log_time.now(now).unwrap_or(wall_ms)
     }
 
+    /// Lets the log's time jump forward to this time. Internal, for tests.
+    #[doc(hidden)]
+    pub fn skip_time(&mut self, now: Instant, ms: u64) {
+        self.log_time.reach(now, ms);
+    }
+
     /// Updates the log's time after an entry has been applied.
     pub(super) fn note_time(&mut self) {
         let (now, ms) = (self.node.now(), self.state.sessions.clock_ms());

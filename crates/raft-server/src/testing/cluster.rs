@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Write as _};
 use std::marker::PhantomData;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fs, io, thread};
@@ -152,6 +153,13 @@ impl<S: StateMachine + Default> Cluster<S> {
         Ok(Cluster { nodes, machine: PhantomData })
     }
 
+    /// Lets the log's time jump forward. The next command has the new time: see [`Typed::set_time`].
+    pub async fn advance_time(&self, by: Duration) {
+        let by_ms = u64::try_from(by.as_millis()).expect("the time fits into the log");
+        self.nodes.time_offset_ms.fetch_add(by_ms, Ordering::Relaxed);
+        self.nodes.share_time_offset().await;
+    }
+
     /// Switches to the newest rules of the state machine, as `raft-client upgrade` does. All nodes must run.
     pub async fn upgrade(&self) -> Result<(), ClusterError> {
         let upgraded = self.nodes.client.upgrade(TIME_LIMIT).await;
@@ -210,6 +218,7 @@ struct Nodes {
     spec: ClusterSpec,
     client: Client,
     running: Mutex<BTreeMap<u64, Node>>,
+    time_offset_ms: AtomicU64,
     /// Bound sockets that do not listen. The system gives their ports to no other socket, also while a node is down.
     _reserved_ports: Vec<TcpSocket>,
     _dir: TempDir,
@@ -236,7 +245,14 @@ impl Nodes {
             ClusterSpec::load(&file).map_err(|error| failed("invalid cluster file", error))?;
         let options = Options::new(spec.nodes.iter().map(|node| &node.client));
         let client = Client::new(Options { operation_timeout: TIME_LIMIT, ..options });
-        Ok(Self { spec, client, running: Mutex::default(), _reserved_ports: ports, _dir: dir })
+        Ok(Self {
+            spec,
+            client,
+            running: Mutex::default(),
+            time_offset_ms: AtomicU64::new(0),
+            _reserved_ports: ports,
+            _dir: dir,
+        })
     }
 
     fn running(&self) -> MutexGuard<'_, BTreeMap<u64, Node>> {
@@ -255,10 +271,18 @@ impl Nodes {
         // The cluster owns the node even if the caller drops this future.
         self.running().insert(id, node);
         if started.await {
+            self.share_time_offset().await;
             return Ok(());
         }
         let node = self.running().remove(&id);
         node.map_or(Ok(()), Node::kill).map_err(not_started)
+    }
+
+    async fn share_time_offset(&self) {
+        let handles: Vec<Handle> = self.running().values().filter_map(Node::handle).collect();
+        for handle in handles {
+            handle.set_time_offset(self.time_offset_ms.load(Ordering::Relaxed)).await;
+        }
     }
 
     /// The handles of the running nodes. Panics if a node has ended by itself.

@@ -17,7 +17,7 @@ const DENSE: usize = 100;
 
 /// Applies the commands to two copies of the state machine, under each version of its rules, and compares their replies,
 /// their snapshots and their answers to the queries. Then it repeats this with a copy that is restored from its own snapshot
-/// between the commands. The check takes at least a second, and skips the commands that `validate` refuses.
+/// between the commands. The log's time advances by a second with each command. The check takes at least a second, and skips the commands that `validate` refuses.
 ///
 /// It finds only what these commands and queries reach. So use each kind of them, and a few dozen items in each collection.
 ///
@@ -131,7 +131,7 @@ fn run<S: StateMachine + Default>(
     let mut unwritten = None;
     for (at, command) in commands.iter().enumerate() {
         let valid = machine.validate_by_rules(command, version).map_err(|why| why.0);
-        let reply = valid.map(|()| machine.apply_by_rules(command, version));
+        let reply = valid.map(|()| machine.apply_by_rules(command, version, 1000 * at as u64));
         if at % (1 + at / DENSE) != 0 && at + 1 < commands.len() {
             steps.push(Step { reply, snapshot: Vec::new(), answers: Vec::new() });
             continue;

@@ -276,3 +276,46 @@ async fn refusals_name_their_real_cause() {
     assert!(bare.contains("a word needs quotes"), "{bare}");
     assert_eq!(cluster.client().propose(Command::Version).await, Ok(Reply::Number(2)));
 }
+
+/// Replies with the log's time.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Stopwatch(Option<SystemTime>);
+
+impl Typed for Stopwatch {
+    const NAME: &str = "stopwatch";
+    type Command = ();
+    type Reply = SystemTime;
+    type Query = ();
+    type Answer = ();
+
+    fn set_time(&mut self, now: SystemTime, _version: u32) {
+        self.0 = Some(now);
+    }
+
+    fn apply(&mut self, (): (), _version: u32) -> SystemTime {
+        self.0.unwrap()
+    }
+
+    fn query(&self, (): ()) {}
+}
+
+#[tokio::test]
+async fn all_nodes_apply_by_the_time_of_the_log_which_a_test_advances() {
+    let (cluster, hour) = (Cluster::<Stopwatch>::start(3).await.unwrap(), Duration::from_hours(1));
+    let client = cluster.client();
+    let mut before = client.propose(()).await.unwrap();
+    for _ in 0..3 {
+        let killed = cluster.kill_leader().await;
+        cluster.advance_time(hour).await;
+        cluster.restart(killed).await.unwrap();
+        let now = client.propose(()).await.unwrap();
+        let passed = now.duration_since(before).unwrap();
+        assert!(hour <= passed && passed < 2 * hour, "{passed:?}");
+        // These commands cause a snapshot, from which the next restart begins.
+        for _ in 0..25 {
+            before = client.propose(()).await.unwrap();
+        }
+    }
+    cluster.assert_equal_states().await;
+    assert_deterministic::<Stopwatch>([(); 3], [()]);
+}
