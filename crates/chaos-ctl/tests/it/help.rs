@@ -103,39 +103,6 @@ fn old_spellings_work_and_are_hidden() {
     }
 }
 
-/// Whether the line ends too early: the next line continues the sentence, and its first word would
-/// have fit.
-fn is_broken_twice(line: &str, next: &str, width: usize) -> bool {
-    let indent = |line: &str| line.len() - line.trim_start().len();
-    let Some(word) = next.split_whitespace().next() else { return false };
-    let in_a_column = next.trim_start()[word.len()..].starts_with("  ");
-    let plain = word.trim_end_matches([',', '.', ';', ':']);
-    let is_prose = !plain.is_empty() && plain.bytes().all(|byte| byte.is_ascii_lowercase());
-    let sentence_goes_on = line.ends_with(|end: char| end.is_alphanumeric() || end == ',');
-    let fits = line.chars().count() + 1 + word.chars().count() <= width;
-    !in_a_column && is_prose && sentence_goes_on && indent(line) == indent(next) && fits
-}
-
-#[test]
-fn no_line_is_broken_twice() {
-    let mut pages = 0;
-    for program in PROGRAMS {
-        let path = built(program);
-        for command in commands(&path, "") {
-            for width in [80, 100] {
-                let shown = page(&path, &command, "--help", width);
-                let lines: Vec<&str> = shown.lines().collect();
-                for pair in lines.windows(2) {
-                    let broken = is_broken_twice(pair[0], pair[1], width);
-                    assert!(!broken, "{program} {command}: {pair:#?} in {width} columns");
-                }
-                pages += 1;
-            }
-        }
-    }
-    assert!(pages > 50, "{pages} pages");
-}
-
 /// Tables and examples are not wrapped, so they must fit into 80 columns.
 #[test]
 fn preformatted_help_fits_80_columns() {

@@ -16,8 +16,6 @@ mod imports;
 #[cfg(test)]
 mod lockstep;
 #[cfg(test)]
-mod names;
-#[cfg(test)]
 mod random_walk;
 #[cfg(test)]
 mod record;

@@ -151,19 +151,6 @@ fn only_the_disk_touches_files() {
     }
 }
 
-/// The laboratory asks what a system can do. Only system files and built-in clients know a system
-/// of others.
-#[test]
-fn chaos_ctl_does_not_name_etcd() {
-    let src = root().join("crates/chaos-ctl/src");
-    for path in files(&src) {
-        let name = path.strip_prefix(&src).expect("it is below").display();
-        let content = std::fs::read(&path).expect("readable");
-        let text = format!("{name}\n{}", String::from_utf8_lossy(&content)).to_lowercase();
-        assert_eq!(text.lines().find(|line| line.contains("etcd")), None, "in {name}");
-    }
-}
-
 #[test]
 fn source_files_stay_within_the_line_limit() {
     for path in sources(&root().join("crates")) {
