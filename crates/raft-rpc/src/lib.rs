@@ -12,35 +12,55 @@
 //! * [`client::Channel`] makes unary calls itself, and works with generated clients for all other
 //!   calls.
 //! * [`tls`] protects the connections.
-//!
-//! The client, and the parts that it shares with the server, come from the crate `raft-channel`.
 
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "only the server uses some parts"))]
+
+#[cfg(feature = "server")]
 mod authority;
+mod batching;
+mod body;
+mod budget;
+mod call_stream;
+pub mod client;
+mod frame;
+mod headers;
+mod keepalive;
+mod message_check;
+mod read_ahead;
+mod response_budget;
+#[cfg(feature = "server")]
 pub mod server;
+mod stream;
 mod timeout;
+#[cfg(feature = "tls")]
+pub mod tls;
 
-pub use raft_channel::{
-    BidiStream, Disconnected, Incoming, KeepAlive, Reservation, ResponseBudget, StreamHandler,
-    client, put, tls,
-};
-#[doc(hidden)]
-pub use raft_channel::{CallStream, Loss, StreamedCall, header, put_with};
-use raft_channel::{batching, body, budget, frame, keepalive, read_ahead, response_budget, stream};
+pub use body::{Disconnected, Incoming};
+pub use frame::put;
+pub use keepalive::KeepAlive;
+pub use response_budget::{Reservation, ResponseBudget};
+pub use stream::{BidiStream, StreamHandler};
 pub use timeout::{Received, timeout_of};
+#[doc(hidden)]
+pub use {
+    call_stream::{CallStream, Loss, StreamedCall},
+    frame::put_with,
+    headers::header,
+};
 
 // Former names of public items, for programs that use them.
 #[doc(hidden)]
-#[deprecated(note = "renamed to `BidiStream`")]
-pub use raft_channel::BidiStream as Talk;
-#[doc(hidden)]
 #[deprecated(note = "renamed to `Disconnected`")]
-pub use raft_channel::Disconnected as Gone;
+pub use body::Disconnected as Gone;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Reservation`")]
-pub use raft_channel::Reservation as Place;
+pub use response_budget::Reservation as Place;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `ResponseBudget`")]
-pub use raft_channel::ResponseBudget as Room;
+pub use response_budget::ResponseBudget as Room;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `BidiStream`")]
+pub use stream::BidiStream as Talk;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `StreamHandler`")]
-pub use raft_channel::StreamHandler as Talker;
+pub use stream::StreamHandler as Talker;

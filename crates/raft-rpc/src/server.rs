@@ -15,11 +15,11 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
 
+#[doc(hidden)]
+pub use crate::message_check::MessageCheck;
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use futures_util::stream::{Stream, StreamExt as _, pending};
-#[doc(hidden)]
-pub use raft_channel::message_check::MessageCheck;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::{Id, JoinSet};
 use tonic::Status;

@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use raft_api::reason::Reason;
 #[cfg(feature = "tls")]
-use raft_channel::tls::TlsError;
+use raft_rpc::tls::TlsError;
 
 use crate::{Fault, FaultKind};
 

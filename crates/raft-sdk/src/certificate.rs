@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use raft_api::certificate_names::{client_and_cluster, is_of_node, of_any_node};
-use raft_channel::tls::former::FormerAuthorities;
-use raft_channel::tls::hosts::{Protocols, host_of};
-use raft_channel::tls::pem::Blocks;
-use raft_channel::tls::{Credentials, CredentialsError, TlsStream, few_days_until};
+use raft_rpc::tls::former::FormerAuthorities;
+use raft_rpc::tls::hosts::{Protocols, host_of};
+use raft_rpc::tls::pem::Blocks;
+use raft_rpc::tls::{Credentials, CredentialsError, TlsStream, few_days_until};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// The certificate of a client, its key, and the authorities that issue the certificates of the

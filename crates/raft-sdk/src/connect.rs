@@ -8,10 +8,10 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_channel::KeepAlive;
-use raft_channel::client::Channel;
+use raft_rpc::KeepAlive;
+use raft_rpc::client::Channel;
 #[cfg(feature = "tls")]
-use raft_channel::tls::TlsError;
+use raft_rpc::tls::TlsError;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -61,7 +61,7 @@ pub async fn channel(
     };
     let authority = Authority::try_from(addr)
         .map_err(|error| unreachable(&format_args!("not an address: {error}")))?;
-    let options = raft_channel::client::Options {
+    let options = raft_rpc::client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
         frame_bytes_max: PIECE_BYTES_MAX,

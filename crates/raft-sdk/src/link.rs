@@ -10,8 +10,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_channel::CallStream;
-use raft_channel::client::Channel;
+use raft_rpc::CallStream;
+use raft_rpc::client::Channel;
 use tokio::time::Instant;
 use tonic::Code;
 use tonic::codegen::http::uri::PathAndQuery;

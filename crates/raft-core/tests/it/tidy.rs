@@ -7,24 +7,23 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 23] = [
+const IMPORTS: [(&str, &[&str]); 22] = [
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),
-    ("raft-channel", &[]),
     ("raft-typed", &[]),
     ("lin-check", &[]),
     ("chaos-net", &[]),
     ("chaos-client", &[]),
     ("chaos-intercept", &[]),
-    ("raft-rpc", &["raft-channel"]),
+    ("raft-rpc", &[]),
     ("chaos-run", &["raft-console"]),
     ("chaos-report", &["chaos-run", "raft-console"]),
     ("raft-replica", &["raft-core", "raft-kv", "raft-typed"]),
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
-    ("raft-features", &["raft-api", "raft-console", "raft-kv", "raft-sdk"]),
+    ("raft-features", &["raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),
-    ("raft-sdk", &["raft-api", "raft-channel", "raft-kv", "raft-typed"]),
+    ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc", "raft-typed"]),
     ("raft-server", &["raft-api", "raft-console", "raft-core", "raft-etcd", "raft-features", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-client", "chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),

@@ -3,7 +3,7 @@
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_channel::client::Channel;
+use raft_rpc::client::Channel;
 use tokio::time::timeout;
 use tonic::{Response, Status};
 

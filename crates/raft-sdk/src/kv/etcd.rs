@@ -10,8 +10,8 @@ use raft_api::etcd::{
     TxnResponse, WatchCreateRequest,
 };
 use raft_api::reason::Reason;
-use raft_channel::client::Channel;
 use raft_kv::request::StoreError as Refusal;
+use raft_rpc::client::Channel;
 use tokio::time::Instant;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Code, Status};

@@ -5,12 +5,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::poll_fn;
 use raft_api::etcd::watch_client::WatchClient;
-use raft_channel::client::Channel;
 use raft_kv::messages::event::EventType;
 use raft_kv::messages::watch_request::RequestUnion;
 use raft_kv::messages::{
     self, WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse,
 };
+use raft_rpc::client::Channel;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::metadata::MetadataValue;

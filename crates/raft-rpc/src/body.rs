@@ -71,7 +71,7 @@ impl Body for Incoming {
 
 /// Returns the next chunk of a body. A caller that requests the next chunk has space for it, so the
 /// flow-control window opens at once.
-pub fn poll_data(
+pub(crate) fn poll_data(
     stream: &mut RecvStream,
     context: &mut Context<'_>,
 ) -> Poll<Option<Result<Bytes, h2::Error>>> {
@@ -85,7 +85,7 @@ pub fn poll_data(
 
 /// Sends a body as fast as the peer reads it. With `response_budget`, each chunk needs memory from there. If
 /// there is not enough, the call ends with an error.
-pub async fn pump<B>(
+pub(crate) async fn pump<B>(
     body: B,
     stream: &mut SendStream<Bytes>,
     response_budget: Option<&ResponseBudget>,
@@ -132,7 +132,10 @@ fn reserved(data: Bytes, response_budget: Option<&ResponseBudget>) -> Option<Byt
 }
 
 /// Sends a chunk of a body as fast as the other end accepts it.
-pub async fn send(mut data: Bytes, stream: &mut SendStream<Bytes>) -> Result<(), Disconnected> {
+pub(crate) async fn send(
+    mut data: Bytes,
+    stream: &mut SendStream<Bytes>,
+) -> Result<(), Disconnected> {
     poll_fn(|context| poll_send(&mut data, stream, context)).await
 }
 

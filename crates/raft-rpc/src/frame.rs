@@ -9,13 +9,13 @@ use tonic::{Code, Status};
 use crate::budget::Share;
 
 /// The size of the flag and the length before a message.
-pub const PREFIX: usize = 5;
+pub(crate) const PREFIX: usize = 5;
 
 const GRPC_STATUS: HeaderName = HeaderName::from_static("grpc-status");
 const OK: HeaderValue = HeaderValue::from_static("0");
 
 /// Decompresses a message. The second argument limits the size of the result.
-pub type Decompress = fn(&[u8], usize) -> Result<Bytes, Status>;
+pub(crate) type Decompress = fn(&[u8], usize) -> Result<Bytes, Status>;
 
 /// Appends a message with gRPC's prefix to a buffer.
 pub fn put(message: &impl Message, out: &mut BytesMut) {
@@ -35,7 +35,7 @@ pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut Byte
 
 /// Assembles a body that must consist of a single message.
 #[derive(Debug, Default)]
-pub struct Assembly {
+pub(crate) struct Assembly {
     first: Bytes,
     /// All chunks in one buffer, if there is more than one chunk.
     rest: BytesMut,
@@ -46,13 +46,13 @@ pub struct Assembly {
 }
 
 impl Assembly {
-    pub fn new(share: Share, decompress: Option<Decompress>) -> Self {
+    pub(crate) fn new(share: Share, decompress: Option<Decompress>) -> Self {
         Self { share, decompress, ..Self::default() }
     }
 
     /// Adds the next chunk. Returns an error as soon as the message is known to be invalid or too
     /// large.
-    pub fn add(&mut self, piece: Bytes, max: usize) -> Result<(), Status> {
+    pub(crate) fn add(&mut self, piece: Bytes, max: usize) -> Result<(), Status> {
         if self.first.is_empty() {
             self.first = piece;
         } else {
@@ -72,7 +72,7 @@ impl Assembly {
     }
 
     /// Returns the message after the last chunk, or `None` if the body was empty.
-    pub fn finish(self, max: usize) -> Result<Option<Bytes>, Status> {
+    pub(crate) fn finish(self, max: usize) -> Result<Option<Bytes>, Status> {
         let mut body = if self.rest.is_empty() { self.first } else { self.rest.freeze() };
         if body.is_empty() {
             return Ok(None);
@@ -94,7 +94,7 @@ impl Assembly {
 
 /// Decodes a body with any number of messages. A message that arrived in one chunk is not copied.
 #[derive(Debug, Default)]
-pub struct StreamDecoder {
+pub(crate) struct StreamDecoder {
     /// The buffered data, if it arrived in one chunk.
     one: Bytes,
     /// The buffered data, if it arrived in several chunks.
@@ -106,12 +106,12 @@ pub struct StreamDecoder {
 }
 
 impl StreamDecoder {
-    pub fn new(share: Share, decompress: Option<Decompress>) -> Self {
+    pub(crate) fn new(share: Share, decompress: Option<Decompress>) -> Self {
         Self { share, decompress, ..Self::default() }
     }
 
     /// Adds the next chunk.
-    pub fn add(&mut self, piece: Bytes) {
+    pub(crate) fn add(&mut self, piece: Bytes) {
         if self.is_empty() {
             self.one = piece;
             return;
@@ -124,7 +124,7 @@ impl StreamDecoder {
 
     /// Returns the next message, or `None` if it is incomplete. Returns an error as soon as the
     /// message is known to be invalid or too large.
-    pub fn next(&mut self, max: usize) -> Result<Option<Bytes>, Status> {
+    pub(crate) fn next(&mut self, max: usize) -> Result<Option<Bytes>, Status> {
         let head = if self.several.is_empty() { &self.one[..] } else { &self.several[..] };
         let length = framed_len(head, max, self.decompress.is_some())?
             .filter(|length| *length <= head.len());
@@ -181,14 +181,14 @@ fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option
 }
 
 /// The error for a message that is too large. It has the same code as in tonic.
-pub fn too_large(found: &str, max: usize) -> Status {
+pub(crate) fn too_large(found: &str, max: usize) -> Status {
     Status::out_of_range(format!(
         "Error, decoded message length too large: {found}, the limit is: {max} bytes"
     ))
 }
 
 /// Replaces tonic's code for a message that is too large by the code in gRPC's documentation.
-pub fn standard(status: Status) -> Status {
+pub(crate) fn standard(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => Status::resource_exhausted(status.message()),
         _ => status,
@@ -196,12 +196,12 @@ pub fn standard(status: Status) -> Status {
 }
 
 /// The error for a body that ends too early.
-pub fn cut_short() -> Status {
+pub(crate) fn cut_short() -> Status {
     Status::internal("the body ends within a message")
 }
 
 /// Returns the trailers with the status of a call.
-pub fn end(ended: Result<(), Status>) -> HeaderMap {
+pub(crate) fn end(ended: Result<(), Status>) -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
     match ended {
         Ok(()) => drop(trailers.insert(GRPC_STATUS, OK)),

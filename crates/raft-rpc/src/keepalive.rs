@@ -18,7 +18,7 @@ pub struct KeepAlive {
 
 /// Sends pings repeatedly.
 #[derive(Debug)]
-pub struct Pinger {
+pub(crate) struct Pinger {
     pings: PingPong,
     rule: KeepAlive,
     /// The time of the next ping, or the time limit for the current answer.
@@ -27,12 +27,12 @@ pub struct Pinger {
 }
 
 impl Pinger {
-    pub fn new(pings: PingPong, rule: KeepAlive) -> Self {
+    pub(crate) fn new(pings: PingPong, rule: KeepAlive) -> Self {
         Self { pings, rule, next: Box::pin(tokio::time::sleep(rule.interval)), asked: false }
     }
 
     /// Ready when an answer takes too long, or when the connection has ended.
-    pub fn poll_silence(&mut self, context: &mut Context<'_>) -> Poll<()> {
+    pub(crate) fn poll_silence(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             if self.asked {
                 match self.pings.poll_pong(context) {

@@ -39,7 +39,7 @@ const CONNECTIONS: usize = 8;
 
 /// The memory for all connections, and the limit for each of them.
 #[derive(Clone, Debug)]
-pub struct ResponseBudgets {
+pub(crate) struct ResponseBudgets {
     all: Arc<Semaphore>,
     all_max: usize,
 }
@@ -47,12 +47,12 @@ pub struct ResponseBudgets {
 impl ResponseBudgets {
     /// Creates a limit of `bytes` for all connections. A connection may have a part of it, or a
     /// single larger response.
-    pub fn new(bytes: usize) -> Self {
+    pub(crate) fn new(bytes: usize) -> Self {
         let bytes = bytes.min(u32::MAX as usize);
         Self { all: Arc::new(Semaphore::new(bytes)), all_max: bytes }
     }
 
-    pub fn connection(&self) -> ResponseBudget {
+    pub(crate) fn connection(&self) -> ResponseBudget {
         let own = Arc::new(Semaphore::new(self.all_max / CONNECTIONS));
         ResponseBudget { own, all: Arc::clone(&self.all), all_max: self.all_max }
     }

@@ -11,7 +11,7 @@ use tokio_util::io::poll_read_buf;
 
 /// A stream that reads ahead while there is much data, and keeps no buffer otherwise.
 #[derive(Debug)]
-pub struct ReadAhead<T> {
+pub(crate) struct ReadAhead<T> {
     pub(crate) stream: T,
     /// Data that has been read and not taken.
     ahead: BytesMut,
@@ -23,12 +23,12 @@ pub struct ReadAhead<T> {
 const CHUNK: usize = 64 << 10;
 
 impl<T> ReadAhead<T> {
-    pub fn new(stream: T) -> Self {
+    pub(crate) fn new(stream: T) -> Self {
         Self::after(BytesMut::new(), stream)
     }
 
     /// Continues a stream from which `ahead` has been read.
-    pub fn after(ahead: BytesMut, stream: T) -> Self {
+    pub(crate) fn after(ahead: BytesMut, stream: T) -> Self {
         Self { stream, ahead, more: false }
     }
 }

@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// A socket that collects small writes. h2 owns one clone, and the task that polls h2 another.
 #[derive(Debug)]
-pub struct BatchingSocket<T>(Arc<Mutex<WriteBatch<T>>>);
+pub(crate) struct BatchingSocket<T>(Arc<Mutex<WriteBatch<T>>>);
 
 #[derive(Debug)]
 struct WriteBatch<T> {
@@ -38,7 +38,7 @@ impl<T> Clone for BatchingSocket<T> {
 }
 
 impl<T> BatchingSocket<T> {
-    pub fn new(socket: T) -> Self {
+    pub(crate) fn new(socket: T) -> Self {
         let batch = WriteBatch { socket, unsent: BytesMut::new(), is_in_turn: false, error: None };
         Self(Arc::new(Mutex::new(batch)))
     }
@@ -51,7 +51,7 @@ impl<T> BatchingSocket<T> {
 impl<T: AsyncWrite + Unpin> BatchingSocket<T> {
     /// Runs `work`, and then sends its writes. If the socket is full, it wakes the task later, and the
     /// next turn sends the rest.
-    pub fn turn<R>(
+    pub(crate) fn turn<R>(
         &self,
         context: &mut Context<'_>,
         work: impl FnOnce(&mut Context<'_>) -> R,

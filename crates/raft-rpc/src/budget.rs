@@ -11,7 +11,7 @@ use tonic::Status;
 
 /// The memory for all connections.
 #[derive(Clone, Debug)]
-pub struct Budget(Arc<Pool>);
+pub(crate) struct Budget(Arc<Pool>);
 
 #[derive(Debug)]
 struct Pool {
@@ -28,11 +28,11 @@ pub struct Share {
 }
 
 impl Budget {
-    pub fn new(max: usize) -> Self {
+    pub(crate) fn new(max: usize) -> Self {
         Self(Arc::new(Pool { held: AtomicUsize::new(0), max }))
     }
 
-    pub fn share(&self) -> Share {
+    pub(crate) fn share(&self) -> Share {
         Share { pool: Some(Arc::clone(&self.0)), held: 0 }
     }
 }
