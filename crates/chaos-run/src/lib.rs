@@ -4,6 +4,7 @@
 //! the project.
 
 pub mod check;
+pub mod disk;
 pub mod events;
 pub mod fault;
 pub mod lines;

@@ -4,11 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use chaos_run::disk::{Control, Ledger};
+
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo, lasts};
 use super::processes::with_roles;
 use super::record::FaultRecord;
-use super::simulated_disks::{Control, HANG_MAX, Ledger, SimulatedDisks};
+use super::simulated_disks::{HANG_MAX, SimulatedDisks};
 use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::events::{Shown, micros};
@@ -305,8 +307,7 @@ mod tests {
     #[test]
     fn a_full_disk_without_an_effect_has_a_reason() {
         let faults = |refused_full| {
-            let mut ledger = Ledger::default();
-            ledger.refused_full = refused_full;
+            let ledger = Ledger { refused_full, ..Ledger::default() };
             let mut faults = DiskFaults {
                 effect: DiskEffect::Full,
                 effects: BTreeMap::new(),

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use chaos_intercept::{Disk, PowerLossError};
-use serde::{Deserialize, Serialize};
+use chaos_run::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
 
 use crate::NodeId;
 use crate::exit::Failure;
@@ -28,48 +28,6 @@ pub(crate) struct SimulatedDisks {
     orders: BTreeMap<NodeId, Control>,
     /// The disks whose syncs a launcher intercepts.
     intercepted: BTreeMap<NodeId, Disk>,
-}
-
-/// The faults of a disk, as in `control.json`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub(crate) struct Control {
-    generation: u64,
-    /// The range of the time that each sync takes longer.
-    pub(crate) slow_sync_ms: Option<[u64; 2]>,
-    /// Whether syncs hang.
-    pub(crate) sync_hangs: bool,
-    /// Whether the next sync fails.
-    pub(crate) sync_error: bool,
-    /// Whether writes fail because the disk is full.
-    pub(crate) full: bool,
-    /// The fraction of unsynced data that reaches the disk anyway. The seed decides which data.
-    writeback: f64,
-    seed: u64,
-}
-
-/// The counters of a disk, from `ledger.json`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(default)]
-pub(crate) struct Ledger {
-    /// The process that wrote the counters.
-    pid: i32,
-    /// The generation of the control file that is in force.
-    pub(crate) generation: u64,
-    /// Completed syncs.
-    pub(crate) syncs: u64,
-    /// Syncs in progress, which no fault can stop any more.
-    syncs_running: u64,
-    /// Syncs that a fault delayed.
-    pub(crate) syncs_slowed: u64,
-    /// Syncs that a fault made fail.
-    pub(crate) syncs_failed: u64,
-    /// Writes that failed because a fault made the disk full.
-    pub(crate) refused_full: u64,
-    /// The number of unsynced bytes at the last update.
-    pub(crate) unsynced_bytes: u64,
-    /// The number of unsynced changes of names (created, renamed or removed files) at the last
-    /// update.
-    pub(crate) unsynced_names: u64,
 }
 
 /// How long a power loss waits for unsynced data.
@@ -99,7 +57,7 @@ impl SimulatedDisks {
                 Failure::usage(format!("could not write to {}: {error}", place.display()))
             };
             fs::create_dir_all(&place).map_err(failed)?;
-            let seed = seed.wrapping_add(id);
+            let seed = Some(seed.wrapping_add(id));
             disks.orders.insert(node, Control { writeback: WRITEBACK, seed, ..Control::default() });
             disks.order(node, |_as_it_is| ())?;
         }
@@ -155,14 +113,14 @@ impl SimulatedDisks {
         let place = self.place(node);
         let control = self.orders.entry(node).or_default();
         change(control);
-        control.generation += 1;
+        let generation = *control.generation.insert(control.generation.unwrap_or(0) + 1);
         let text = serde_json::to_string(control).expect("plain data becomes JSON");
         // Replace the file atomically, so that the node never reads a part of it.
-        let file = place.join("control.json");
+        let file = place.join(CONTROL_FILE);
         raft_console::files::write_whole(&file, text.as_bytes()).map_err(|error| {
             Failure::usage(format!("could not write {}: {error}", file.display()))
         })?;
-        Ok(control.generation)
+        Ok(generation)
     }
 
     /// Whether a disk has data that it will lose in a power loss. Its syncs hang from this generation
@@ -177,7 +135,7 @@ impl SimulatedDisks {
 
     /// The counters of a disk. `None` if the node has not written them.
     pub(crate) fn ledger(&self, node: NodeId) -> Option<Ledger> {
-        Ledger::read(&self.place(node))
+        read_ledger(&self.place(node))
     }
 
     /// Expects the exit of a node after a failed sync.
@@ -207,11 +165,8 @@ impl SimulatedDisks {
     }
 }
 
-impl Ledger {
-    fn read(place: &Path) -> Option<Self> {
-        let text = fs::read_to_string(place.join("ledger.json")).ok()?;
-        serde_json::from_str(text.trim_end()).ok()
-    }
+fn read_ledger(place: &Path) -> Option<Ledger> {
+    serde_json::from_slice(&fs::read(place.join(LEDGER_FILE)).ok()?).ok()
 }
 
 /// Whether a node exited because its disk failed a sync. The node then exits with code 1. Its
@@ -221,7 +176,7 @@ fn ended_by_failed_sync(place: &Path, exit: &Exit) -> bool {
 }
 
 fn has_failed_sync(place: &Path, exit: &Exit) -> bool {
-    Ledger::read(place).is_some_and(|it| it.pid == exit.identity.pid && it.syncs_failed > 0)
+    read_ledger(place).is_some_and(|it| it.pid == exit.identity.pid && it.syncs_failed > 0)
 }
 
 #[cfg(test)]

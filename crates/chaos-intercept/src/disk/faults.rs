@@ -1,6 +1,4 @@
 //! Slow, hanging and failing syncs: reads `control.json` and writes `ledger.json`.
-//!
-//! Both files have the keys of our server's simulated disk, see docs/dev/laboratory-server.md.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,36 +6,15 @@ use std::path::PathBuf;
 use std::sync::{Condvar, Mutex, MutexGuard};
 use std::time::Duration;
 
+use chaos_run::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
-use serde::{Deserialize, Serialize};
 
 use super::files::{FileId, replace};
 use crate::lock;
 
 /// How long the exit of the launcher waits for syncs in progress.
 const FINISH_MAX: Duration = Duration::from_secs(10);
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(default)]
-struct Control {
-    generation: u64,
-    slow_sync_ms: Option<[u64; 2]>,
-    sync_hangs: bool,
-    sync_error: bool,
-    seed: Option<u64>,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-struct Ledger {
-    pid: u32,
-    generation: u64,
-    syncs: u64,
-    syncs_running: u64,
-    syncs_slowed: u64,
-    syncs_failed: u64,
-    unsynced_bytes: u64,
-}
 
 /// The faults of a disk, and their counters.
 #[derive(Debug)]
@@ -64,7 +41,7 @@ impl SyncFaults {
     pub(super) fn new(dir: PathBuf) -> Self {
         let state = FaultState {
             control: Control::default(),
-            ledger: Ledger { pid: std::process::id(), ..Ledger::default() },
+            ledger: Ledger::of_this_process(),
             unsynced: BTreeMap::new(),
             random: ChaCha8Rng::seed_from_u64(0),
         };
@@ -82,24 +59,25 @@ impl SyncFaults {
     /// file changes nothing.
     pub(super) fn update(&self) {
         let mut written = lock(&self.written);
-        let text = fs::read(self.dir.join("control.json")).unwrap_or_default();
+        let text = fs::read(self.dir.join(CONTROL_FILE)).unwrap_or_default();
         let control = serde_json::from_slice::<Control>(&text).ok();
         let mut state = lock(&self.state);
         if let Some(control) = control.filter(|control| *control != state.control) {
-            state.control = control;
             state.unsynced.clear();
-            state.random =
-                ChaCha8Rng::seed_from_u64(control.seed.unwrap_or(0) ^ control.generation);
+            state.random = ChaCha8Rng::seed_from_u64(
+                control.seed.unwrap_or(0) ^ control.generation.unwrap_or(0),
+            );
+            state.control = control;
             self.changed.notify_all();
         }
         let (generation, unsynced_bytes) =
-            (state.control.generation, state.unsynced.values().sum());
+            (state.control.generation.unwrap_or(0), state.unsynced.values().sum());
         let ledger = Ledger { generation, unsynced_bytes, ..state.ledger };
         drop(state);
         if *written != Some(ledger) {
             let text = serde_json::to_vec(&ledger).expect("plain data becomes JSON");
             // After an error, the next update tries again.
-            *written = replace(&self.dir.join("ledger.json"), &text).ok().map(|()| ledger);
+            *written = replace(&self.dir.join(LEDGER_FILE), &text).ok().map(|()| ledger);
         }
     }
 
@@ -115,11 +93,11 @@ impl SyncFaults {
         if let Some([low, high]) = state.control.slow_sync_ms {
             state.ledger.syncs_slowed += 1;
             let delay = Duration::from_millis(state.random.random_range(low..=high.max(low)));
-            let control = state.control;
+            let control = state.control.clone();
             state = self.wait(state, delay, |state| state.control == control);
         }
         while state.control.sync_hangs {
-            let control = state.control;
+            let control = state.control.clone();
             drop(state);
             let measured = unsynced();
             state = lock(&self.state);

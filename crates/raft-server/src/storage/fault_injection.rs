@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use chaos_run::disk::{Control, Ledger};
 use raft_api::cluster::NodeConfig;
 use raft_core::NodeId;
 use raft_replica::Disk;
@@ -18,8 +19,8 @@ use raft_replica::disk::{FaultInjector, SyncFate, Unsynced, VolatileDisk};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-use self::control::{Control, Source};
-use self::ledger::{Counts, Ledger};
+use self::control::Source;
+use self::ledger::LedgerFile;
 use crate::error::ServerError;
 
 /// Injects the faults into the disk and counts them.
@@ -30,7 +31,7 @@ struct ControlledFaults {
     /// Notified when the control changes.
     changed: Condvar,
     rng: Mutex<StdRng>,
-    ledger: Mutex<Ledger>,
+    ledger: Mutex<LedgerFile>,
     /// The probability that unsynced data reaches the disk early, as the bits of an `f64`.
     writeback: AtomicU64,
 }
@@ -67,7 +68,7 @@ pub(crate) fn disk(
 impl ControlledFaults {
     fn open(node: &NodeConfig, dir: &Path) -> io::Result<Self> {
         std::fs::create_dir_all(dir)?;
-        let ledger = Ledger::create(dir, node.id)?;
+        let ledger = LedgerFile::create(dir, node.id)?;
         Ok(Self {
             node: node.id,
             data_dir: node.data_dir.clone(),
@@ -97,8 +98,8 @@ impl ControlledFaults {
 
     /// Applies a new control.
     fn take(&self, control: Control) {
-        let generation = control.generation;
-        tracing::info!(node = %self.node, generation, "injected faults: {control}");
+        let generation = control.generation.unwrap_or(0);
+        tracing::info!(node = %self.node, generation, "injected faults: {}", serde_json::json!(control));
         if let Some(seed) = control.seed {
             *guard(&self.rng) = StdRng::seed_from_u64(seed);
         }
@@ -108,7 +109,7 @@ impl ControlledFaults {
         self.note(|counts| counts.generation = generation);
     }
 
-    fn note(&self, change: impl FnOnce(&mut Counts)) {
+    fn note(&self, change: impl FnOnce(&mut Ledger)) {
         guard(&self.ledger).note(change);
     }
 
@@ -124,7 +125,7 @@ impl ControlledFaults {
         &'a self,
         control: MutexGuard<'a, Control>,
     ) -> (MutexGuard<'a, Control>, Option<Duration>) {
-        let Some((least, most)) = control.slow_sync_ms else { return (control, None) };
+        let Some([least, most]) = control.slow_sync_ms else { return (control, None) };
         let pause = Duration::from_millis(guard(&self.rng).random_range(least..=most));
         let began = std::time::Instant::now();
         let generation = control.generation;
@@ -192,7 +193,7 @@ impl FaultInjector for ControlledFaults {
         if let Some(byte) = at.and_then(|at| bytes.get_mut(at))
             && path == self.data_dir.join(&flip.file)
         {
-            *byte ^= flip.bits;
+            *byte ^= flip.bits.get();
             self.note(|counts| counts.reads_flipped += 1);
         }
     }

@@ -231,10 +231,13 @@ async fn invalid_control_file_is_refused() {
     let mut cluster = Cluster::new(1);
     let table = [
         ("{", "control.json: EOF while parsing an object at line 1 column 1"),
-        ("[]", "control.json: it is not an object"),
+        ("[]", "control.json: invalid type: sequence"),
         ("{}", "control.json: `generation` is missing"),
         (r#"{"generation": 1, "ful": true}"#, "control.json: there is no `ful`"),
-        (r#"{"generation": 1, "full": 1}"#, "control.json: `full` cannot be 1"),
+        (
+            r#"{"generation": 1, "full": 1}"#,
+            "control.json: invalid type: integer `1`, expected a boolean",
+        ),
         (
             r#"{"generation": 1, "slow_sync_ms": [2, 1]}"#,
             "control.json: `slow_sync_ms` cannot be [2,1]",
