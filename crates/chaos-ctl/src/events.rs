@@ -15,4 +15,4 @@ pub(crate) use clock::{micros, monotonic_us};
 pub(crate) use journal::{EventSink, Format, Journal, Traces};
 pub(crate) use raft_console::numbers::{Shown, counted, grouped};
 pub(crate) use summary::Summary;
-pub(crate) use text::leads;
+pub(crate) use text::{id_list, leads};

@@ -188,9 +188,19 @@ impl fmt::Display for Cause {
     }
 }
 
-/// For example `n1, n2`.
-fn names(nodes: &[u64]) -> String {
-    nodes.iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
+/// Whether one of these nodes has data, and has met this member. While a new cluster elects its first leader,
+/// some of its members have not taken part yet. Internal.
+#[doc(hidden)]
+pub fn took_part(id: u64, nodes: &[(&StatusResponse, &NodeIdentity)]) -> bool {
+    nodes.iter().any(|(report, it)| {
+        0 < report.last_index && it.members.contains_key(&id) && !it.unmet_members.contains(&id)
+    })
+}
+
+/// For example `n1, n2`. Internal.
+#[doc(hidden)]
+pub fn names(ids: impl IntoIterator<Item = impl fmt::Display>) -> String {
+    ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
 }
 
 /// The leader. If several nodes call themselves leader, it is the node with the highest term. The
@@ -221,14 +231,8 @@ fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<P
     let known = nodes.iter().filter(|(report, _)| !report.removed);
     let known = known.filter_map(|(report, identity)| Some((*report, (*identity)?)));
     let (old, empty): (Vec<_>, Vec<_>) = known.partition(|(report, _)| 0 < report.last_index);
-    // While a new cluster elects its first leader, some of its members have not taken part yet.
-    let took_part = |id: u64| {
-        old.iter().any(|(_, identity)| {
-            identity.members.contains_key(&id) && !identity.unmet_members.contains(&id)
-        })
-    };
     let mut new: Vec<u64> = empty.iter().map(|(report, _)| report.node_id).collect();
-    new.retain(|id| took_part(*id));
+    new.retain(|id| took_part(*id, &old));
     new.sort_unstable();
     let members = old.iter().map(|(_, identity)| identity.members.len()).max()?;
     let last_index = old.iter().map(|(report, _)| report.last_index).max()?;

@@ -139,8 +139,7 @@ impl TracedAnswer for pb::GetConfigurationResponse {
     const WHAT: &'static str = "members";
 
     fn words(&self) -> String {
-        let ids = self.members.iter().map(|member| format!("n{}", member.id));
-        ids.collect::<Vec<_>>().join(", ")
+        crate::health::names(self.members.iter().map(|member| member.id))
     }
 }
 

@@ -72,7 +72,7 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
             ("JOIN", Cyan, format!("n{node}, pid {pid}, waits to be added"), none())
         }
         Event::Change { before, after, took_us } => {
-            let what = format!("members {}, before {}", names(after), names(before));
+            let what = format!("members {}, before {}", id_list(after), id_list(before));
             ("CHANGE", Green, what, format!("took {}", Shown(*took_us)))
         }
         Event::Told { node, after_us } => {
@@ -153,8 +153,9 @@ fn with_role(node: u64, role: Role) -> String {
     if role == Role::Unknown { format!("n{node}") } else { format!("n{node} {role}") }
 }
 
-fn names(ids: &[u64]) -> String {
-    ids.iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(" ")
+/// For example `n1 n2`.
+pub(crate) fn id_list<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
+    ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

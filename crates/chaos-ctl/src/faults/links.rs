@@ -12,7 +12,7 @@ use super::active::{Undo, lasts};
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{Shown, micros};
+use crate::events::{Shown, id_list, micros};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::plan::{self, Draw, Fault, Links, LinksOf, Mode, Partition, down_max};
@@ -244,10 +244,7 @@ pub(super) fn links_cut_by(
 
 /// The links between groups of nodes, and a description: `n1 | n2 n3`.
 pub(super) fn between(nodes: &BTreeSet<u64>, groups: &[BTreeSet<u64>]) -> (BTreeSet<Link>, String) {
-    let words = groups
-        .iter()
-        .map(|group| group.iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(" "));
-    let words = words.collect::<Vec<_>>().join(" | ");
+    let words = groups.iter().map(id_list).collect::<Vec<_>>().join(" | ");
     (partition::between(nodes, groups), words)
 }
 

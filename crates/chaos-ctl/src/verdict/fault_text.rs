@@ -5,7 +5,7 @@ use std::time::Duration;
 use chaos_run::fault::{FaultKind, FaultOutcome, FaultResult};
 use chaos_run::outage::WriteEffect;
 
-use crate::events::Shown;
+use crate::events::{Shown, id_list};
 use crate::output::TextWidth;
 
 /// The line that the terminal shows for the fault while the run goes on.
@@ -55,8 +55,7 @@ fn outage_text(fault: &FaultResult) -> String {
 }
 
 fn action(fault: &FaultResult) -> String {
-    let nodes: Vec<String> = fault.nodes.iter().map(|id| format!("n{id}")).collect();
-    let nodes = nodes.join(" ");
+    let nodes = id_list(&fault.nodes);
     match fault.kind {
         FaultKind::Kill => format!("{nodes} killed"),
         FaultKind::PowerLoss => format!("{nodes} lost power"),

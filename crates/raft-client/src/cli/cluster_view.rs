@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_api::pb::{DiskSpace, Role, StatusResponse};
+use raft_sdk::health::SILENCE_MAX;
 use raft_sdk::{Client, Configuration, Fault, Member, MemberRole, NodeIdentity};
 use tokio::time::Instant;
 
@@ -14,8 +15,9 @@ use super::say;
 /// The time limit for finding the leader in one look.
 pub(super) const LOOK_MAX: Duration = Duration::from_secs(2);
 
-/// A follower that the leader has not heard for longer is not healthy.
-const HEARD_MAX: Duration = Duration::from_secs(1);
+/// A follower that the leader has not heard for longer is not healthy. A command that stops or removes a node
+/// must doubt earlier than `status` complains.
+const HEARD_MAX: Duration = SILENCE_MAX.checked_div(2).unwrap();
 
 /// A reason to wait is printed when it has lasted for this time.
 const NOTE_AFTER: Duration = Duration::from_secs(1);
@@ -163,11 +165,6 @@ impl WaitNotes {
         }
         lasts
     }
-}
-
-/// For example `n1, n2`.
-pub(super) fn node_names(ids: impl IntoIterator<Item = u64>) -> String {
-    ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Views for the tests of the commands.

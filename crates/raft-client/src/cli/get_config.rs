@@ -2,6 +2,7 @@
 
 use raft_console::exit::Verdict;
 use raft_console::table::table;
+use raft_sdk::health::names;
 use raft_sdk::{Configuration, Member, MemberRole};
 use serde_json::{Value, json};
 
@@ -70,9 +71,9 @@ fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done,
     let nodes: String = voters.into_iter().map(line).collect();
     let name = Value::from(&*configuration.cluster);
     let yaml = format!("cluster: {{name: {name}}}\nnodes:\n{nodes}");
-    let names: Vec<String> = others.iter().map(|member| format!("n{}", member.id)).collect();
-    let note = (!names.is_empty()).then(|| {
-        format!("note: a cluster file contains only voters, not the learners {}", names.join(", "))
+    let note = (!others.is_empty()).then(|| {
+        let learners = names(others.iter().map(|member| member.id));
+        format!("note: a cluster file contains only voters, not the learners {learners}")
     });
     Ok(Done { note, ..Done::with(yaml) })
 }

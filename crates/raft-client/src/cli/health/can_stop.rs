@@ -6,11 +6,12 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raft_api::ClusterSpec;
 use raft_console::exit::Verdict;
+use raft_sdk::health::names;
 use raft_sdk::{Client, Fault, FaultKind, Member};
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, LOOK_MAX, WaitNotes, node_names};
+use super::super::cluster_view::{ClusterView, LOOK_MAX, WaitNotes};
 use super::super::format::{Format, line};
 use super::super::{Context, Done, Failure, say};
 
@@ -205,7 +206,7 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         StopAdvice::Wait(if missing.is_empty() {
             "the cluster has fewer than three voters so far".to_owned()
         } else {
-            format!("these voters are down, behind or about to stop: {}", node_names(missing))
+            format!("these voters are down, behind or about to stop: {}", names(missing))
         })
     })
 }

@@ -4,9 +4,10 @@
 use std::time::Duration;
 
 use raft_sdk::health::SILENCE_MAX;
+use raft_sdk::health::names;
 use raft_sdk::{Member, MemberRole};
 
-use super::super::cluster_view::{ClusterView, LeaderView, NodeAnswer, node_names};
+use super::super::cluster_view::{ClusterView, LeaderView, NodeAnswer};
 
 /// A new learner is empty too, and the leader may need this time to connect to it.
 const LEARNER_SILENCE_MAX: Duration = Duration::from_secs(10);
@@ -52,7 +53,7 @@ impl NextStep {
 
     /// Describes the step after it was made.
     pub(super) fn text(&self) -> String {
-        let names = |ids: &[u64]| node_names(ids.iter().copied());
+        let names = |ids: &[u64]| names(ids.iter().copied());
         match self {
             Self::Done | Self::Wait(_) => String::new(),
             Self::RemoveEmpty(ids) => {
@@ -87,7 +88,7 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if let Some(ids) = those(&|_, _, answer| is_foreign(answer, leader)) {
         return NextStep::Wait(format!(
             "the data of {} belongs to another cluster than the leader's, and may be the only copy",
-            node_names(ids)
+            names(ids)
         ));
     }
     if let Some(ids) =
@@ -173,8 +174,8 @@ fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> 
         (voters.len() <= 2 * unhealthy.len()).then(|| {
             NextStep::Wait(format!(
                 "the change of {} needs a healthy majority, but these voters are down or behind: {}",
-                node_names(ids.iter().copied()),
-                node_names(unhealthy)
+                names(ids.iter().copied()),
+                names(unhealthy)
             ))
         })
     })

@@ -6,12 +6,13 @@ use std::time::Duration;
 use raft_api::ClusterSpec;
 use raft_api::pb::FoundRequest;
 use raft_console::exit::Verdict;
+use raft_sdk::health::names;
 use raft_sdk::{ChangeError, Client, FaultKind, Member, MembershipChange};
 use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, LOOK_MAX, NodeAnswer, WaitNotes, node_names};
+use super::super::cluster_view::{ClusterView, LOOK_MAX, NodeAnswer, WaitNotes};
 use super::super::format::{Format, line};
 use super::super::{Context, Done, Failure, say};
 use super::failed::plan_failure;
@@ -199,7 +200,7 @@ impl<'a> Reconciler<'a> {
             (NextStep::Done, _) if ids(&goal) != ids(&listed) => Ok(Progress::Waiting(format!(
                 "another client has changed the members to {}. Change the file too, or undo this with \
                  --reconcile",
-                node_names(ids(&goal))
+                names(ids(&goal))
             ))),
             (NextStep::Done, _) | (_, None) => {
                 Ok(match goal.iter().find(|node| self.waits && !view.is_healthy(node)) {
@@ -310,7 +311,7 @@ impl<'a> Reconciler<'a> {
         }
         Done::with(match members.filter(|_| self.has_changed) {
             Some(members) => {
-                format!("the members are {}\n", node_names(members.iter().map(|it| it.id)))
+                format!("the members are {}\n", names(members.iter().map(|it| it.id)))
             }
             None => "nothing to do\n".to_owned(),
         })

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_api::pb::{Role, StatusResponse};
 use raft_sdk::health::Problem;
+use raft_sdk::health::names;
 use raft_sdk::{NodeIdentity, NodeStatus};
 
 use super::rows::{Identities, last_index};
@@ -93,16 +94,11 @@ impl<'a> ClusterGroup<'a> {
         self.reports.iter().map(|report| report.node_id).collect()
     }
 
-    /// For example `n1, n2`.
-    fn names(&self) -> String {
-        self.ids().iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
-    }
-
     fn described(&self) -> String {
         let leader = self.reports.iter().find(|report| report.role() == Role::Leader);
         match leader {
-            Some(leader) => format!("{} (leader n{})", self.names(), leader.node_id),
-            None => format!("{} (no leader)", self.names()),
+            Some(leader) => format!("{} (leader n{})", names(self.ids()), leader.node_id),
+            None => format!("{} (no leader)", names(self.ids())),
         }
     }
 

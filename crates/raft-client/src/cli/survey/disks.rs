@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_api::pb::{DiskSpace, StatusResponse};
-
-use super::rows::names;
+use raft_sdk::health::names;
 
 /// The message if so many voters have full disks that the cluster cannot store anything. `None` if a
 /// majority has space, or if the voters are not known.

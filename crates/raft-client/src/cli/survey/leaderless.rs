@@ -1,12 +1,12 @@
 //! Explains what a cluster without a leader needs, if some of its nodes do not answer.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use raft_api::pb::MemberRole;
 use raft_sdk::FaultKind;
+use raft_sdk::health::{names, took_part};
 
 use super::Survey;
-use super::rows::names;
 
 /// The voters, by their answers.
 #[derive(Debug, Default)]
@@ -63,19 +63,13 @@ impl Voters {
         let is_learner = |id: &u64| {
             survey.members.get(id).is_some_and(|member| member.role() == MemberRole::Learner)
         };
-        let took_part: BTreeSet<u64> = known
-            .iter()
-            .filter(|(report, _)| 0 < report.last_index)
-            .flat_map(|(_, it)| it.members.keys().filter(|id| !it.unmet_members.contains(id)))
-            .copied()
-            .collect();
         let mut voters = Self::default();
         for id in latest.members.keys().copied().filter(|id| !is_learner(id)) {
             let report = known.iter().find(|(report, _)| report.node_id == id);
             let group = match report {
                 None => &mut voters.silent,
                 Some((report, _)) if report.last_index > 0 => &mut voters.with_data,
-                Some(_) if took_part.contains(&id) => &mut voters.replaced,
+                Some(_) if took_part(id, &known) => &mut voters.replaced,
                 Some(_) => &mut voters.new,
             };
             group.push(id);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_api::pb::{self, StatusResponse};
 use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
+use raft_sdk::health::names;
 use raft_sdk::{ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
 
 /// Identifies a process by its node's id, its data directory's incarnation, and its own random
@@ -71,7 +72,7 @@ impl Identities {
         (!open.is_empty()).then(|| {
             format!(
                 "other machines can connect to {} without a certificate, and change all data: {advice}\n",
-                names(&open.iter().map(|identity| identity.node).collect::<BTreeSet<_>>())
+                names(open.iter().map(|identity| identity.node).collect::<BTreeSet<_>>())
             )
         })
     }
@@ -172,11 +173,6 @@ impl Identities {
 pub(super) fn last_index(nodes: &[NodeStatus], cluster: &[usize]) -> u64 {
     let reports = cluster.iter().filter_map(|&at| nodes[at].status.as_ref().ok());
     reports.map(|report| report.last_index).max().unwrap_or(0)
-}
-
-/// For example `n1, n2`.
-pub(super) fn names<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
-    ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Drops the nodes that know that they have been removed from the cluster. Returns a remark about
