@@ -18,6 +18,16 @@ pub fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertificate>, Fa
     Ok(Some(if files.optional { certificate.or_without_tls() } else { certificate }))
 }
 
+/// The endpoint of a node at `host:port`.
+pub fn endpoint(address: &str) -> Result<Endpoint, String> {
+    let endpoint = Endpoint::from_shared(format!("http://{address}"));
+    // Each request that times out resets its stream. By default, the HTTP/2 library closes a connection
+    // after too many resets.
+    Ok(endpoint
+        .map_err(|error| format!("{address}: {error}"))?
+        .http2_max_local_error_reset_streams(None))
+}
+
 /// Returns a channel that connects when it is needed.
 pub fn lazy(endpoint: &Endpoint, certificate: Option<&ClientCertificate>) -> Channel {
     let Some(certificate) = certificate.cloned() else { return endpoint.connect_lazy() };

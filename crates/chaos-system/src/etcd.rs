@@ -11,7 +11,7 @@ use std::time::Duration;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::{HashKvRequest, StatusRequest};
 use raft_api::pb;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use crate::Builtin;
 
@@ -42,9 +42,8 @@ impl BuiltinClient {
             return None;
         }
         let nodes = addresses.iter().map(|(&id, &address)| {
-            let endpoint = Endpoint::from_shared(format!("http://{address}"));
+            let endpoint = crate::channel::endpoint(&address.to_string());
             let endpoint = endpoint.expect("a socket address is a valid authority");
-            let endpoint = endpoint.http2_max_local_error_reset_streams(None);
             let channel = endpoint.connect_timeout(Duration::from_millis(500)).connect_lazy();
             (id, (address, MaintenanceClient::new(channel)))
         });

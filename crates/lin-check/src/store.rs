@@ -11,6 +11,9 @@ mod breach;
 mod leases;
 mod ledger;
 mod locks;
+#[cfg(feature = "messages")]
+#[doc(hidden)]
+pub mod messages;
 mod nodes;
 mod record;
 mod replay;

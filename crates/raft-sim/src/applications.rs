@@ -6,7 +6,6 @@
 
 mod caller;
 mod holder;
-mod messages;
 mod revisions;
 mod services;
 mod upkeep;
@@ -17,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use lin_check::store::{Action, Keys, Record, Reply, Step, Tolerance, Txn, audit};
+use lin_check::store::{Subject, messages};
 use raft_core::NodeId;
 use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
@@ -318,7 +318,7 @@ impl Applications {
             Violation::named("the checker accepts the records")(unfit.to_string())
         })?;
         let Some(breach) = audit.breaches.first() else { return Ok(()) };
-        Err(Violation::named(messages::property(breach.rule.subject()))(breach.to_string()))
+        Err(Violation::named(property(breach.rule.subject()))(breach.to_string()))
     }
 }
 
@@ -341,4 +341,14 @@ impl Common {
 /// Whether a machine accepts connections of applications. They refuse the nodes of a former cluster.
 fn accepts(host: &Host) -> bool {
     host.party == Party::Cluster && host.replica().is_some()
+}
+
+/// The property that the checker's rules for a subject make up.
+fn property(subject: Subject) -> &'static str {
+    match subject {
+        Subject::Transactions => "transactions are atomic and linearizable",
+        Subject::Watches => "watches receive every event once and in order",
+        Subject::Leases => "leases end on time",
+        Subject::Locks => "a lock has one holder",
+    }
 }

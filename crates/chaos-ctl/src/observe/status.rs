@@ -12,7 +12,7 @@ use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::pb::{GetTraceRequest, Role, StatusRequest, StatusResponse};
 use raft_api::status_warnings;
 use raft_sdk::{ClientCertificate, health};
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use super::probes::Probes;
 use crate::NodeId;
@@ -83,13 +83,7 @@ impl StatusPoller {
     }
 
     fn channel(&self, node: &NodeConfig) -> Result<Channel, Failure> {
-        let (id, addr) = (node.id, &node.client);
-        let endpoint = Endpoint::from_shared(format!("http://{addr}"));
-        let endpoint = endpoint
-            .map_err(|error| Failure::usage(format!("{id} has an invalid address: {error}")))?;
-        // Each request that times out resets its stream. By default, the HTTP/2 library closes a
-        // connection after too many resets.
-        let endpoint = endpoint.http2_max_local_error_reset_streams(None);
+        let endpoint = channel::endpoint(&node.client).map_err(Failure::usage)?;
         let endpoint = endpoint.connect_timeout(Duration::from_millis(500));
         Ok(channel::lazy(&endpoint, self.certificate.as_ref()))
     }

@@ -10,12 +10,13 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use chaos_system::Templates;
+use chaos_system::channel;
 use lin_check::list::PROBE_PREFIX;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::pb::{self, Consistency, Refusal, Role};
 use serde_json::{Value, json};
 use tokio::time::timeout;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use super::TRIAL_PREFIX;
 
@@ -174,9 +175,8 @@ impl TemplateClient {
     /// A client for the node at this address, or else for the own node.
     fn connect(&mut self, address: Option<&str>) -> Result<ManagementRpcClient<Channel>, NoResult> {
         let address = address.unwrap_or(&self.node);
-        let endpoint = Endpoint::from_shared(format!("http://{address}"))
-            .map_err(|error| NoResult::Fail(format!("{address}: {error}")))?
-            .connect_timeout(CALL_MAX);
+        let endpoint =
+            channel::endpoint(address).map_err(NoResult::Fail)?.connect_timeout(CALL_MAX);
         let channel =
             self.channels.entry(address.to_owned()).or_insert_with(|| endpoint.connect_lazy());
         Ok(ManagementRpcClient::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX))

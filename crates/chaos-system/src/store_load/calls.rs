@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures_util::future::select_ok;
 use futures_util::{StreamExt as _, stream};
+use lin_check::store::messages;
 use lin_check::store::{
     Action, Keys, Notice, Record, Reply, Step, Txn, TxnResult, Watch, lock_key,
 };
@@ -111,9 +112,7 @@ impl LoadState {
         let connect = |&id: &NodeId| {
             let node = self.config.node(id).cloned();
             let node = node.or_else(|| self.config.newcomer(id, None).ok())?;
-            let address = format!("http://{}", node.client);
-            let endpoint = Endpoint::from_shared(address).ok()?;
-            Some((id, (endpoint.http2_max_local_error_reset_streams(None), None)))
+            Some((id, (channel::endpoint(&node.client).ok()?, None)))
         };
         let connected: BTreeMap<_, _> = members.iter().filter_map(connect).collect();
         if !connected.is_empty() {
@@ -505,10 +504,10 @@ impl<'a> Caller<'a> {
         asks_for_progress: bool,
         mut on_notice: impl FnMut(&Notice) -> bool,
     ) -> Result<(), Status> {
-        let (key, end) = wire::bounds(&watch.keys);
+        let (key, range_end) = messages::range(&watch.keys);
         let create = RequestUnion::CreateRequest(etcd::WatchCreateRequest {
-            key: key.into(),
-            range_end: end.into(),
+            key,
+            range_end,
             start_revision: watch.start_revision,
             prev_kv: watch.prev_kv,
             ..etcd::WatchCreateRequest::default()

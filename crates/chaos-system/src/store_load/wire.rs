@@ -2,14 +2,14 @@
 
 use std::error::Error as _;
 
-use lin_check::store::{Event, KeyValue, Keys, Notice, Step, Txn, TxnResult};
-use raft_api::etcd::compare::{CompareResult, CompareTarget, TargetUnion};
+use lin_check::store::messages::{self, key_value};
+use lin_check::store::{KeyValue, Keys, Notice, Txn, TxnResult};
+use raft_api::etcd;
 use raft_api::etcd::election_client::ElectionClient;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lock_client::LockClient;
 use raft_api::etcd::request_op::Request;
 use raft_api::etcd::response_op::Response;
-use raft_api::etcd::{self, event::EventType};
 use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Status};
 
@@ -32,92 +32,35 @@ pub(super) fn is_refusal(status: &Status) -> bool {
         || matches!(status.code(), Code::InvalidArgument | Code::NotFound | Code::OutOfRange)
 }
 
-/// etcd's `key` and `range_end`. The prefixes of this load end with a slash.
-pub(super) fn bounds(keys: &Keys) -> (String, String) {
-    match keys {
-        Keys::One(key) => (key.clone(), String::new()),
-        Keys::Prefix(prefix) => {
-            let stem = prefix.strip_suffix('/').expect("the load uses only such prefixes");
-            (prefix.clone(), format!("{stem}0"))
-        }
-    }
-}
-
-fn request(step: &Step) -> Request {
-    match step.clone() {
-        Step::Put { key, value, lease } => Request::RequestPut(etcd::PutRequest {
-            key: key.into(),
-            value: value.into(),
-            lease,
-            prev_kv: true,
-            ..etcd::PutRequest::default()
-        }),
-        Step::Delete(keys) => {
-            let (key, end) = bounds(&keys);
-            let (key, range_end) = (key.into(), end.into());
-            Request::RequestDeleteRange(etcd::DeleteRangeRequest { key, range_end, prev_kv: true })
-        }
-        Step::Range { keys, revision } => Request::RequestRange(range(&keys, revision)),
-    }
-}
-
-fn range(keys: &Keys, revision: i64) -> etcd::RangeRequest {
-    let (key, end) = bounds(keys);
-    etcd::RangeRequest { key: key.into(), range_end: end.into(), revision, ..Default::default() }
-}
-
-fn txn_request(txn: &Txn) -> etcd::TxnRequest {
-    let compare = txn.compare.iter().map(|(key, revision)| etcd::Compare {
-        result: CompareResult::Equal.into(),
-        target: CompareTarget::Mod.into(),
-        key: key.clone().into(),
-        target_union: Some(TargetUnion::ModRevision(*revision)),
-        ..etcd::Compare::default()
-    });
-    let [success, failure] = [&txn.success, &txn.failure].map(|steps| {
-        steps.iter().map(|it| etcd::RequestOp { request: Some(request(it)) }).collect()
-    });
-    etcd::TxnRequest { compare: compare.collect(), success, failure }
-}
-
 /// Runs a transaction, and returns its result with the term of the node. A single step uses its
 /// own method of the API.
 pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, u64), Status> {
-    let mut client = KvClient::new(channel);
-    let single = match (txn.compare.as_slice(), txn.success.as_slice()) {
-        ([], [step]) => Some(request(step)),
+    let (mut client, request) = (KvClient::new(channel), messages::request(txn));
+    let single = match (&request.compare[..], &request.success[..]) {
+        ([], [step]) => step.request.clone(),
         _ => None,
     };
-    let (header, succeeded, responses) = match single {
+    let of_one = |header, response| etcd::TxnResponse {
+        header,
+        succeeded: true,
+        responses: vec![etcd::ResponseOp { response: Some(response) }],
+    };
+    let response = match single {
         Some(Request::RequestPut(put)) => {
             let response = client.put(put).await?.into_inner();
-            (response.header, true, vec![Response::ResponsePut(response)])
+            of_one(response.header, Response::ResponsePut(response))
         }
         Some(Request::RequestDeleteRange(delete)) => {
             let response = client.delete_range(delete).await?.into_inner();
-            (response.header, true, vec![Response::ResponseDeleteRange(response)])
+            of_one(response.header, Response::ResponseDeleteRange(response))
         }
         Some(Request::RequestRange(range)) => {
             let response = client.range(range).await?.into_inner();
-            (response.header, true, vec![Response::ResponseRange(response)])
+            of_one(response.header, Response::ResponseRange(response))
         }
-        Some(Request::RequestTxn(_)) | None => {
-            let response = client.txn(txn_request(txn)).await?.into_inner();
-            let responses = response.responses.into_iter().filter_map(|it| it.response);
-            (response.header, response.succeeded, responses.collect())
-        }
+        Some(Request::RequestTxn(_)) | None => client.txn(request).await?.into_inner(),
     };
-    let found = responses.into_iter().map(|response| match response {
-        Response::ResponsePut(put) => put.prev_kv.iter().map(key_value).collect(),
-        Response::ResponseDeleteRange(delete) => delete.prev_kvs.iter().map(key_value).collect(),
-        Response::ResponseRange(range) => range.kvs.iter().map(key_value).collect(),
-        Response::ResponseTxn(_) => Vec::new(),
-    });
-    let header = header.unwrap_or_default();
-    Ok((
-        TxnResult { revision: header.revision, succeeded, found: found.collect() },
-        header.raft_term,
-    ))
+    Ok((messages::result(&response), response.header.unwrap_or_default().raft_term))
 }
 
 /// A serializable read. Returns the revision of the node, and the keys.
@@ -125,7 +68,8 @@ pub(super) async fn read_locally(
     channel: Channel,
     keys: &Keys,
 ) -> Result<(i64, Vec<KeyValue>), Status> {
-    let request = etcd::RangeRequest { serializable: true, ..range(keys, 0) };
+    let (key, range_end) = messages::range(keys);
+    let request = etcd::RangeRequest { key, range_end, serializable: true, ..Default::default() };
     let response = KvClient::new(channel).range(request).await?.into_inner();
     Ok((response.header.unwrap_or_default().revision, response.kvs.iter().map(key_value).collect()))
 }
@@ -149,17 +93,6 @@ pub(super) async fn acquire(
     }
 }
 
-fn key_value(kv: &etcd::KeyValue) -> KeyValue {
-    KeyValue {
-        key: String::from_utf8_lossy(&kv.key).into_owned(),
-        value: String::from_utf8_lossy(&kv.value).into_owned(),
-        create_revision: kv.create_revision,
-        mod_revision: kv.mod_revision,
-        version: kv.version,
-        lease: kv.lease,
-    }
-}
-
 /// What a response says about its watch. `None` if it says nothing.
 pub(super) fn notice(response: &etcd::WatchResponse) -> Option<Notice> {
     if response.compact_revision != 0 {
@@ -169,12 +102,7 @@ pub(super) fn notice(response: &etcd::WatchResponse) -> Option<Notice> {
         let notice = if response.created { Notice::Created } else { Notice::Progress };
         return response.header.filter(|_| !response.canceled).map(|it| notice(it.revision));
     }
-    let events = response.events.iter().map(|event| Event {
-        deleted: event.r#type == i32::from(EventType::Delete),
-        kv: event.kv.as_ref().map(key_value).unwrap_or_default(),
-        prev_kv: event.prev_kv.as_ref().map(key_value),
-    });
-    Some(Notice::Events(events.collect()))
+    Some(Notice::Events(response.events.iter().map(messages::event).collect()))
 }
 
 /// Whether this version of etcd answers a progress request only after the events that it covers.

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use lin_check::store::messages;
 use lin_check::store::{Action, Keys, Notice, Record, Watch};
 use raft_core::NodeId;
 use raft_kv::{Change, KeyInfo, Store};
 
-use super::messages;
 use crate::agenda::{Env, Life};
 use crate::invariants::Violation;
 use crate::rng::{FNV_START, fnv};

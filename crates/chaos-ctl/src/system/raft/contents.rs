@@ -11,7 +11,7 @@ use raft_api::pb::{Consistency, RangeRequest};
 use raft_sdk::ClientCertificate;
 use tokio::time::timeout;
 use tonic::Code;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use crate::NodeId;
 use crate::exit::Failure;
@@ -101,8 +101,7 @@ fn connect(
     address: &str,
     certificate: Option<&ClientCertificate>,
 ) -> Result<KvClient<Channel>, String> {
-    let endpoint = Endpoint::from_shared(format!("http://{address}"));
-    let endpoint = endpoint.map_err(|error| error.to_string())?;
+    let endpoint = channel::endpoint(address)?;
     Ok(KvClient::new(channel::lazy(&endpoint, certificate)).max_decoding_message_size(64 << 20))
 }
 

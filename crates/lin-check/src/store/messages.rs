@@ -1,7 +1,6 @@
-//! Converts between the records of `lin-check` and the messages of the store.
+//! Converts between the records and etcd's messages, so that simulated and real runs record alike. Internal.
 
 use bytes::Bytes;
-use lin_check::store::{Event, KeyValue, Keys, Step, Subject, Txn, TxnResult};
 use raft_kv::messages::compare::{CompareResult, CompareTarget, TargetUnion};
 use raft_kv::messages::event::EventType;
 use raft_kv::messages::request_op::Request as Op;
@@ -12,10 +11,10 @@ use raft_kv::messages::{
 };
 use raft_kv::prefix_end;
 
-use crate::client::text;
+use super::{Event, KeyValue, Keys, Step, Txn, TxnResult};
 
 /// The fields `key` and `range_end` of a request for these keys.
-pub(super) fn range(keys: &Keys) -> (Bytes, Bytes) {
+pub fn range(keys: &Keys) -> (Bytes, Bytes) {
     match keys {
         Keys::One(key) => (key.clone().into(), Bytes::new()),
         Keys::Prefix(prefix) => (prefix.clone().into(), prefix_end(prefix.as_bytes())),
@@ -23,7 +22,7 @@ pub(super) fn range(keys: &Keys) -> (Bytes, Bytes) {
 }
 
 /// Compares the mod revision of a key.
-pub(super) fn compare(key: &str, result: CompareResult, revision: i64) -> Compare {
+pub fn compare(key: &str, result: CompareResult, revision: i64) -> Compare {
     Compare {
         result: result.into(),
         target: CompareTarget::Mod.into(),
@@ -33,7 +32,8 @@ pub(super) fn compare(key: &str, result: CompareResult, revision: i64) -> Compar
     }
 }
 
-pub(super) fn request(txn: &Txn) -> TxnRequest {
+/// The request for a transaction.
+pub fn request(txn: &Txn) -> TxnRequest {
     let equal = |(key, revision): &(String, i64)| compare(key, CompareResult::Equal, *revision);
     TxnRequest {
         compare: txn.compare.iter().map(equal).collect(),
@@ -63,14 +63,16 @@ fn operation(step: &Step) -> RequestOp {
     RequestOp { request: Some(request) }
 }
 
-pub(super) fn result(response: &TxnResponse) -> TxnResult {
+/// The record of a response.
+pub fn result(response: &TxnResponse) -> TxnResult {
     let found = |op: &ResponseOp| match &op.response {
         Some(OpResult::ResponseRange(range)) => range.kvs.iter().map(key_value).collect(),
         Some(OpResult::ResponsePut(put)) => put.prev_kv.iter().map(key_value).collect(),
         Some(OpResult::ResponseDeleteRange(delete)) => {
             delete.prev_kvs.iter().map(key_value).collect()
         }
-        other => panic!("invalid result of a step: {other:?}"),
+        // The checker reports what is missing.
+        Some(OpResult::ResponseTxn(_)) | None => Vec::new(),
     };
     TxnResult {
         revision: response.header.unwrap_or_default().revision,
@@ -79,26 +81,19 @@ pub(super) fn result(response: &TxnResponse) -> TxnResult {
     }
 }
 
-pub(super) fn event(event: &messages::Event) -> Event {
+/// The record of an event.
+pub fn event(event: &messages::Event) -> Event {
     Event {
         deleted: event.r#type() == EventType::Delete,
-        kv: key_value(event.kv.as_ref().expect("every event has a key")),
+        kv: event.kv.as_ref().map(key_value).unwrap_or_default(),
         prev_kv: event.prev_kv.as_ref().map(key_value),
     }
 }
 
-fn key_value(found: &messages::KeyValue) -> KeyValue {
+/// The record of a key.
+pub fn key_value(found: &messages::KeyValue) -> KeyValue {
     let messages::KeyValue { create_revision, mod_revision, version, lease, .. } = *found;
-    let (key, value) = (text(&found.key), text(&found.value));
+    let (key, value) =
+        [&found.key, &found.value].map(|it| String::from_utf8_lossy(it).into_owned()).into();
     KeyValue { key, value, create_revision, mod_revision, version, lease }
-}
-
-/// The property that the checker's rules for a subject make up.
-pub(super) fn property(subject: Subject) -> &'static str {
-    match subject {
-        Subject::Transactions => "transactions are atomic and linearizable",
-        Subject::Watches => "watches receive every event once and in order",
-        Subject::Leases => "leases end on time",
-        Subject::Locks => "a lock has one holder",
-    }
 }
