@@ -396,7 +396,7 @@ impl Client {
         // A repeated request may open a second session, which expires unused.
         match Box::pin(self.ask_leader(LeaderRequest::OpenSession, tries)).await {
             Ok(reply) => {
-                let session = Session::new(reply.session);
+                let session = Session::new(reply.session, crate::session::WINDOW);
                 *self.current_session() = Some(Arc::clone(&session));
                 tries.attempts = 0;
                 Ok(session)

@@ -109,4 +109,5 @@ pub mod internal {
     pub use crate::choice::ConnectionChoice;
     pub use crate::connect::{Greeting, MESSAGE_BYTES_MAX, channel};
     pub use crate::counters::Tally;
+    pub use crate::session::{Session, Ticket};
 }

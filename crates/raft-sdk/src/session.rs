@@ -2,15 +2,15 @@
 //!
 //! Each write takes the next sequence number and keeps it for all its attempts. The cluster keeps
 //! the answers from the first outstanding number on. To limit their number, a write starts only if
-//! its number is less than [`WINDOW`] above the oldest write that is still under way.
+//! its number is less than the size of the window above the oldest write that is still under way.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Notify;
 
-/// How far the newest write may be ahead of the oldest write under way.
-const WINDOW: usize = 4096;
+/// How far the newest write of a client may be ahead of its oldest write under way.
+pub(crate) const WINDOW: usize = 4096;
 
 /// The state of a session, with which another process can resume it.
 ///
@@ -24,8 +24,9 @@ pub struct SessionState {
     pub next: u64,
 }
 
+/// The sequence numbers of a session. Nodes use it too, for the writes that they forward. Internal.
 #[derive(Debug)]
-pub(crate) struct Session {
+pub struct Session {
     id: u64,
     /// The first sequence number after the session was resumed. The previous process may have used
     /// it. 0 if the session was not resumed.
@@ -38,6 +39,7 @@ pub(crate) struct Session {
 /// The sequence numbers from the oldest write under way on.
 #[derive(Debug)]
 struct Window {
+    size: usize,
     /// The smallest number under way. If no write is under way, the next number.
     first: u64,
     /// Whether the writes with the numbers `first`, `first + 1`, … have ended. The first element is
@@ -48,27 +50,29 @@ struct Window {
 /// The right to send a write with this sequence number. Dropping the ticket means that the client
 /// no longer waits for the answer.
 #[derive(Debug)]
-pub(crate) struct Ticket {
+pub struct Ticket {
     session: Arc<Session>,
     sequence: u64,
 }
 
 impl Session {
-    pub(crate) fn new(id: u64) -> Arc<Self> {
-        Self::starting(SessionState { id, next: 1 }, 0)
+    /// A new session with a window of this size.
+    pub fn new(id: u64, size: usize) -> Arc<Self> {
+        Self::starting(SessionState { id, next: 1 }, 0, size)
     }
 
     pub(crate) fn resumed(state: SessionState) -> Arc<Self> {
-        Self::starting(state, state.next)
+        Self::starting(state, state.next, WINDOW)
     }
 
-    fn starting(state: SessionState, resumed_at: u64) -> Arc<Self> {
+    fn starting(state: SessionState, resumed_at: u64, size: usize) -> Arc<Self> {
         let SessionState { id, next } = state;
-        let window = Mutex::new(Window { first: next.max(1), done: VecDeque::new() });
+        let window = Mutex::new(Window { size, first: next.max(1), done: VecDeque::new() });
         Arc::new(Self { id, resumed_at, window, moved: Notify::new() })
     }
 
-    pub(crate) fn state(&self) -> SessionState {
+    /// The id and the next sequence number.
+    pub fn state(&self) -> SessionState {
         let window = self.window();
         SessionState { id: self.id, next: window.first + window.done.len() as u64 }
     }
@@ -85,7 +89,7 @@ impl Session {
     }
 
     /// Takes the next sequence number, unless the window is full.
-    pub(crate) fn try_ticket(self: &Arc<Self>) -> Option<Ticket> {
+    pub fn try_ticket(self: &Arc<Self>) -> Option<Ticket> {
         let sequence = self.window().begin()?;
         Some(Ticket { session: Arc::clone(self), sequence })
     }
@@ -97,7 +101,7 @@ impl Session {
 
 impl Ticket {
     /// The session header for the next attempt of this write.
-    pub(crate) fn header(&self) -> raft_api::pb::Session {
+    pub fn header(&self) -> raft_api::pb::Session {
         raft_api::pb::Session {
             id: self.session.id,
             sequence: self.sequence,
@@ -126,7 +130,7 @@ impl Drop for Ticket {
 
 impl Window {
     fn begin(&mut self) -> Option<u64> {
-        if self.done.len() == WINDOW {
+        if self.done.len() == self.size {
             return None;
         }
         self.done.push_back(false);
@@ -135,14 +139,14 @@ impl Window {
 
     /// Marks a number as ended. Returns whether a full window has room again.
     fn finish(&mut self, sequence: u64) -> bool {
-        let was_full = self.done.len() == WINDOW;
+        let was_full = self.done.len() == self.size;
         let place = usize::try_from(sequence - self.first).expect("lies within the window");
         self.done[place] = true;
         while self.done.front() == Some(&true) {
             self.done.pop_front();
             self.first += 1;
         }
-        was_full && self.done.len() < WINDOW
+        was_full && self.done.len() < self.size
     }
 }
 
@@ -152,7 +156,7 @@ mod tests {
 
     #[test]
     fn session_first_outstanding_is_the_oldest_write() {
-        let mut window = Window { first: 1, done: VecDeque::new() };
+        let mut window = Window { size: WINDOW, first: 1, done: VecDeque::new() };
         assert_eq!([window.begin(), window.begin(), window.begin()], [Some(1), Some(2), Some(3)]);
         window.finish(2);
         assert_eq!(window.first, 1, "1 is still under way");
@@ -164,7 +168,7 @@ mod tests {
 
     #[test]
     fn no_write_runs_ahead_of_the_oldest_by_more_than_the_window() {
-        let mut window = Window { first: 1, done: VecDeque::new() };
+        let mut window = Window { size: WINDOW, first: 1, done: VecDeque::new() };
         let size = u64::try_from(WINDOW).unwrap();
         assert_eq!((1..=size).filter_map(|_| window.begin()).count(), WINDOW);
         assert_eq!(window.begin(), None);

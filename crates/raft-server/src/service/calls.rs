@@ -24,7 +24,7 @@ use super::owners::{Forwarded, NODES};
 use super::pages::{self, PageQueries};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
-use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, RequestResult};
+use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
 
@@ -152,29 +152,7 @@ impl Handler for Calls {
         message: Bytes,
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
-        let operation = match method {
-            Method::Propose => {
-                let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
-                let client = request.owner(&self.client);
-                command(request.data, request.session).map(|kind| Operation::write(kind, client))
-            }
-            Method::ForwardedOpening => {
-                let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
-                Ok(Operation::write(RequestKind::OpenSession, request.owner(&self.client)))
-            }
-            Method::Query => {
-                let pb::QueryRequest { data, consistency: wire } =
-                    pb::QueryRequest::decode(message).map_err(|error| unreadable(&error))?;
-                Ok(Operation::Query { query: data, consistency: consistency(wire) })
-            }
-        };
-        Ok(match operation {
-            Ok(operation) => self.context.handle.call(operation, responder),
-            Err(rejection) => {
-                responder.tell(ReplyMessage { ended: Err(rejection), applied: None });
-                None
-            }
-        })
+        take_up(&self.context, &self.client, method, message, responder)
     }
 
     fn answer(
@@ -183,31 +161,7 @@ impl Handler for Calls {
         reply: Option<ReplyMessage>,
         out: &mut BytesMut,
     ) -> Result<(), Status> {
-        let (ended, applied) =
-            reply.map(|ReplyMessage { ended, applied }| (ended, applied)).unzip();
-        match method {
-            Method::Propose => {
-                // If the answer of the replica is lost, it is unknown whether the command takes
-                // effect.
-                let ended = ended.unwrap_or(Err(Rejection::Replica(Refused::OutcomeUnknown)));
-                self.count(OperationKind::Write, &ended);
-                raft_rpc::put(&self.context.proposed(ended)?, out);
-                if let Some(applied) = applied.flatten() {
-                    self.context.node.stages.reply.record(applied.elapsed());
-                }
-            }
-            Method::ForwardedOpening => {
-                let ended = ended.unwrap_or(Err(Rejection::Replica(Refused::OutcomeUnknown)));
-                self.count(OperationKind::Write, &ended);
-                raft_rpc::put(&self.context.opened(ended)?, out);
-            }
-            Method::Query => {
-                let ended = ended.unwrap_or(Err(Rejection::Stopping));
-                self.count(OperationKind::Read, &ended);
-                raft_rpc::put(&self.context.queried(ended)?, out);
-            }
-        }
-        Ok(())
+        answer(&self.context, method, reply, out)
     }
 
     fn is_read(&self, method: Method) -> bool {
@@ -220,10 +174,67 @@ impl Calls {
         let Access::Keys(keys) = &self.access else { return None };
         Some(LeaseRights { etcd: self.etcd.clone()?, rights: keys.rights.clone() })
     }
+}
 
-    fn count(&self, kind: OperationKind, ended: &RequestResult) {
-        self.context.handle.answers().count(kind, ended.as_ref().err());
+/// Passes a call of this sender to the replica. The port for peers uses this too.
+pub(super) fn take_up(
+    context: &ServiceContext,
+    sender: &Owner,
+    method: Method,
+    message: Bytes,
+    responder: Responder<ReplyMessage>,
+) -> Result<Option<OwnedSemaphorePermit>, Status> {
+    let operation = match method {
+        Method::Propose => {
+            let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
+            let client = request.owner(sender);
+            command(request.data, request.session).map(|kind| Operation::write(kind, client))
+        }
+        Method::ForwardedOpening => {
+            let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
+            Ok(Operation::write(RequestKind::OpenSession, request.owner(sender)))
+        }
+        Method::Query => {
+            let pb::QueryRequest { data, consistency: wire } =
+                pb::QueryRequest::decode(message).map_err(|error| unreadable(&error))?;
+            Ok(Operation::Query { query: data, consistency: consistency(wire) })
+        }
+    };
+    Ok(match operation {
+        Ok(operation) => context.handle.call(operation, responder),
+        Err(rejection) => {
+            responder.tell(ReplyMessage { ended: Err(rejection), applied: None });
+            None
+        }
+    })
+}
+
+/// Encodes the answer to a call of [`take_up`].
+pub(super) fn answer(
+    context: &ServiceContext,
+    method: Method,
+    reply: Option<ReplyMessage>,
+    out: &mut BytesMut,
+) -> Result<(), Status> {
+    // If the answer of the replica is lost, it is unknown whether a write takes effect.
+    let (kind, lost) = match method {
+        Method::Query => (OperationKind::Read, Rejection::Stopping),
+        _ => (OperationKind::Write, Rejection::Replica(Refused::OutcomeUnknown)),
+    };
+    let ReplyMessage { ended, applied } =
+        reply.unwrap_or(ReplyMessage { ended: Err(lost), applied: None });
+    context.handle.answers().count(kind, ended.as_ref().err());
+    match method {
+        Method::Propose => {
+            raft_rpc::put(&context.proposed(ended)?, out);
+            if let Some(applied) = applied {
+                context.node.stages.reply.record(applied.elapsed());
+            }
+        }
+        Method::ForwardedOpening => raft_rpc::put(&context.opened(ended)?, out),
+        Method::Query => raft_rpc::put(&context.queried(ended)?, out),
     }
+    Ok(())
 }
 
 fn unreadable(error: &prost::DecodeError) -> Status {

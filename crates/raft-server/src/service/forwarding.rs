@@ -17,6 +17,7 @@ use raft_core::{Index, NodeId};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use raft_rpc::{Loss, Reservation, ResponseBudget};
+use raft_sdk::internal::Ticket;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -24,7 +25,7 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
 use super::leader_channel::{LeaderChannel, LeaderConnection};
-use super::own_sessions::{OwnSessions, Ticket};
+use super::own_sessions::OwnSessions;
 use super::owners::{Forwarded, NODES};
 use super::{ServiceContext, command, mismatch};
 use crate::handle::{NodeView, Rejection, SMALL_MAX};
@@ -133,7 +134,7 @@ impl Forwarder {
                 Some(ticket) => ticket,
                 None => Box::pin(self.ticket(until)).await?,
             };
-            let session = ticket.session();
+            let session = ticket.header();
             let task = Task::Write { command: command.clone(), session, client: NODES };
             match self.execute(&task, until).await {
                 // The session has expired, or the cluster closed it to make space for new sessions.

@@ -1,48 +1,27 @@
 //! Sessions that a node uses for writes of clients without a session.
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use raft_api::pb;
+use raft_sdk::internal::{Session, Ticket};
 
 /// The maximum number of open sessions of a node.
 pub(super) const SESSIONS_MAX: usize = 8;
 
 /// The maximum distance between a session's next sequence number and its oldest write in flight.
 /// The cluster keeps the results of all writes in this range.
-const WINDOW: u64 = 1024;
+const WINDOW: usize = 1024;
 
 /// The sessions of this node.
 #[derive(Debug, Default)]
 pub(super) struct OwnSessions {
-    open: Mutex<Vec<Arc<OwnSession>>>,
-}
-
-#[derive(Debug)]
-struct OwnSession {
-    id: u64,
-    numbers: Mutex<Numbers>,
-}
-
-#[derive(Debug)]
-struct Numbers {
-    next: u64,
-    /// The sequence numbers of the writes in flight.
-    outstanding: BTreeSet<u64>,
-}
-
-/// The sequence number of one write. The write counts as outstanding until this value is dropped.
-#[derive(Debug)]
-pub(super) struct Ticket {
-    session: Arc<OwnSession>,
-    sequence: u64,
+    open: Mutex<Vec<Arc<Session>>>,
 }
 
 impl OwnSessions {
     /// Returns a sequence number for a new write, or `None` if another session must be opened
     /// first.
     pub(super) fn ticket(&self) -> Option<Ticket> {
-        lock(&self.open).iter().find_map(OwnSession::ticket)
+        lock(&self.open).iter().find_map(Session::try_ticket)
     }
 
     /// Whether the node may open another session.
@@ -52,46 +31,12 @@ impl OwnSessions {
 
     /// Adds a session that the cluster has opened for this node.
     pub(super) fn add(&self, id: u64) {
-        let numbers = Mutex::new(Numbers { next: 1, outstanding: BTreeSet::new() });
-        lock(&self.open).push(Arc::new(OwnSession { id, numbers }));
+        lock(&self.open).push(Session::new(id, WINDOW));
     }
 
     /// Removes a session that the cluster no longer knows.
     pub(super) fn remove(&self, id: u64) {
-        lock(&self.open).retain(|session| session.id != id);
-    }
-}
-
-impl OwnSession {
-    fn ticket(self: &Arc<Self>) -> Option<Ticket> {
-        let mut numbers = lock(&self.numbers);
-        let sequence = numbers.next;
-        if numbers.outstanding.first().is_some_and(|oldest| oldest + WINDOW <= sequence) {
-            return None;
-        }
-        numbers.next += 1;
-        numbers.outstanding.insert(sequence);
-        Some(Ticket { session: Arc::clone(self), sequence })
-    }
-}
-
-impl Ticket {
-    /// Returns the session fields of the write. Call this each time the write is sent, because the
-    /// oldest outstanding write changes.
-    pub(super) fn session(&self) -> pb::Session {
-        let numbers = lock(&self.session.numbers);
-        let oldest = numbers.outstanding.first().copied();
-        pb::Session {
-            id: self.session.id,
-            sequence: self.sequence,
-            first_outstanding: oldest.unwrap_or(self.sequence),
-        }
-    }
-}
-
-impl Drop for Ticket {
-    fn drop(&mut self) {
-        lock(&self.session.numbers).outstanding.remove(&self.sequence);
+        lock(&self.open).retain(|session| session.state().id != id);
     }
 }
 
@@ -101,10 +46,12 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 #[cfg(test)]
 mod tests {
+    use raft_api::pb;
+
     use super::*;
 
     fn numbers(ticket: &Ticket) -> (u64, u64, u64) {
-        let pb::Session { id, sequence, first_outstanding } = ticket.session();
+        let pb::Session { id, sequence, first_outstanding } = ticket.header();
         (id, sequence, first_outstanding)
     }
 
@@ -133,18 +80,18 @@ mod tests {
             assert!(sessions.has_room());
             sessions.add(id);
             while let Some(ticket) = sessions.ticket() {
-                assert_eq!(ticket.session().id, id);
+                assert_eq!(ticket.header().id, id);
                 // Only the first write of each session stays in flight.
-                if ticket.sequence == 1 {
+                if ticket.header().sequence == 1 {
                     tickets.push(ticket);
                 } else {
-                    assert!(ticket.sequence <= WINDOW);
+                    assert!(ticket.header().sequence <= WINDOW as u64);
                 }
             }
         }
         assert!(!sessions.has_room());
         tickets.remove(0);
-        assert_eq!(sessions.ticket().unwrap().session().id, 1);
+        assert_eq!(sessions.ticket().unwrap().header().id, 1);
     }
 
     #[test]

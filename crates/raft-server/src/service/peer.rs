@@ -9,7 +9,7 @@ use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
 use raft_etcd::{Backend, LeaderQuery};
-use raft_replica::{Outcome, Owner, Refused, RequestKind};
+use raft_replica::{Outcome, Owner};
 use raft_rpc::StreamHandler;
 use raft_rpc::server::{Handler, Responder, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
@@ -18,10 +18,11 @@ use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 
-use super::owners::{Forwarded, NODES};
+use super::calls::{self, Method};
+use super::owners::NODES;
 use super::proposals::Proposals;
-use super::{ServiceContext, command, members};
-use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage};
+use super::{ServiceContext, members};
+use crate::handle::ReplyMessage;
 use crate::transport::inbound::Inbound;
 use crate::transport::security::Remote;
 
@@ -52,8 +53,7 @@ pub(crate) struct PeerService {
 /// A call of `raft.v1.Forward`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ForwardMethod {
-    Propose,
-    OpenSession,
+    Write(Method),
     GetIdentity,
 }
 
@@ -123,8 +123,8 @@ impl Handler for PeerService {
 
     fn method(&self, path: &str) -> Option<ForwardMethod> {
         match path {
-            PROPOSE => Some(ForwardMethod::Propose),
-            OPEN_SESSION => Some(ForwardMethod::OpenSession),
+            PROPOSE => Some(ForwardMethod::Write(Method::Propose)),
+            OPEN_SESSION => Some(ForwardMethod::Write(Method::ForwardedOpening)),
             GET_IDENTITY => Some(ForwardMethod::GetIdentity),
             _ => None,
         }
@@ -136,20 +136,11 @@ impl Handler for PeerService {
         message: Bytes,
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
-        let request = Forwarded::decode(message).map_err(|it| Status::internal(it.to_string()))?;
-        let client = request.owner(&self.sender());
-        let kind = match method {
-            ForwardMethod::Propose => command(request.data, request.session).map_err(Err),
-            ForwardMethod::OpenSession => Ok(RequestKind::OpenSession),
-            ForwardMethod::GetIdentity => Err(Ok(Outcome::Done)),
-        };
-        Ok(match kind {
-            Ok(kind) => self.context.handle.call(Operation::write(kind, client), responder),
-            Err(ended) => {
-                responder.tell(ReplyMessage { ended, applied: None });
-                None
-            }
-        })
+        if let ForwardMethod::Write(method) = method {
+            return calls::take_up(&self.context, &self.sender(), method, message, responder);
+        }
+        responder.tell(ReplyMessage { ended: Ok(Outcome::Done), applied: None });
+        Ok(None)
     }
 
     fn answer(
@@ -158,29 +149,17 @@ impl Handler for PeerService {
         reply: Option<ReplyMessage>,
         out: &mut BytesMut,
     ) -> Result<(), Status> {
-        // If the answer of the replica is lost, it is unknown whether the command takes effect.
-        let ended = reply.map_or(Err(Rejection::Replica(Refused::OutcomeUnknown)), |it| it.ended);
-        let (context, node) = (&self.context, &self.context.node);
-        let count = || context.handle.answers().count(OperationKind::Write, ended.as_ref().err());
-        match method {
-            ForwardMethod::Propose => {
-                count();
-                raft_rpc::put(&context.proposed(ended)?, out);
-            }
-            ForwardMethod::OpenSession => {
-                count();
-                raft_rpc::put(&context.opened(ended)?, out);
-            }
-            ForwardMethod::GetIdentity => {
-                let identity = pb::GetIdentityResponse {
-                    cluster: node.config.name.clone(),
-                    cluster_id: node.identity.probable_cluster_id(),
-                    node_id: node.id.0,
-                    ..pb::GetIdentityResponse::default()
-                };
-                raft_rpc::put(&identity, out);
-            }
+        if let ForwardMethod::Write(method) = method {
+            return calls::answer(&self.context, method, reply, out);
         }
+        let node = &self.context.node;
+        let identity = pb::GetIdentityResponse {
+            cluster: node.config.name.clone(),
+            cluster_id: node.identity.probable_cluster_id(),
+            node_id: node.id.0,
+            ..pb::GetIdentityResponse::default()
+        };
+        raft_rpc::put(&identity, out);
         Ok(())
     }
 }
