@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -184,9 +185,9 @@ impl Net {
         let (ask, questions) = mpsc::channel(1);
         let (_state, opened) = watch::channel(PortState::default());
         let shared = Arc::new(Shared::new(target, self.seed, ask, opened));
-        self.shared_ports().push(close);
+        self.shared_ports.lock().push(close);
         let port = SharedPort { port, who, links, open, questions, shared };
-        self.tasks().spawn(serve_shared(port));
+        self.tasks.lock().spawn(serve_shared(port));
         Ok(address)
     }
 
@@ -205,7 +206,7 @@ impl Net {
         let handle =
             Handle { address, orders: order, state: opened.clone(), shared: Arc::clone(&shared) };
         {
-            let mut links = self.links();
+            let mut links = self.links.lock();
             if links.contains_key(&link) {
                 return Err(NetError::Known(link));
             }
@@ -218,7 +219,7 @@ impl Net {
             links.insert(link, handle);
             let mirroring = self.mirroring;
             let task = Serve { entrance, mirroring, seed, orders, state, questions, shared };
-            self.tasks().spawn(serve(task));
+            self.tasks.lock().spawn(serve(task));
         }
         let ready = opened.wait_for(|state| state.target.is_some() && state.generation == 1);
         match timeout(OBEY_MAX, ready).await {
@@ -238,7 +239,7 @@ impl Net {
     pub async fn shape_each(&self, shapes: &[(Link, Shape)]) -> Result<(), NetError> {
         let mut changed = Vec::new();
         {
-            let links = self.links();
+            let links = self.links.lock();
             for (link, shape) in shapes {
                 if !links.contains_key(link) {
                     return Err(NetError::Unknown(*link));
@@ -279,17 +280,17 @@ impl Net {
 
     /// The names of all links.
     pub fn names(&self) -> Vec<Link> {
-        self.links().keys().copied().collect()
+        self.links.lock().keys().copied().collect()
     }
 
     /// The counters of a link, or `None` if the link does not exist.
     pub fn counters(&self, link: Link) -> Option<Counters> {
-        self.links().get(&link).map(|handle| handle.shared.tally.counters())
+        self.links.lock().get(&link).map(|handle| handle.shared.tally.counters())
     }
 
     /// The state of a link, or `None` if the link does not exist.
     pub fn status(&self, link: Link) -> Option<Status> {
-        self.links().get(&link).map(|handle| {
+        self.links.lock().get(&link).map(|handle| {
             let state = handle.shared.state();
             Status {
                 address: handle.address,
@@ -306,9 +307,9 @@ impl Net {
     /// Ends a link, resets its open connections, waits until this is done, and returns its
     /// counters.
     pub async fn remove(&self, link: Link) -> Result<Counters, NetError> {
-        let handle = self.links().remove(&link).ok_or(NetError::Unknown(link))?;
+        let handle = self.links.lock().remove(&link).ok_or(NetError::Unknown(link))?;
         let counters = end(handle).await;
-        let mut tasks = self.tasks();
+        let mut tasks = self.tasks.lock();
         while let Some(ended) = tasks.try_join_next() {
             joined(ended);
         }
@@ -317,25 +318,13 @@ impl Net {
 
     /// Ends all links and waits until all their tasks and sockets are gone.
     pub async fn shutdown(&self) {
-        self.shared_ports().clear();
-        let links = std::mem::take(&mut *self.links());
+        self.shared_ports.lock().clear();
+        let links = std::mem::take(&mut *self.links.lock());
         drop(links);
-        let mut tasks = std::mem::take(&mut *self.tasks());
+        let mut tasks = std::mem::take(&mut *self.tasks.lock());
         while let Some(ended) = tasks.join_next().await {
             joined(ended);
         }
-    }
-
-    fn links(&self) -> MutexGuard<'_, BTreeMap<Link, Handle>> {
-        self.links.lock().expect("nobody panics while holding it")
-    }
-
-    fn shared_ports(&self) -> MutexGuard<'_, Vec<watch::Sender<()>>> {
-        self.shared_ports.lock().expect("nobody panics while holding it")
-    }
-
-    fn tasks(&self) -> MutexGuard<'_, JoinSet<()>> {
-        self.tasks.lock().expect("nobody panics while holding it")
     }
 }
 

@@ -1,9 +1,9 @@
 //! The state that the tasks of a link share.
 
 use std::net::SocketAddr;
-use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 
@@ -64,18 +64,18 @@ impl Shared {
 
     pub(crate) fn throttle(&self, direction: Direction) -> MutexGuard<'_, Throttle> {
         let throttle = if direction == Direction::Towards { &self.towards } else { &self.back };
-        throttle.lock().expect("nobody panics while holding it")
+        throttle.lock()
     }
 
     /// Records an error that no injected fault explains.
     pub(crate) fn report(&self, what: &str, error: &std::io::Error) {
         Tally::one(&self.tally.errors);
-        let mut trouble = self.trouble.lock().expect("nobody panics while holding it");
+        let mut trouble = self.trouble.lock();
         *trouble = Some(format!("{what}: {error}"));
     }
 
     pub(crate) fn trouble(&self) -> Option<String> {
-        self.trouble.lock().expect("nobody panics while holding it").clone()
+        self.trouble.lock().clone()
     }
 
     pub(crate) fn state(&self) -> PortState {

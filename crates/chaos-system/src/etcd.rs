@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::{HashKvRequest, StatusRequest};
 use raft_api::pb;
@@ -50,10 +51,6 @@ impl BuiltinClient {
         Some(Self { nodes: Arc::new(nodes.collect()), members: Arc::default() })
     }
 
-    fn members(&self) -> MutexGuard<'_, Members> {
-        self.members.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn client(&self, id: u64) -> MaintenanceClient<Channel> {
         self.nodes[&id].1.clone()
     }
@@ -68,7 +65,7 @@ impl BuiltinClient {
     pub async fn status(&self, id: u64) -> Result<pb::StatusResponse, tonic::Status> {
         let status = self.client(id).status(StatusRequest {}).await?.into_inner();
         let member = status.header.as_ref().map_or(0, |header| header.member_id);
-        let mut members = self.members();
+        let mut members = self.members.lock();
         members.nodes.insert(member, id);
         members.version = status.version;
         let role = if member == status.leader { pb::Role::Leader } else { pb::Role::Follower };
@@ -102,7 +99,7 @@ impl BuiltinClient {
 
     /// The version of the nodes. Empty if no node has answered yet.
     pub fn version(&self) -> String {
-        self.members().version.clone()
+        self.members.lock().version.clone()
     }
 
     /// The leaders of each term, from the log files of the nodes. The status is not enough: it has

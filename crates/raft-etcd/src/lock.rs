@@ -1,9 +1,10 @@
 //! The service `Lock`, and the waiting that it shares with elections.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use raft_api::etcd::compare::{CompareTarget, TargetUnion};
 use raft_api::etcd::lock_server::Lock;
 use raft_api::etcd::watch_create_request::FilterType;
@@ -79,7 +80,7 @@ impl LockService {
         let waiter = Waiter { backend, watches, caller, name };
         let (reply, result) = oneshot::channel();
         {
-            let mut waiters = self.waiters.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut waiters = self.waiters.lock();
             while let Some(ended) = waiters.try_join_next() {
                 ended.expect("a waiter does not panic");
             }

@@ -1,11 +1,12 @@
 //! A node in memory, for the tests of the services.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use raft_api::etcd::{Member, PutRequest};
 use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{RULES_MAX, Store};
@@ -52,7 +53,7 @@ pub(crate) struct Fixture {
 impl MemoryNode {
     /// Changes the store, as an applied entry or a snapshot does.
     pub(crate) fn change<R>(&self, change: impl FnOnce(&mut Store) -> R) -> R {
-        let result = change(&mut self.store.lock().unwrap());
+        let result = change(&mut self.store.lock());
         self.applied.send_modify(|index| *index += 1);
         result
     }
@@ -70,7 +71,7 @@ impl MemoryNode {
 
     /// A clone of the store.
     pub(crate) fn store(&self) -> Store {
-        self.store.lock().unwrap().clone()
+        self.store.lock().clone()
     }
 
     /// Forgets the leader, and which entries are committed.
@@ -98,7 +99,7 @@ impl MemoryNode {
 impl Node for MemoryNode {
     async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
         self.leader(until).await?;
-        let refusal = self.refusals.lock().unwrap().pop_front();
+        let refusal = self.refusals.lock().pop_front();
         refusal.map_or_else(|| Ok(self.change(|store| store.apply_bytes(&command))), Err)
     }
 
@@ -113,7 +114,7 @@ impl Node for MemoryNode {
         inspection: Inspection,
     ) -> Result<(), NodeError> {
         if freshness != Freshness::Applied {
-            self.read_errors.lock().unwrap().pop_front().map_or(Ok(()), Err)?;
+            self.read_errors.lock().pop_front().map_or(Ok(()), Err)?;
         }
         let is_behind = freshness == Freshness::Serializable && !self.has_caught_up();
         if freshness == Freshness::Linearizable || is_behind {
@@ -121,7 +122,7 @@ impl Node for MemoryNode {
         }
         // A real node also lets other tasks run.
         tokio::task::yield_now().await;
-        inspection(&self.store.lock().unwrap());
+        inspection(&self.store.lock());
         Ok(())
     }
 

@@ -10,12 +10,13 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use futures_util::future::OptionFuture;
+use parking_lot::{Mutex, MutexGuard};
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{Event, WatchCreateRequest, WatchRequest};
 use raft_kv::Store;
@@ -186,7 +187,7 @@ impl Watches {
     }
 
     fn state(&self) -> MutexGuard<'_, WatchState> {
-        self.0.state.lock().expect("a panic ends the node")
+        self.0.state.lock()
     }
 
     /// Changes the state, and wakes the task if it has work then.

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use raft_api::pb;
 use raft_core::NodeId;
 use tokio::sync::watch;
@@ -173,23 +173,23 @@ impl ClusterIdentity {
 
     /// Stores the same for a peer.
     pub(crate) fn note_watched(&self, peer: NodeId, is_watched: bool) {
-        self.peers().entry(peer).or_default().is_watched = is_watched;
+        self.peers.lock().entry(peer).or_default().is_watched = is_watched;
     }
 
     /// Whether clients of this peer wait for entries to be applied.
     pub(crate) fn is_watched(&self, peer: NodeId) -> bool {
-        self.peers().get(&peer).is_some_and(|peer| peer.is_watched)
+        self.peers.lock().get(&peer).is_some_and(|peer| peer.is_watched)
     }
 
     /// Stores the initial members that have never taken part in the cluster.
     pub(crate) fn note_unmet(&self, members: Vec<NodeId>) {
-        *self.unmet.lock().unwrap_or_else(PoisonError::into_inner) = members;
+        *self.unmet.lock() = members;
     }
 
     /// Returns the initial members that have never taken part in the cluster, as of the last request
     /// for the node's status.
     pub(crate) fn unmet(&self) -> Vec<NodeId> {
-        self.unmet.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.unmet.lock().clone()
     }
 
     /// Returns the random number of the cluster, or 0 if this node does not know it yet.
@@ -208,19 +208,19 @@ impl ClusterIdentity {
     /// Stores what a peer's program supports. The transport calls this function for every process that
     /// it accepts.
     pub(crate) fn note_peer(&self, peer: NodeId, supports: Supported) {
-        self.peers().entry(peer).or_default().supports = Some(supports);
+        self.peers.lock().entry(peer).or_default().supports = Some(supports);
     }
 
     /// Stores the result of the last attempt to connect to a peer: the reason why the process at
     /// its address was not accepted, or `None` if it was accepted or no process answered.
     pub(crate) fn note_mismatch(&self, peer: NodeId, why: Option<String>) {
-        self.peers().entry(peer).or_default().mismatch = why;
+        self.peers.lock().entry(peer).or_default().mismatch = why;
     }
 
     /// Returns the reason why this node does not accept the process at a peer's address, if a
     /// process answers there.
     pub(crate) fn mismatch_of(&self, peer: NodeId) -> Option<String> {
-        self.peers().get(&peer).and_then(|peer| peer.mismatch.clone())
+        self.peers.lock().get(&peer).and_then(|peer| peer.mismatch.clone())
     }
 
     /// Returns the reason why a cluster with these other members cannot be upgraded yet, or `None` if
@@ -230,7 +230,7 @@ impl ClusterIdentity {
         wanted: Supported,
         others: impl IntoIterator<Item = NodeId>,
     ) -> Option<String> {
-        let peers = self.peers();
+        let peers = self.peers.lock();
         let obstacle = |peer: NodeId| match peers.get(&peer).and_then(|peer| peer.supports) {
             Some(supports) if supports.covers(wanted) => None,
             Some(_) => Some(format!("{peer} runs an older program")),
@@ -240,10 +240,6 @@ impl ClusterIdentity {
         };
         let obstacles: Vec<String> = others.into_iter().filter_map(obstacle).collect();
         (!obstacles.is_empty()).then(|| obstacles.join("; "))
-    }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Peer>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -5,11 +5,11 @@
 
 mod buckets;
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
 use hdrhistogram::serialization::{Serializer as _, V2Serializer};
+use parking_lot::Mutex;
 use raft_api::pb;
 
 use self::buckets::LatencyBuckets;
@@ -127,7 +127,7 @@ impl LatencyHistogram {
 
     /// Records several times, each for a number of writes.
     pub(crate) fn record_counted(&self, all: impl IntoIterator<Item = (Duration, u64)>) {
-        let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut times = self.times.lock();
         for (time, count) in all {
             times.saturating_record_n(nanos(time), count);
             self.buckets.add(time, count);
@@ -135,7 +135,7 @@ impl LatencyHistogram {
     }
 
     fn to_wire(&self) -> pb::Stage {
-        let times = self.times.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let times = self.times.lock().clone();
         let mut histogram = Vec::new();
         V2Serializer::new()
             .serialize(&times, &mut histogram)

@@ -26,10 +26,11 @@ pub(crate) mod socket;
 mod with_sender;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use parking_lot::RwLock;
 use raft_api::cluster::ClusterSpec;
 use raft_api::{NodeAddresses, pb};
 use raft_core::{ClusterId, Incarnation, Message, NodeId};
@@ -236,7 +237,7 @@ impl Peers {
         if messages.is_empty() {
             return;
         }
-        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        let outboxes = self.outboxes.read();
         for message in messages {
             // Without an outbox, the address of the node is unknown.
             if let Some(outbox) = outboxes.get(&message.to) {
@@ -247,7 +248,7 @@ impl Peers {
 
     /// Reports that a message from this peer has arrived, so this node can dial the peer at once.
     pub(crate) fn wake_dialer(&self, peer: NodeId) {
-        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        let outboxes = self.outboxes.read();
         if let Some(outbox) = outboxes.get(&peer) {
             outbox.wake_dialer();
         }
@@ -255,19 +256,19 @@ impl Peers {
 
     /// The result of the last attempt to connect to a peer.
     pub(crate) fn reachability(&self, peer: NodeId) -> Reachability {
-        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        let outboxes = self.outboxes.read();
         outboxes.get(&peer).map(|outbox| outbox.reachability()).unwrap_or_default()
     }
 
     /// The number of messages that were dropped since the start, for all peers together.
     pub(crate) fn dropped(&self) -> u64 {
-        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        let outboxes = self.outboxes.read();
         outboxes.values().map(|outbox| outbox.dropped()).sum()
     }
 
     /// Returns the connection to each node that this node dials or has dialled.
     pub(crate) fn links(&self) -> Vec<PeerLink> {
-        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        let outboxes = self.outboxes.read();
         let link = |(&peer, outbox): (&NodeId, &Arc<Outbox>)| PeerLink {
             peer,
             is_connected: outbox.is_open(),
@@ -278,12 +279,12 @@ impl Peers {
 
     /// Returns the outbox of a peer, and creates it if necessary.
     fn outbox(&self, peer: NodeId) -> Arc<Outbox> {
-        let outboxes = self.outboxes.read().unwrap_or_else(PoisonError::into_inner);
+        let outboxes = self.outboxes.read();
         if let Some(outbox) = outboxes.get(&peer) {
             return Arc::clone(outbox);
         }
         drop(outboxes);
-        let mut outboxes = self.outboxes.write().unwrap_or_else(PoisonError::into_inner);
+        let mut outboxes = self.outboxes.write();
         Arc::clone(outboxes.entry(peer).or_default())
     }
 }

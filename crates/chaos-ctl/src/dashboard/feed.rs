@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use chaos_run::progress::BenchProgress;
 use chaos_run::results::system_title;
 use chaos_run::states::{NodeState, StateLine};
+use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use serde::Serialize;
 use tokio::sync::{SetOnce, broadcast};
@@ -162,13 +163,13 @@ impl Feed {
         debug_assert!(first, "one run tells one feed");
         let system = &faults.capabilities.system;
         let title = system_title(&system.file.name, &system.file.settings);
-        let mut shared = self.shared();
+        let mut shared = self.shared.lock();
         shared.board.cluster.has_proxies = !faults.capabilities.nets.is_empty();
         shared.board.cluster.foreign = (!system.is_managed()).then_some(title);
         shared.board.cluster.hides_leader = !system.reports_leader();
         shared.board.fault.hides_leader = !system.reports_leader();
         drop(shared);
-        self.shared().board.fault.costs = faults.supervisor.journal().costs.clone();
+        self.shared.lock().board.fault.costs = faults.supervisor.journal().costs.clone();
         faults.supervisor.send_to(Arc::new(self.clone()));
     }
 
@@ -177,25 +178,27 @@ impl Feed {
         self.run.wait().await
     }
 
-    fn shared(&self) -> MutexGuard<'_, FeedState> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records whether the load of the page runs.
     pub(super) fn set_own_load(&self, runs: bool) {
-        let mut shared = self.shared();
+        let mut shared = self.shared.lock();
         shared.board.own_load = Some(runs);
         shared.send_status();
     }
 
     /// Lists a new write of the page, and returns its node and its number.
     pub(super) fn begin_write(&self) -> Result<(NodeId, u64), &'static str> {
-        self.shared().board.slow.as_mut().ok_or("single writes need `up --slow`")?.begin_write()
+        self.shared
+            .lock()
+            .board
+            .slow
+            .as_mut()
+            .ok_or("single writes need `up --slow`")?
+            .begin_write()
     }
 
     /// Records the answer to a write of the page.
     pub(super) fn end_write(&self, number: u64, answer: WriteAnswer) {
-        if let Some(slow) = &mut self.shared().board.slow {
+        if let Some(slow) = &mut self.shared.lock().board.slow {
             slow.end_write(number, answer);
         }
     }
@@ -203,7 +206,7 @@ impl Feed {
     /// Sends the verdict of a scenario.
     pub(crate) fn verdict(&self, verdict: &str, why: &str) {
         let mono_ns = monotonic_us() * 1000;
-        self.shared().send_event(&line_of(&VerdictLine::Verdict { mono_ns, verdict, why }));
+        self.shared.lock().send_event(&line_of(&VerdictLine::Verdict { mono_ns, verdict, why }));
     }
 
     /// Sends the report of a scenario to the open pages, because the server ends with the run.
@@ -212,7 +215,7 @@ impl Feed {
             Ok(html) => {
                 let mono_ns = monotonic_us() * 1000;
                 let line = line_of(&VerdictLine::Report { mono_ns, html: &html });
-                self.shared().send(line.into());
+                self.shared.lock().send(line.into());
             }
             Err(error) => tracing::debug!(%error, "there is no report for the page"),
         }
@@ -220,7 +223,7 @@ impl Feed {
 
     /// Ends the connections to the pages. Later events are not sent.
     pub(super) fn close(&self) {
-        self.shared().readers = None;
+        self.shared.lock().readers = None;
     }
 
     /// The kept lines after this number, and a receiver for later lines. There is no receiver if
@@ -229,7 +232,7 @@ impl Feed {
         &self,
         after: u64,
     ) -> (Vec<FeedLine>, Option<broadcast::Receiver<FeedLine>>) {
-        let shared = self.shared();
+        let shared = self.shared.lock();
         let status = shared.status.iter().map(|(_, line)| line);
         let kept = shared.recent.iter().chain(&shared.picture).chain(&shared.samples).chain(status);
         let mut missed: Vec<FeedLine> = kept.filter(|line| after < line.number).cloned().collect();
@@ -239,7 +242,7 @@ impl Feed {
 
     /// The last known state of each node.
     pub(super) fn nodes(&self) -> BTreeMap<u64, NodeState> {
-        self.shared().nodes.clone()
+        self.shared.lock().nodes.clone()
     }
 
     /// Sends a command to the supervisor, and waits for the answer.
@@ -254,7 +257,7 @@ impl Feed {
 /// Sends the events and the states to the pages.
 impl EventSink for Feed {
     fn event(&self, event: &Event, line: &str) {
-        let mut shared = self.shared();
+        let mut shared = self.shared.lock();
         let words = shared.board.note(monotonic_us(), event);
         // The last event of a scenario must be its verdict.
         if self.kind != RunKind::Scenario || !matches!(event, Event::Stopped { .. }) {
@@ -266,7 +269,7 @@ impl EventSink for Feed {
     fn states(&self, states: &[StateLine], traces: &Traces) {
         let nodes: BTreeMap<_, _> = states.iter().map(|it| (it.node, it.state)).collect();
         let now_us = monotonic_us();
-        let mut shared = self.shared();
+        let mut shared = self.shared.lock();
         let keeps = nodes != shared.nodes || shared.kept_us + PICTURE_EVERY_US < now_us;
         if keeps {
             shared.kept_us = now_us;
@@ -283,7 +286,7 @@ impl EventSink for Feed {
     }
 
     fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
-        let mut shared = self.shared();
+        let mut shared = self.shared.lock();
         if let Some(sample) = shared.total.add(bench, progress) {
             shared.send_sample(&sample);
         }
@@ -291,7 +294,7 @@ impl EventSink for Feed {
     }
 
     fn bench_ended(&self, bench: u64) {
-        let mut shared = self.shared();
+        let mut shared = self.shared.lock();
         shared.total.remove(bench);
         shared.send_status();
     }
@@ -352,7 +355,7 @@ mod tests {
             states(NodeState::Up);
         }
         states(NodeState::Down);
-        feed.shared().send_sample(&LoadSample { ok: 5, ..LoadSample::default() });
+        feed.shared.lock().send_sample(&LoadSample { ok: 5, ..LoadSample::default() });
         let (missed, _reader) = feed.read(0);
         let texts: Vec<&str> = missed.iter().map(|line| &*line.text).collect();
         assert_eq!(texts[..2], [line(NodeState::Up).json(), line(NodeState::Down).json()]);
@@ -360,7 +363,7 @@ mod tests {
         assert_eq!(texts.len(), 4, "only the latest status is kept");
         assert_eq!(feed.nodes(), BTreeMap::from([(1, NodeState::Down)]));
         for _ in 0..2 * PICTURE_MAX {
-            feed.shared().send_sample(&LoadSample::default());
+            feed.shared.lock().send_sample(&LoadSample::default());
         }
         assert_eq!(feed.read(0).0.len(), 3 + PICTURE_MAX);
     }

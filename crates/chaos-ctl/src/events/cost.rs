@@ -2,12 +2,13 @@
 //! their figures from here.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use chaos_run::events::Event;
 use chaos_run::outage::{EFFECT_MAX_US, FaultSpan, LivePauses, Window, WriteEffect};
 use chaos_run::progress::BenchProgress;
 use chaos_run::states::Role;
+use parking_lot::Mutex;
 
 /// Faults within this time count as one, in microseconds.
 const TOGETHER_US: u64 = 100_000;
@@ -62,7 +63,7 @@ pub(crate) struct PauseSource {
 
 impl PauseSource {
     pub(crate) fn record(&self, progress: &BenchProgress) {
-        let mut costs = self.tracker.costs();
+        let mut costs = self.tracker.0.lock();
         let answered = costs.answered.entry(self.id).or_default();
         *answered = answered.saturating_add(progress.writes).saturating_add(progress.reads);
         costs.update(self.id, Some(progress));
@@ -71,7 +72,7 @@ impl PauseSource {
 
 impl Drop for PauseSource {
     fn drop(&mut self) {
-        let mut costs = self.tracker.costs();
+        let mut costs = self.tracker.0.lock();
         costs.update(self.id, None);
         costs.sources.remove(&self.id);
         costs.answered.remove(&self.id);
@@ -79,12 +80,8 @@ impl Drop for PauseSource {
 }
 
 impl CostTracker {
-    fn costs(&self) -> MutexGuard<'_, Costs> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn add_source(&self, kind: SourceKind) -> PauseSource {
-        let mut costs = self.costs();
+        let mut costs = self.0.lock();
         costs.last_source += 1;
         let id = costs.last_source;
         costs.sources.insert(id, (kind, LivePauses::default()));
@@ -93,23 +90,23 @@ impl CostTracker {
 
     /// Lets the pauses of this bench count, however many others write.
     pub(crate) fn prefer_bench(&self, pid: Option<i32>) {
-        self.costs().preferred_pid = pid;
+        self.0.lock().preferred_pid = pid;
     }
 
     /// The number of benches that have had at least this many answers.
     pub(crate) fn benches_with(&self, answers: u64) -> usize {
-        self.costs().answered.values().filter(|answered| answers <= **answered).count()
+        self.0.lock().answered.values().filter(|answered| answers <= **answered).count()
     }
 
     /// Whether a bench would measure a fault at this time.
     pub(crate) fn has_bench(&self, now_us: u64) -> bool {
-        let costs = self.costs();
+        let costs = self.0.lock();
         costs.best_source(now_us).is_some_and(|id| costs.sources[&id].0 != SourceKind::CommitIndex)
     }
 
     /// Takes an event into account.
     pub(crate) fn note(&self, now_us: u64, event: &Event) {
-        let mut costs = self.costs();
+        let mut costs = self.0.lock();
         match *event {
             Event::Kill { role, .. }
             | Event::Terminate { role, .. }
@@ -129,16 +126,16 @@ impl CostTracker {
 
     /// Records the start of a fault that may have no event.
     pub(crate) fn begin(&self, now_us: u64) {
-        self.costs().begin(now_us, false);
+        self.0.lock().begin(now_us, false);
     }
 
     pub(crate) fn latest(&self) -> Option<TrackedFault> {
-        self.costs().faults.back().copied()
+        self.0.lock().faults.back().copied()
     }
 
     /// The worst effect of the faults that began in this time. It is final when all effects are.
     pub(crate) fn effect(&self, during: Window) -> WriteEffect {
-        let costs = self.costs();
+        let costs = self.0.lock();
         let faults = costs.faults.iter();
         let faults =
             faults.filter(|it| during.from_us <= it.last_us && it.span.at_us <= during.to_us);

@@ -2,13 +2,14 @@
 //! pauses, the supervisor measures them with the commit index.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use chaos_run::fault::FaultKind;
 use chaos_run::outage::{EFFECT_MAX_US, Window, WriteEffect};
 use chaos_run::progress::BenchProgress;
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 use super::FaultInjector;
@@ -52,7 +53,7 @@ impl CommitObserver {
         // The highest index, and when it was first seen.
         let highest = Mutex::new((0, 0));
         let note = move |index| {
-            let mut highest = highest.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut highest = highest.lock();
             let ((before, since_us), mono_us) = (*highest, monotonic_us());
             let mut progress = BenchProgress { mono_us, ..BenchProgress::default() };
             *highest = if index > before { (index, mono_us) } else { *highest };

@@ -2,11 +2,12 @@
 //! which asks for the status and sends a write about ten times a second.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chaos_client::{Client, ClientError, Request};
 use chaos_system::Operation;
+use parking_lot::{Mutex, MutexGuard};
 use raft_api::cluster::ClusterSpec;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -73,12 +74,12 @@ impl Probes {
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, ProbeState> {
-        lock(&self.shared.state)
+        self.shared.state.lock()
     }
 
     /// Returns the error of a client that does not follow the protocol, once.
     pub(crate) fn check_clients(&self) -> Result<(), Failure> {
-        lock(&self.shared.error).take().map_or(Ok(()), |error| Err(wrong_client(error)))
+        self.shared.error.lock().take().map_or(Ok(()), |error| Err(wrong_client(error)))
     }
 }
 
@@ -93,10 +94,6 @@ pub(crate) fn clients(
 
 pub(crate) fn wrong_client(error: ClientError) -> Failure {
     Failure::usage(error.error).maybe_hint(error.hint)
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The task that probes one node.
@@ -116,7 +113,7 @@ impl NodeProbe {
             _ = phase.wait_for(|phase| *phase == ProbePhase::Ended) => return,
             Err(error) = self.probe_forever() => error,
         };
-        lock(&self.shared.error).get_or_insert(error);
+        self.shared.error.lock().get_or_insert(error);
         // One error is enough, and the other clients would repeat it.
         self.shared.phase.send_replace(ProbePhase::Ended);
     }
@@ -126,7 +123,7 @@ impl NodeProbe {
             let (begun, phase) = (Instant::now(), *self.shared.phase.borrow());
             if self.has_status && phase != ProbePhase::Waiting {
                 let answer = self.client.ask(&Request::Status).await?;
-                lock(&self.shared.state).note_status(self.id, begun, answer);
+                self.shared.state.lock().note_status(self.id, begun, answer);
             }
             if phase == ProbePhase::StatusAndWrites {
                 let (asked, value) = (Instant::now(), format!("probe-{}-{number}", self.id));
@@ -136,7 +133,7 @@ impl NodeProbe {
                     Request::Put { key: "probe".to_owned(), value }
                 };
                 let answer = self.client.ask(&write).await?;
-                lock(&self.shared.state).note_write(self.id, asked, answer);
+                self.shared.state.lock().note_write(self.id, asked, answer);
             }
             sleep_until((begun + INTERVAL).into()).await;
         }

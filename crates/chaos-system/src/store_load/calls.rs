@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::select_ok;
@@ -14,6 +13,7 @@ use lin_check::store::messages;
 use lin_check::store::{
     Action, Keys, Notice, Record, Reply, Step, Txn, TxnResult, Watch, lock_key,
 };
+use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lease_client::LeaseClient;
@@ -100,12 +100,8 @@ impl LoadState {
         })
     }
 
-    fn recording(&self) -> MutexGuard<'_, Recording> {
-        self.recording.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(super) fn set_members(&self, members: &[NodeId]) {
-        let mut recording = self.recording();
+        let mut recording = self.recording.lock();
         if recording.members.keys().eq(members) {
             return;
         }
@@ -140,17 +136,17 @@ impl LoadState {
 
     /// Whether the history has reached its limit.
     pub(super) fn is_full(&self) -> bool {
-        let recording = self.recording();
+        let recording = self.recording.lock();
         recording.records.len() + recording.events >= ENTRIES_MAX
     }
 
     pub(super) fn member_count(&self) -> usize {
-        self.recording().members.len()
+        self.recording.lock().members.len()
     }
 
     /// The member at this position, counted round the members.
     fn member(&self, position: usize) -> Member {
-        let members = &mut self.recording().members;
+        let members = &mut self.recording.lock().members;
         let position = position % members.len();
         let member = members.iter_mut().nth(position).expect("the position is below the length");
         let (id, (endpoint, channel)) = member;
@@ -159,21 +155,21 @@ impl LoadState {
     }
 
     pub(super) fn longest_ttl_ms(&self) -> u64 {
-        self.recording().longest_ttl_ms
+        self.recording.lock().longest_ttl_ms
     }
 
     pub(super) fn end_watches_after(&self, revision: i64) {
-        self.recording().last_revision.get_or_insert(revision);
+        self.recording.lock().last_revision.get_or_insert(revision);
     }
 
     /// Whether a watcher that waits for revision `next` has seen all that it must see.
     pub(super) fn is_past_the_end(&self, next: i64) -> bool {
-        self.recording().last_revision.is_some_and(|last| last < next)
+        self.recording.lock().last_revision.is_some_and(|last| last < next)
     }
 
     /// Adds a record of the load as a whole.
     pub(super) fn note(&self, called_ns: u64, returned_ns: u64, action: Action) {
-        self.recording().records.push(Record {
+        self.recording.lock().records.push(Record {
             client: 0,
             node: 0,
             called_ns,
@@ -185,7 +181,7 @@ impl LoadState {
     /// The history as JSON lines.
     pub(super) fn lines(&self) -> Vec<u8> {
         let mut lines = Vec::new();
-        for record in &self.recording().records {
+        for record in &self.recording.lock().records {
             serde_json::to_writer(&mut lines, record).expect("plain data becomes JSON");
             lines.push(b'\n');
         }
@@ -193,19 +189,19 @@ impl LoadState {
     }
 
     fn serial(&self) -> u32 {
-        let mut recording = self.recording();
+        let mut recording = self.recording.lock();
         recording.serial += 1;
         recording.serial
     }
 
     /// Replaces the action of a call that has just returned.
     fn complete(&self, call: usize, action: Action) {
-        let record = &mut self.recording().records[call];
+        let record = &mut self.recording.lock().records[call];
         (record.returned_ns, record.action) = (monotonic_ns(), action);
     }
 
     fn add_response(&self, call: usize, notice: Notice) {
-        let mut recording = self.recording();
+        let mut recording = self.recording.lock();
         recording.events += if let Notice::Events(events) = &notice { events.len() } else { 1 };
         let record = &mut recording.records[call];
         record.returned_ns = monotonic_ns();
@@ -279,7 +275,7 @@ impl<'a> Caller<'a> {
 
     /// Records an action that began at `called_ns` and ends now. Returns its place in the history.
     fn record(&self, node: NodeId, called_ns: u64, action: Action) -> usize {
-        let records = &mut self.state.recording().records;
+        let records = &mut self.state.recording.lock().records;
         let (client, node) = (self.number, node.0);
         records.push(Record { client, node, called_ns, returned_ns: monotonic_ns(), action });
         records.len() - 1
@@ -367,7 +363,7 @@ impl<'a> Caller<'a> {
     pub(super) fn note_continuous(&mut self, from_ns: u64, to_ns: u64) {
         let (node, _) = self.member();
         let period = self.record(node, from_ns, Action::Continuous);
-        self.state.recording().records[period].returned_ns = to_ns;
+        self.state.recording.lock().records[period].returned_ns = to_ns;
     }
 
     /// Returns the id and the TTL of a new lease. The server may raise the TTL.
@@ -381,7 +377,7 @@ impl<'a> Caller<'a> {
         let reply = reply.await;
         self.state.complete(call, Action::Grant { lease, reply: reply.clone() });
         let Reply::Done(ttl_ms) = reply else { return None };
-        let longest = &mut self.state.recording().longest_ttl_ms;
+        let longest = &mut self.state.recording.lock().longest_ttl_ms;
         *longest = ttl_ms.max(*longest);
         Some((lease, Duration::from_millis(ttl_ms)))
     }
@@ -493,7 +489,7 @@ impl<'a> Caller<'a> {
             return false;
         };
         let (name, reply) = (name.to_owned(), Reply::Done(own.create_revision));
-        self.state.recording().records[call].action = Action::Lock { name, lease, reply };
+        self.state.recording.lock().records[call].action = Action::Lock { name, lease, reply };
         true
     }
 

@@ -3,11 +3,11 @@
 use std::fs::File;
 use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use lin_check::list::{ListInput, ListOperation, ListOutcome, ListOutput};
 use lin_check::{Input, Operation as Entry, Outcome as Ending, Output, Process};
+use parking_lot::Mutex;
 use serde::Serialize;
 
 use super::lock;
@@ -119,7 +119,7 @@ impl Journal {
     }
 
     fn write(&self, line: &impl Serialize) {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         let (writer, failed) = &mut *file;
         if failed.is_none() {
             let written = serde_json::to_writer(&mut *writer, line).map_err(io::Error::from);
@@ -129,7 +129,7 @@ impl Journal {
 
     /// Completes the file. Returns an error if an operation is missing in it.
     pub(crate) fn finish(&self) -> io::Result<()> {
-        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut file = self.file.lock();
         let (writer, failed) = &mut *file;
         match failed.take() {
             Some(error) => Err(error),

@@ -1,10 +1,11 @@
 //! Prepares a run: finds the system, creates the workers, and runs the warm-up.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use chaos_run::load_report::Cluster;
+use parking_lot::Mutex;
 use raft_console::exit::Failure;
 use raft_console::numbers::micros;
 use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
@@ -12,7 +13,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::phase::Phase;
-use super::{Bench, RunState, lock};
+use super::{Bench, RunState};
 use crate::check::worker::Worker;
 use crate::load::operation::Kind;
 use crate::load::workload::{Sharing, Workload};
@@ -71,7 +72,7 @@ impl Bench {
         let (witness, reads) = (Arc::clone(&setup.recorder), setup.plan.reads);
         let observer = Observer::new(move |attempt| {
             if attempt.fault.is_some() {
-                lock(&witness).fault(Instant::now(), attempt.write, attempt.term);
+                witness.lock().fault(Instant::now(), attempt.write, attempt.term);
             }
         });
         let (cluster, target) = match setup.plan.system {

@@ -1,10 +1,10 @@
 //! The end of a run: the final reads for the history, and the check of the acknowledged writes.
 
 use std::sync::atomic::Ordering;
-use std::sync::{Mutex, PoisonError};
 
 use chaos_run::load_report::Verification;
 use futures_util::stream::{self, StreamExt as _};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::RunState;
@@ -92,7 +92,7 @@ impl RunState {
             if target.scripts().is_some() { self.wait } else { self.plan.operation_timeout };
         // The end of the load, even an abrupt one, is no reason to give up these reads.
         let final_reads = FinalReads::new(&target, within, &self.leave);
-        let lock = || readers.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = || readers.lock();
         let reads = tasks.enumerate().map(async |(turn, task)| {
             let worker = lock().pop().expect("there are as many as read at the same time");
             let called = Instant::now();

@@ -1,9 +1,9 @@
 //! Measures the round-trip time of empty requests, before the load begins.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::measure::intervals::histogram;
@@ -26,12 +26,12 @@ pub(crate) async fn calibrate(
             let sent = Instant::now();
             if target.round_trip().await.is_ok() {
                 let nanos = u64::try_from(sent.elapsed().as_nanos()).unwrap_or(u64::MAX);
-                trips.lock().unwrap_or_else(PoisonError::into_inner).saturating_record(nanos);
+                trips.lock().saturating_record(nanos);
             } else {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
         }
     };
     futures_util::future::join_all((0..workers).map(|_| worker())).await;
-    Some(trips.into_inner().unwrap_or_else(PoisonError::into_inner))
+    Some(trips.into_inner())
 }

@@ -4,10 +4,11 @@
 //! deletion of single keys also works with every version of the server.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
+use parking_lot::Mutex;
 use raft_sdk::{Client, ClientCertificate, Options};
 
 use crate::load::operation::{OpError, OpResult, Operation};
@@ -26,7 +27,7 @@ impl WrittenKeys {
     /// Counts a write before it is sent, because the run may be dropped while it waits for the answer.
     pub(crate) fn begin(&self, operation: &Operation) {
         if let Some(key) = written_key(operation) {
-            *self.keys().entry(key.clone()).or_default() += 1;
+            *self.0.lock().entry(key.clone()).or_default() += 1;
         }
     }
 
@@ -38,7 +39,7 @@ impl WrittenKeys {
                 | Err(OpError::Refused(_) | OpError::Failed(_))
         );
         if let Some(key) = written_key(operation).filter(|_| had_no_effect) {
-            self.keys().entry(key.clone()).and_modify(|writes| *writes -= 1);
+            self.0.lock().entry(key.clone()).and_modify(|writes| *writes -= 1);
         }
     }
 
@@ -49,7 +50,7 @@ impl WrittenKeys {
         options: Options,
         certificate: Option<ClientCertificate>,
     ) -> Result<usize, String> {
-        let mut keys = std::mem::take(&mut *self.keys());
+        let mut keys = std::mem::take(&mut *self.0.lock());
         keys.retain(|_, writes| *writes > 0);
         let count = keys.len();
         let keys = stream::iter(keys.into_keys()).map(Ok);
@@ -67,10 +68,6 @@ impl WrittenKeys {
             }
         }
         Ok(count)
-    }
-
-    fn keys(&self) -> MutexGuard<'_, BTreeMap<Bytes, u64>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

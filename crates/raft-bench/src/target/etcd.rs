@@ -10,12 +10,13 @@
 //! The log index of an operation in the history is a revision of etcd's store: the revision that a
 //! write has created, or that a read has seen.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use raft_api::etcd as wire;
 use raft_rpc::KeepAlive;
 use raft_rpc::client::Channel;
@@ -111,7 +112,7 @@ impl Etcd {
     pub(crate) fn reading(&self, reads: Reads) -> Self {
         let other = Self::new(self.options.clone(), reads);
         other.current.store(self.current.load(Ordering::Relaxed), Ordering::Relaxed);
-        *other.leader_term() = *self.leader_term();
+        *other.leader_term.lock() = *self.leader_term.lock();
         other
     }
 
@@ -180,7 +181,7 @@ impl Etcd {
         }
         let Some((version, leader, term)) = found else { return (None, reasons) };
         let led_by = members.iter().find(|(id, _)| *id == leader).map(|(_, position)| *position);
-        *self.leader_term() = (term, led_by);
+        *self.leader_term.lock() = (term, led_by);
         self.current
             .store(led_by.or(members.first().map(|it| it.1)).unwrap_or(0), Ordering::Relaxed);
         let cluster = Cluster {
@@ -307,7 +308,7 @@ impl Etcd {
     /// The node for the next read. `None` if reads go to the leader.
     fn reader(&self) -> Option<usize> {
         let turn = self.reader.fetch_add(1, Ordering::Relaxed) % self.nodes.len();
-        let (_, leader) = *self.leader_term();
+        let (_, leader) = *self.leader_term.lock();
         match self.reads.from {
             ReadFrom::Leader => None,
             ReadFrom::Followers if leader == Some(turn) => Some((turn + 1) % self.nodes.len()),
@@ -360,20 +361,16 @@ impl Etcd {
     /// Updates the known leader if an answer contains a later term.
     async fn follow(&self, header: Option<wire::ResponseHeader>) -> Option<LeaderTerm> {
         let term = header?.raft_term;
-        let (known, leader) = *self.leader_term();
+        let (known, leader) = *self.leader_term.lock();
         if term <= known {
             // Another worker may still be looking for the leader of this term.
             return Some(LeaderTerm { leader: leader.map_or(0, number), term });
         }
-        *self.leader_term() = (term, None);
+        *self.leader_term.lock() = (term, None);
         let ends = Instant::now() + self.options.attempt_timeout;
         let (cluster, _) = self.look(ends).await;
         let cluster = cluster.filter(|cluster| cluster.leader != 0)?;
         Some(LeaderTerm { leader: cluster.leader, term: cluster.term })
-    }
-
-    fn leader_term(&self) -> std::sync::MutexGuard<'_, (u64, Option<usize>)> {
-        self.leader_term.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -545,7 +542,7 @@ impl Node {
         }
     }
 
-    fn lock(&self, slot: usize) -> std::sync::MutexGuard<'_, Option<EtcdConnection>> {
-        self.slots[slot].lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self, slot: usize) -> MutexGuard<'_, Option<EtcdConnection>> {
+        self.slots[slot].lock()
     }
 }

@@ -1,8 +1,8 @@
 //! Runs the clock of the leases on every node, and proposes its expiries on the leader.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use raft_kv::lease_clock::{EXPIRIES_MAX, LeaseClock, RETRY, TICK};
 use raft_kv::request::{Request, Revoke};
 use raft_kv::{Lease, Store};
@@ -26,13 +26,9 @@ impl SharedClock {
 
     /// The whole seconds that a lease has left. As in etcd, they are fewer than its TTL from the start.
     pub(crate) fn remaining_seconds(&self, lease: Lease) -> i64 {
-        let remaining = self.lock().remaining(self.origin.elapsed(), lease);
+        let remaining = self.clock.lock().remaining(self.origin.elapsed(), lease);
         let seconds = remaining.saturating_sub(Duration::from_nanos(1)).as_secs();
         seconds.try_into().expect("a lease has no more time than its TTL")
-    }
-
-    fn lock(&self) -> MutexGuard<'_, LeaseClock> {
-        self.clock.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -49,15 +45,15 @@ pub(crate) async fn run(backend: Backend) {
         let (shared, term) = (backend.clone(), view.leader.ok().map(|_| view.term));
         // The time must be later than the state of the store, so the inspection itself reads it.
         let tick = move |store: &Store| {
-            let clock = shared.lease_clock();
-            clock.lock().tick(clock.origin.elapsed(), store, term, room)
+            let SharedClock { clock, origin } = shared.lease_clock();
+            clock.lock().tick(origin.elapsed(), store, term, room)
         };
         let is_behind = match backend.peek(tick).await {
             Ok(expiries) => {
                 for expiry in expiries {
                     proposals.spawn(propose(backend.clone(), expiry));
                 }
-                backend.lease_clock().lock().is_behind()
+                backend.lease_clock().clock.lock().is_behind()
             }
             Err(NodeError::Stopped) => return,
             Err(error) => error == NodeError::Overloaded,

@@ -61,7 +61,7 @@ async fn grant_chooses_an_id_and_raises_a_short_ttl() {
 async fn keep_alive_answers_in_order_in_spite_of_overload() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
-    fixture.node.refusals.lock().unwrap().extend([NodeError::Overloaded; 5]);
+    fixture.node.refusals.lock().extend([NodeError::Overloaded; 5]);
     let renewed = fixture.renewals(Rights::All, [1, 2].repeat(200)).await.unwrap();
     assert_eq!(renewed, [(1, 60), (2, 0)].repeat(200));
     assert_eq!(fixture.node.store().lease(1).unwrap().serial, 201);
@@ -72,7 +72,7 @@ async fn renewal_with_unknown_outcome_is_not_confirmed() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
     for refusal in [NodeError::TimedOut, NodeError::NoLeader] {
-        fixture.node.refusals.lock().unwrap().push_back(refusal);
+        fixture.node.refusals.lock().push_back(refusal);
         let error = fixture.renewals(Rights::All, vec![1]).await.unwrap_err();
         assert_eq!(error.code(), Code::Unavailable);
         assert_eq!(error.message(), "etcdserver: request timed out");
@@ -95,7 +95,7 @@ async fn unread_keep_alive_stream_finishes_its_renewals_and_begins_no_more() {
 async fn lease_expires_after_its_ttl_although_proposals_fail() {
     let (fixture, start) = (Fixture::start(), Instant::now());
     fixture.lease_with(1, 1, &["key"]);
-    fixture.node.refusals.lock().unwrap().extend([NodeError::Overloaded, NodeError::TimedOut]);
+    fixture.node.refusals.lock().extend([NodeError::Overloaded, NodeError::TimedOut]);
     fixture.until_store(|store| store.lease(1).is_none() && store.is_empty()).await;
     assert!(start.elapsed() >= Duration::from_secs(2), "the TTL, and a repetition");
 }

@@ -102,7 +102,7 @@ async fn node_that_is_short_of_memory_refuses_new_streams_and_ends_stalled_ones(
 async fn new_watcher_outlasts_an_outage() {
     let fixture = Fixture::start();
     let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::Overloaded];
-    fixture.node.read_errors.lock().unwrap().extend(errors);
+    fixture.node.read_errors.lock().extend(errors);
     let request = fixture.request(stream::iter([create(prefix("a", 0))]));
     let stream = WatchClient::new(fixture.routes.clone()).watch(request).await.unwrap();
     assert!(next(&mut stream.into_inner()).await.unwrap().created);

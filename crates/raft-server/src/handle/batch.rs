@@ -2,9 +2,10 @@
 
 use std::collections::VecDeque;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::Waker;
 
+use parking_lot::Mutex;
 use raft_replica::{Outcome, Refused};
 use raft_rpc::{Reservation, ResponseBudget};
 
@@ -50,7 +51,7 @@ impl StreamResults {
 
     /// Begins a batch with the next writes of the stream.
     pub(crate) fn batch(&self, writes: usize) -> BatchReplies {
-        let mut slots = self.0.lock();
+        let mut slots = self.0.slots.lock();
         let start = slots.first + slots.results.len() as u64;
         slots.results.extend(std::iter::repeat_with(|| None).take(writes));
         let positions = start..start + writes as u64;
@@ -59,7 +60,7 @@ impl StreamResults {
 
     /// Moves the results that are next in order to `into`. The next result wakes `task`.
     pub(crate) fn take(&self, task: &Waker, into: &mut VecDeque<ReplyMessage>) {
-        let mut slots = self.0.lock();
+        let mut slots = self.0.slots.lock();
         while let Some(Some(result)) = slots.results.pop_front_if(|slot| slot.is_some()) {
             slots.first += 1;
             into.push_back(result);
@@ -70,7 +71,7 @@ impl StreamResults {
 
 impl Drop for StreamResults {
     fn drop(&mut self) {
-        *self.0.lock() = Slots { is_closed: true, ..Slots::default() };
+        *self.0.slots.lock() = Slots { is_closed: true, ..Slots::default() };
     }
 }
 
@@ -88,7 +89,7 @@ impl BatchReplies {
         }
         self.unanswered -= 1;
         let position = self.positions.end - 1 - later_writes;
-        let mut slots = self.shared.lock();
+        let mut slots = self.shared.slots.lock();
         let is_first = self.positions.contains(&position) && slots.fill(position, || reply);
         assert!(is_first || slots.is_closed, "a write ends once");
     }
@@ -96,7 +97,7 @@ impl BatchReplies {
     /// Gives all unanswered writes this result.
     pub(super) fn send_rest(&mut self, ended: &RequestResult) {
         if std::mem::take(&mut self.unanswered) != 0 {
-            let mut slots = self.shared.lock();
+            let mut slots = self.shared.slots.lock();
             for position in self.positions.clone() {
                 slots.fill(position, || ReplyMessage { ended: ended.clone(), applied: None });
             }
@@ -110,19 +111,13 @@ impl BatchReplies {
 
     /// Whether the stream has ended.
     pub(super) fn is_closed(&self) -> bool {
-        self.shared.lock().is_closed
+        self.shared.slots.lock().is_closed
     }
 }
 
 impl Drop for BatchReplies {
     fn drop(&mut self) {
         self.send_rest(&UNKNOWN);
-    }
-}
-
-impl SharedSlots {
-    fn lock(&self) -> MutexGuard<'_, Slots> {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

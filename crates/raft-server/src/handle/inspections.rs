@@ -1,9 +1,10 @@
 //! Lets etcd's services look at the key-value store, which the driver owns.
 
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use raft_etcd::{Inspection, View};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -35,7 +36,7 @@ impl SharedInspection {
 
     /// Removes the inspection from all clones.
     pub(crate) fn take(&self) -> Option<Inspection> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.0.lock().take()
     }
 }
 

@@ -1,8 +1,9 @@
 //! Limits log lines that other nodes or clients could trigger without limit.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// Permits one log line per key and minute.
 #[derive(Debug)]
@@ -23,7 +24,7 @@ impl<K: Ord> LogThrottle<K> {
     }
 
     fn may_at(&self, key: K, now: Instant) -> bool {
-        let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut passed = self.passed.lock();
         passed.retain(|_, at| now.saturating_duration_since(*at) < PAUSE);
         if passed.contains_key(&key) || passed.len() >= KEYS_MAX {
             return false;

@@ -15,9 +15,9 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use raft_console::units::ByteSize;
 use raft_replica::Relief;
 use tokio::sync::Notify;
@@ -92,13 +92,13 @@ impl MemoryGauge {
     /// Sets the memory that the process may use. Unless this limit `is_enforced`, the gauge only releases
     /// memory.
     pub(crate) fn set_limit(&self, limit: u64, is_enforced: bool) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         (state.limit, state.is_enforced) = (limit, is_enforced);
     }
 
     /// Returns what the replica must give up now. The arguments say whether it builds or loads a snapshot.
     pub(crate) fn relief(&self, is_building: bool, is_loading: bool) -> Relief {
-        let (now, mut state) = (Instant::now(), self.state());
+        let (now, mut state) = (Instant::now(), self.state.lock());
         self.measure_if_due(&mut state, now);
         if state.advance(now, is_building || is_loading) {
             self.evict(&mut state);
@@ -119,7 +119,7 @@ impl MemoryGauge {
 
     /// Measures by how many bytes reads and streams may enlarge the process. 0 if it is short of memory.
     pub(crate) fn free(&self) -> u64 {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if !state.is_enforced {
             return u64::MAX;
         }
@@ -130,7 +130,7 @@ impl MemoryGauge {
 
     /// Whether the replica frees its state to load a snapshot, now or in a moment.
     pub(crate) fn replaces_state(&self) -> bool {
-        self.state().replaces_state
+        self.state.lock().replaces_state
     }
 
     /// Waits until all connections of clients must close. Each poll also measures if that is due, because a
@@ -138,7 +138,7 @@ impl MemoryGauge {
     pub(crate) async fn eviction(&self) {
         let mut evicted = pin!(self.eviction.notified());
         poll_fn(|context| {
-            self.measure_if_due(&mut self.state(), Instant::now());
+            self.measure_if_due(&mut self.state.lock(), Instant::now());
             evicted.as_mut().poll(context)
         })
         .await;
@@ -146,7 +146,7 @@ impl MemoryGauge {
 
     /// Returns the freed memory if a state of a third of the limit would not fit beside it.
     pub(crate) fn release_before_loading(&self) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if state.limit / 4 < allocated() {
             state.release();
         }
@@ -178,10 +178,6 @@ impl MemoryGauge {
         if self.warnings.may(Relief::None) {
             state.warn("closing the connections of all clients");
         }
-    }
-
-    fn state(&self) -> MutexGuard<'_, GaugeState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

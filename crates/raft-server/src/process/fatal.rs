@@ -3,11 +3,12 @@
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
 use nix::errno::Errno;
+use parking_lot::Mutex;
 use raft_replica::{DiskError, LockError, OpenError, StorageError};
 
 use super::recording;
@@ -113,14 +114,14 @@ pub(crate) fn open_exit_file() -> io::Result<()> {
         }
         file.set_len(0)?;
     }
-    *EXIT_FILE.lock().unwrap_or_else(PoisonError::into_inner) = Some(file);
+    *EXIT_FILE.lock() = Some(file);
     Ok(())
 }
 
 /// Writes the first cause to the file for the cause of an exit, if there is such a file. A later
 /// caller waits until the first has finished, so that it does not end the process before.
 pub(crate) fn report_exit(cause: Cause, message: impl Display) {
-    let mut unwritten = EXIT_FILE.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut unwritten = EXIT_FILE.lock();
     let Some(mut file) = unwritten.take() else { return };
     let report = serde_json::json!({"cause": cause.name(), "message": message.to_string()});
     let (done, written) = mpsc::sync_channel(1);

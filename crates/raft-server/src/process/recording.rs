@@ -10,10 +10,11 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
 
+use parking_lot::{Condvar, Mutex};
 use raft_core::NodeId;
 use raft_core::record::Sink;
 use raft_replica::RecordSink;
@@ -102,7 +103,7 @@ struct BufferSink(Arc<Shared>);
 
 impl Sink for BufferSink {
     fn write(&self, bytes: &[u8]) {
-        let mut buffer = self.0.buffer();
+        let mut buffer = self.0.buffer.lock();
         if buffer.full {
             return;
         }
@@ -130,21 +131,17 @@ impl Shared {
         Ok(shared)
     }
 
-    fn buffer(&self) -> MutexGuard<'_, Buffer> {
-        self.buffer.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Writes the buffer again and again, until the process ends or the disk fails.
     fn write_to(&self, mut file: impl Write) {
         let idle = |buffer: &mut Buffer| !buffer.urgent && buffer.bytes.len() < FLUSH_BYTES;
         loop {
-            let waited = self.changed.wait_timeout_while(self.buffer(), FLUSH_EVERY, idle);
-            let (mut buffer, _) = waited.unwrap_or_else(PoisonError::into_inner);
+            let mut buffer = self.buffer.lock();
+            self.changed.wait_while_for(&mut buffer, idle, FLUSH_EVERY);
             let bytes = std::mem::take(&mut buffer.bytes);
             (buffer.writing, buffer.urgent) = (true, false);
             drop(buffer);
             let written = file.write_all(&bytes);
-            let mut buffer = self.buffer();
+            let mut buffer = self.buffer.lock();
             buffer.writing = false;
             if written.is_err() {
                 (buffer.full, buffer.bytes) = (true, Vec::new());
@@ -162,12 +159,11 @@ impl Shared {
     /// Waits until the buffer is written, but not longer than `time_limit`. Returns whether it is
     /// written.
     fn flush(&self, time_limit: Duration) -> bool {
-        let mut buffer = self.buffer();
+        let mut buffer = self.buffer.lock();
         buffer.urgent = true;
         self.changed.notify_all();
         let busy = |buffer: &mut Buffer| buffer.writing || !buffer.bytes.is_empty();
-        let waited = self.changed.wait_timeout_while(buffer, time_limit, busy);
-        !waited.unwrap_or_else(PoisonError::into_inner).1.timed_out()
+        !self.changed.wait_while_for(&mut buffer, busy, time_limit).timed_out()
     }
 }
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use raft_api::pb;
 use raft_core::Term;
 use tokio::time::Instant;
@@ -36,15 +36,12 @@ impl Lifecycle {
     }
 
     pub(super) fn set_stop_notice(&self, is_announced: bool) {
-        *self.announced_at() = is_announced.then(Instant::now);
+        *self.announced_at.lock() = is_announced.then(Instant::now);
     }
 
     pub(super) fn has_stop_notice(&self) -> bool {
-        self.stop.is_cancelled() || self.announced_at().is_some_and(|at| at.elapsed() < NOTICE_MAX)
-    }
-
-    fn announced_at(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.announced_at.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stop.is_cancelled()
+            || self.announced_at.lock().is_some_and(|at| at.elapsed() < NOTICE_MAX)
     }
 }
 

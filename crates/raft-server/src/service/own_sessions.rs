@@ -1,7 +1,8 @@
 //! Sessions that a node uses for writes of clients without a session.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use raft_sdk::internal::{Session, Ticket};
 
 /// The maximum number of open sessions of a node.
@@ -21,27 +22,23 @@ impl OwnSessions {
     /// Returns a sequence number for a new write, or `None` if another session must be opened
     /// first.
     pub(super) fn ticket(&self) -> Option<Ticket> {
-        lock(&self.open).iter().find_map(Session::try_ticket)
+        self.open.lock().iter().find_map(Session::try_ticket)
     }
 
     /// Whether the node may open another session.
     pub(super) fn has_room(&self) -> bool {
-        lock(&self.open).len() < SESSIONS_MAX
+        self.open.lock().len() < SESSIONS_MAX
     }
 
     /// Adds a session that the cluster has opened for this node.
     pub(super) fn add(&self, id: u64) {
-        lock(&self.open).push(Session::new(id, WINDOW));
+        self.open.lock().push(Session::new(id, WINDOW));
     }
 
     /// Removes a session that the cluster no longer knows.
     pub(super) fn remove(&self, id: u64) {
-        lock(&self.open).retain(|session| session.state().id != id);
+        self.open.lock().retain(|session| session.state().id != id);
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

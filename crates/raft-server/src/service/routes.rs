@@ -1,10 +1,11 @@
 //! Serves the port for clients and the port for peers.
 
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt as _};
+use parking_lot::Mutex;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
@@ -238,7 +239,7 @@ impl Generation {
 
     /// Ends the streams of a new connection.
     fn token(&self) -> CancellationToken {
-        self.current.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.current.lock().clone()
     }
 
     /// Returns an item for each change, after it has ended the streams.
@@ -246,7 +247,7 @@ impl Generation {
         let generation = self.clone();
         security.changes().map(move |()| {
             let next = generation.stop.child_token();
-            let mut current = generation.current.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut current = generation.current.lock();
             std::mem::replace(&mut *current, next).cancel();
         })
     }

@@ -9,10 +9,11 @@ use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use raft_replica::disk::DirLock;
 use raft_replica::{Disk, DiskFile, LockError, RealDisk};
 
@@ -32,7 +33,7 @@ pub(crate) struct NodeDisk {
 impl NodeDisk {
     /// Returns the open directory that has this path now. An operator may have replaced it.
     fn dir(&self, path: &Path) -> io::Result<Arc<File>> {
-        let dirs = || self.dirs.lock().unwrap_or_else(PoisonError::into_inner);
+        let dirs = || self.dirs.lock();
         let known = dirs().get(path).cloned();
         if let Some(dir) = known {
             let (open, named) = (dir.metadata()?, fs::metadata(path)?);

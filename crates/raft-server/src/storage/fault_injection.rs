@@ -7,11 +7,12 @@ mod ledger;
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use chaos_run::disk::{Control, Ledger};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use raft_api::cluster::NodeConfig;
 use raft_core::NodeId;
 use raft_replica::Disk;
@@ -91,8 +92,7 @@ impl ControlledFaults {
                     self.note(|counts| counts.rejected += 1);
                 }
             }
-            let control = guard(&self.control);
-            drop(self.changed.wait_timeout(control, LOOK_EVERY));
+            self.changed.wait_for(&mut self.control.lock(), LOOK_EVERY);
         }
     }
 
@@ -101,45 +101,36 @@ impl ControlledFaults {
         let generation = control.generation.unwrap_or(0);
         tracing::info!(node = %self.node, generation, "injected faults: {}", serde_json::json!(control));
         if let Some(seed) = control.seed {
-            *guard(&self.rng) = StdRng::seed_from_u64(seed);
+            *self.rng.lock() = StdRng::seed_from_u64(seed);
         }
         self.writeback.store(control.writeback.to_bits(), Ordering::Relaxed);
-        *guard(&self.control) = control;
+        *self.control.lock() = control;
         self.changed.notify_all();
         self.note(|counts| counts.generation = generation);
     }
 
     fn note(&self, change: impl FnOnce(&mut Ledger)) {
-        guard(&self.ledger).note(change);
-    }
-
-    /// Blocks while the control makes syncs hang.
-    fn hang<'a>(&'a self, control: MutexGuard<'a, Control>) -> MutexGuard<'a, Control> {
-        let waited = self.changed.wait_while(control, |control| control.sync_hangs);
-        waited.unwrap_or_else(PoisonError::into_inner)
+        self.ledger.lock().note(change);
     }
 
     /// Delays a sync by the requested time, or until the control changes. Returns the length of the
     /// delay, if there was any.
-    fn slow_down<'a>(
-        &'a self,
-        control: MutexGuard<'a, Control>,
-    ) -> (MutexGuard<'a, Control>, Option<Duration>) {
-        let Some([least, most]) = control.slow_sync_ms else { return (control, None) };
-        let pause = Duration::from_millis(guard(&self.rng).random_range(least..=most));
+    fn slow_down(&self, control: &mut MutexGuard<'_, Control>) -> Option<Duration> {
+        let [least, most] = control.slow_sync_ms?;
+        let pause = Duration::from_millis(self.rng.lock().random_range(least..=most));
         let began = std::time::Instant::now();
         let generation = control.generation;
         let same = |control: &mut Control| control.generation == generation;
-        let waited = self.changed.wait_timeout_while(control, pause, same);
-        let (control, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        (control, Some(began.elapsed()))
+        self.changed.wait_while_for(control, same, pause);
+        Some(began.elapsed())
     }
 }
 
 impl FaultInjector for ControlledFaults {
     fn sync(&self) -> SyncFate {
-        let (control, waited) = self.slow_down(guard(&self.control));
-        let control = self.hang(control);
+        let mut control = self.control.lock();
+        let waited = self.slow_down(&mut control);
+        self.changed.wait_while(&mut control, |control| control.sync_hangs);
         let fate = if control.sync_error {
             SyncFate::Fails
         } else if control.sync_lies {
@@ -170,7 +161,7 @@ impl FaultInjector for ControlledFaults {
     }
 
     fn has_room(&self) -> bool {
-        let full = guard(&self.control).full;
+        let full = self.control.lock().full;
         if full {
             self.note(|counts| counts.refused_full += 1);
         }
@@ -179,15 +170,15 @@ impl FaultInjector for ControlledFaults {
 
     fn writes_back(&self) -> bool {
         let chance = f64::from_bits(self.writeback.load(Ordering::Relaxed));
-        chance > 0.0 && guard(&self.rng).random_bool(chance)
+        chance > 0.0 && self.rng.lock().random_bool(chance)
     }
 
     fn draw(&self, bound: u64) -> u64 {
-        guard(&self.rng).random_range(0..bound)
+        self.rng.lock().random_range(0..bound)
     }
 
     fn read(&self, path: &Path, offset: u64, bytes: &mut [u8]) {
-        let control = guard(&self.control);
+        let control = self.control.lock();
         let Some(flip) = &control.read_flip else { return };
         let at = flip.offset.checked_sub(offset).and_then(|at| usize::try_from(at).ok());
         if let Some(byte) = at.and_then(|at| bytes.get_mut(at))
@@ -203,10 +194,4 @@ impl FaultInjector for ControlledFaults {
             (counts.unsynced_bytes, counts.unsynced_names) = (unsynced.bytes, unsynced.names);
         });
     }
-}
-
-/// Locks a mutex. A poisoned mutex is accepted, because a panic in another thread ends the process
-/// anyway.
-fn guard<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

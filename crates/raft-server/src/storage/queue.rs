@@ -1,8 +1,9 @@
 //! A bounded queue with a thread as its consumer.
 
 use std::collections::VecDeque;
-use std::sync::{Condvar, Mutex, MutexGuard};
 use std::time::Duration;
+
+use parking_lot::{Condvar, Mutex};
 
 /// A bounded queue with a thread as its consumer. The thread takes all items at once, so all items
 /// that arrive during one write to the disk cost only one wake-up and one further write.
@@ -29,7 +30,7 @@ impl<T> Queue<T> {
 
     /// Appends an item, or returns it as the error if the queue is full or closed.
     pub(crate) fn push(&self, item: T) -> Result<(), T> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.closed || self.capacity <= state.items.len() {
             return Err(item);
         }
@@ -41,11 +42,8 @@ impl<T> Queue<T> {
 
     /// Waits for items and takes all of them. Returns `None` once the queue is closed and empty.
     pub(crate) fn take_all(&self) -> Option<VecDeque<T>> {
-        let state = self.lock();
-        let mut state = self
-            .changed
-            .wait_while(state, |state| state.items.is_empty() && !state.closed)
-            .expect("a panic ends the process before it can poison a lock");
+        let mut state = self.state.lock();
+        self.changed.wait_while(&mut state, |state| state.items.is_empty() && !state.closed);
         if state.items.is_empty() {
             return None;
         }
@@ -55,11 +53,12 @@ impl<T> Queue<T> {
     /// Waits for items, but not longer than `time_limit`, and takes all of them. The result is empty
     /// if none arrived in time, and `None` once the queue is closed and empty.
     pub(crate) fn take_all_within(&self, time_limit: Duration) -> Option<VecDeque<T>> {
-        let state = self.lock();
-        let (mut state, _) = self
-            .changed
-            .wait_timeout_while(state, time_limit, |state| state.items.is_empty() && !state.closed)
-            .expect("a panic ends the process before it can poison a lock");
+        let mut state = self.state.lock();
+        self.changed.wait_while_for(
+            &mut state,
+            |state| state.items.is_empty() && !state.closed,
+            time_limit,
+        );
         if state.items.is_empty() && state.closed {
             return None;
         }
@@ -68,39 +67,24 @@ impl<T> Queue<T> {
 
     /// Waits for this time, or until the queue is closed.
     pub(crate) fn pause(&self, length: Duration) {
-        let state = self.lock();
-        drop(
-            self.changed
-                .wait_timeout_while(state, length, |state| !state.closed)
-                .expect("a panic ends the process before it can poison a lock"),
-        );
+        self.pause_unless(length, |_| false);
     }
 
     /// Waits for this time, or until the queue is closed or contains a `wanted` item.
     pub(crate) fn pause_unless(&self, length: Duration, wanted: impl Fn(&T) -> bool) {
-        let state = self.lock();
-        drop(
-            self.changed
-                .wait_timeout_while(state, length, |state| {
-                    !state.closed && !state.items.iter().any(&wanted)
-                })
-                .expect("a panic ends the process before it can poison a lock"),
-        );
+        let goes_on = |state: &mut QueueState<T>| !state.closed && !state.items.iter().any(&wanted);
+        self.changed.wait_while_for(&mut self.state.lock(), goes_on, length);
     }
 
     /// Closes the queue. It accepts no more items, but the consumer still receives the queued
     /// items.
     pub(crate) fn close(&self) {
-        self.lock().closed = true;
+        self.state.lock().closed = true;
         self.changed.notify_all();
     }
 
     pub(crate) fn is_closed(&self) -> bool {
-        self.lock().closed
-    }
-
-    fn lock(&self) -> MutexGuard<'_, QueueState<T>> {
-        self.state.lock().expect("a panic ends the process before it can poison a lock")
+        self.state.lock().closed
     }
 }
 

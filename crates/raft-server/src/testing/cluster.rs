@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display, Write as _};
 use std::marker::PhantomData;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fs, io, thread};
 
+use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Index, NodeId, RoleName};
 use raft_replica::{KvStore, StateMachine, Status};
@@ -104,7 +104,7 @@ impl<S: StateMachine + Default> Cluster<S> {
     /// If the node does not run.
     #[expect(clippy::unused_async, reason = "a later version may wait without blocking")]
     pub async fn kill(&self, id: u64) {
-        let node = self.nodes.running().remove(&id);
+        let node = self.nodes.running.lock().remove(&id);
         assert_clean_end(id, node.unwrap_or_else(|| panic!("node {id} does not run")).kill());
     }
 
@@ -117,7 +117,7 @@ impl<S: StateMachine + Default> Cluster<S> {
 
     /// Starts a node again from its files. If the node runs, it is killed first.
     pub async fn restart(&self, id: u64) -> Result<(), ClusterError> {
-        if self.nodes.running().contains_key(&id) {
+        if self.nodes.running.lock().contains_key(&id) {
             self.kill(id).await;
         }
         self.nodes.start::<S>(id).await
@@ -143,7 +143,7 @@ impl<S: StateMachine + Default> Cluster<S> {
                 .map_err(|error| failed("the new program cannot read an old snapshot", error))?;
         }
         for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
-            let node = nodes.running().remove(&id);
+            let node = nodes.running.lock().remove(&id);
             if let Some(node) = node {
                 assert_clean_end(id, node.stop().await);
             }
@@ -255,10 +255,6 @@ impl Nodes {
         })
     }
 
-    fn running(&self) -> MutexGuard<'_, BTreeMap<u64, Node>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Starts a node, and waits until it serves.
     async fn start<S: StateMachine + Default>(&self, id: u64) -> Result<(), ClusterError> {
         if self.spec.node(NodeId(id)).is_none() {
@@ -269,17 +265,17 @@ impl Nodes {
         let node = node.map_err(not_started)?;
         let started = node.started();
         // The cluster owns the node even if the caller drops this future.
-        self.running().insert(id, node);
+        self.running.lock().insert(id, node);
         if started.await {
             self.share_time_offset().await;
             return Ok(());
         }
-        let node = self.running().remove(&id);
+        let node = self.running.lock().remove(&id);
         node.map_or(Ok(()), Node::kill).map_err(not_started)
     }
 
     async fn share_time_offset(&self) {
-        let handles: Vec<Handle> = self.running().values().filter_map(Node::handle).collect();
+        let handles: Vec<Handle> = self.running.lock().values().filter_map(Node::handle).collect();
         for handle in handles {
             handle.set_time_offset(self.time_offset_ms.load(Ordering::Relaxed)).await;
         }
@@ -287,7 +283,7 @@ impl Nodes {
 
     /// The handles of the running nodes. Panics if a node has ended by itself.
     fn handles(&self) -> Vec<(u64, Handle)> {
-        let mut running = self.running();
+        let mut running = self.running.lock();
         for (id, node) in running.extract_if(.., |_, node| node.has_ended()) {
             assert_clean_end(id, node.kill());
         }
@@ -321,7 +317,7 @@ impl Nodes {
 
 impl Drop for Nodes {
     fn drop(&mut self) {
-        let running = std::mem::take(&mut *self.running());
+        let running = std::mem::take(&mut *self.running.lock());
         let ends: Vec<_> = running.into_iter().map(|(id, node)| (id, node.kill())).collect();
         if !thread::panicking() {
             for (id, end) in ends {

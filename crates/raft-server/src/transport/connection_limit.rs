@@ -4,10 +4,11 @@
 //! port closes its oldest silent connection, so that idle connections keep nobody out.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
@@ -83,22 +84,18 @@ impl ConnectionLimit {
         };
         let number = self.next_number.fetch_add(1, Ordering::Relaxed);
         let close = CancellationToken::new();
-        self.silent_connections().insert(number, (Instant::now(), close.clone()));
+        self.silent_connections.lock().insert(number, (Instant::now(), close.clone()));
         Some(ConnectionSlot { limit: Arc::clone(self), number, close, _permit: permit })
     }
 
     /// Tells the oldest silent connection to close if its time is over. Returns whether there is one.
     fn close_oldest_silent(&self) -> bool {
-        let connections = self.silent_connections();
+        let connections = self.silent_connections.lock();
         let Some((began, close)) = connections.values().next() else { return false };
         if self.grace <= began.elapsed() {
             close.cancel();
         }
         true
-    }
-
-    fn silent_connections(&self) -> MutexGuard<'_, BTreeMap<u64, (Instant, CancellationToken)>> {
-        self.silent_connections.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Notes that a connection is closed because the other end has not sent HTTP/2's connection
@@ -141,7 +138,7 @@ impl ConnectionSlot {
 
     /// Notes that the connection is no longer silent, so that it keeps its slot.
     pub(crate) fn keep(&self) {
-        self.limit.silent_connections().remove(&self.number);
+        self.limit.silent_connections.lock().remove(&self.number);
     }
 
     /// Completes when the connection must close, because a new connection needs its slot.

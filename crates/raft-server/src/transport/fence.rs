@@ -1,7 +1,8 @@
 //! Decides which processes this node accepts messages from. See [`raft_core::ProcessFence`].
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use raft_core::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 
 /// The processes that are accepted as the other members.
@@ -19,7 +20,7 @@ impl PeerFence {
     /// See [`ProcessFence::begin`]. `None` means that the caller must find out which process answers at
     /// the member's address.
     pub(super) fn begin(&self, speaker: Speaker, place: Place) -> Option<FencedStream> {
-        let is_accepted = self.lock().begin(speaker, place) == Opening::Heard;
+        let is_accepted = self.0.lock().begin(speaker, place) == Opening::Heard;
         is_accepted.then(|| self.fenced(speaker))
     }
 
@@ -30,23 +31,19 @@ impl PeerFence {
         place: Place,
         answers: Option<ProcessId>,
     ) -> Result<FencedStream, Verdict> {
-        let verdict = self.lock().settle(speaker, place, answers);
+        let verdict = self.0.lock().settle(speaker, place, answers);
         if verdict == Verdict::Heard { Ok(self.fenced(speaker)) } else { Err(verdict) }
     }
 
     /// Accepts the process that was dialled at the member's address. It replaces any other process
     /// of the same member.
     pub(super) fn reached(&self, speaker: Speaker) -> FencedStream {
-        self.lock().settle(speaker, Place::Expected, Some(speaker.process));
+        self.0.lock().settle(speaker, Place::Expected, Some(speaker.process));
         self.fenced(speaker)
     }
 
     fn fenced(&self, speaker: Speaker) -> FencedStream {
         FencedStream { fence: self.clone(), speaker }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, ProcessFence> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -54,7 +51,7 @@ impl FencedStream {
     /// Whether the message comes from the process of this stream, and this process is still
     /// accepted as its member.
     pub(super) fn may_speak(&self, speaker: Speaker) -> bool {
-        speaker == self.speaker && self.fence.lock().may_speak(speaker)
+        speaker == self.speaker && self.fence.0.lock().may_speak(speaker)
     }
 
     /// Whether no other process has replaced the process of this stream.
@@ -65,6 +62,6 @@ impl FencedStream {
 
 impl Drop for FencedStream {
     fn drop(&mut self) {
-        self.fence.lock().end(self.speaker);
+        self.fence.0.lock().end(self.speaker);
     }
 }

@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
 use futures_util::Stream;
+use parking_lot::Mutex;
 use raft_core::{Body, Message};
 use raft_replica::Reachability;
 use tokio::sync::Notify;
@@ -71,7 +72,7 @@ impl Outbox {
     pub(crate) fn push(&self, message: Message) -> bool {
         let cost = cost(&message);
         self.pushed.fetch_add(1, Ordering::Relaxed);
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let full = state.messages.len() >= MESSAGES_MAX || state.bytes + cost > BYTES_MAX;
         if !state.open || full {
             if !state.open {
@@ -104,7 +105,7 @@ impl Outbox {
 
     /// Accepts messages, because the peer is connected and its identity is checked.
     pub(crate) fn open(&self) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         (state.open, state.port) = (true, Reachability::Unknown);
         let unsent_pre_vote = state.unsent_pre_vote.take();
         drop(state);
@@ -121,24 +122,24 @@ impl Outbox {
     /// Reports that a message from the peer has arrived. The peer is reachable, so the next attempt
     /// to connect need not wait.
     pub(crate) fn wake_dialer(&self) {
-        if !self.lock().open {
+        if !self.state.lock().open {
             self.wake_dialer.notify_one();
         }
     }
 
     /// Whether the peer is connected and accepted.
     pub(crate) fn is_open(&self) -> bool {
-        self.lock().open
+        self.state.lock().open
     }
 
     /// Stores the result of a failed attempt to connect.
     pub(crate) fn note_port(&self, port: Reachability) {
-        self.lock().port = port;
+        self.state.lock().port = port;
     }
 
     /// Notes that a new attempt to connect begins. An earlier refusal says nothing about it.
     pub(crate) fn forget_refusal(&self) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.port == Reachability::Refused {
             state.port = Reachability::Unknown;
         }
@@ -146,7 +147,7 @@ impl Outbox {
 
     /// The result of the last attempt to connect.
     pub(crate) fn reachability(&self) -> Reachability {
-        let state = self.lock();
+        let state = self.state.lock();
         if state.open { Reachability::Connected } else { state.port }
     }
 
@@ -174,7 +175,7 @@ impl Outbox {
     }
 
     fn shut(&self) -> u64 {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let (generation, unsent_pre_vote) = (state.generation + 1, state.unsent_pre_vote.take());
         let new =
             OutboxState { unsent_pre_vote, generation, port: state.port, ..OutboxState::default() };
@@ -186,17 +187,13 @@ impl Outbox {
         }
         generation
     }
-
-    fn lock(&self) -> MutexGuard<'_, OutboxState> {
-        self.state.lock().expect("a panic ends the process before it can poison a lock")
-    }
 }
 
 impl Stream for Batches {
     type Item = Vec<Message>;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        let mut state = self.outbox.lock();
+        let mut state = self.outbox.state.lock();
         if state.generation != self.generation {
             return Poll::Ready(None);
         }

@@ -5,8 +5,8 @@ mod node_tls;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 
 use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
@@ -254,7 +254,7 @@ impl Security {
             }
             (Naming::Hosts(_), PortRole::Clients) => certificate.common_name.as_deref(),
         };
-        let rules = tls.rules.read().unwrap_or_else(PoisonError::into_inner);
+        let rules = tls.rules.read();
         let Some(rules) = &*rules else { return Access::Full };
         let Some(client) = client else {
             return refused(

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
+use parking_lot::{Mutex, RwLock};
 use raft_api::certificate_names::client_and_cluster;
 use raft_api::cluster::{AccessRules, ClusterSpec, TlsMode};
 use raft_core::NodeId;
@@ -107,7 +108,7 @@ impl NodeTls {
         loop {
             if reminded.elapsed() > REMINDER {
                 reminded = Instant::now();
-                self.expiring.lock().unwrap_or_else(PoisonError::into_inner).clear();
+                self.expiring.lock().clear();
             }
             warned = self.warn_of_expiry(warned.as_ref());
             sleep(REREAD).await;
@@ -136,7 +137,7 @@ impl NodeTls {
     }
 
     pub(super) fn in_use(&self) -> InUse {
-        self.certificates.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.certificates.read().clone()
     }
 
     /// Of the certificates in use, those that expire first.
@@ -174,7 +175,7 @@ impl NodeTls {
             Naming::Hosts(_) => certificate.common_name.as_deref(),
         };
         let Some(client) = client else { return };
-        let mut warned = self.expiring.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut warned = self.expiring.lock();
         if warned.len() < EXPIRING_MAX && warned.insert(client.to_owned()) {
             tracing::warn!(node = %self.id, client, days, "the certificate of a client expires soon");
         }
@@ -182,7 +183,7 @@ impl NodeTls {
 
     /// Stores why the node cannot use the present files, and logs a new reason. `error` is empty if it can.
     fn note_reload(&self, error: String) {
-        let mut last_error = self.reload_error.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last_error = self.reload_error.lock();
         if !error.is_empty() && *last_error != error {
             tracing::warn!(node = %self.id, error, "keeps the old certificates or rights");
         }
@@ -213,7 +214,7 @@ impl NodeTls {
     fn reread_certificates(&self) -> Result<bool, String> {
         let read = self.in_use().read_again(&self.naming, self.id);
         let Some(new) = read.map_err(|error| error.to_string())? else { return Ok(false) };
-        *self.certificates.write().unwrap_or_else(PoisonError::into_inner) = new;
+        *self.certificates.write() = new;
         Ok(true)
     }
 
@@ -225,7 +226,7 @@ impl NodeTls {
             return Err(format!("{} is no longer a regular file", cluster_file.display()));
         }
         let read = ClusterSpec::load(cluster_file).map_err(|error| error.to_string())?;
-        let mut known = self.rules.write().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.rules.write();
         if *known == read.access {
             return Ok(false);
         }
@@ -269,12 +270,12 @@ impl NodeTls {
 
     /// A checksum of the rights of the clients, to compare them with those of other nodes.
     pub(crate) fn rights_checksum(&self) -> u32 {
-        checksum_of(self.rules.read().unwrap_or_else(PoisonError::into_inner).as_ref())
+        checksum_of(self.rules.read().as_ref())
     }
 
     /// Why the node keeps its old certificates or rights. Empty if it uses the present files.
     pub(crate) fn reload_error(&self) -> String {
-        self.reload_error.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.reload_error.lock().clone()
     }
 
     /// Whether the node also accepts connections without TLS.
