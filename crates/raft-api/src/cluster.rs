@@ -13,10 +13,12 @@ mod security;
 mod validate;
 
 use std::collections::BTreeMap;
+use std::hash::Hasher as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use fnv::FnvHasher;
 use raft_core::{ClusterId, Member, Membership, NodeId};
 
 use crate::contact::NodeAddresses;
@@ -260,8 +262,9 @@ impl ClusterSpec {
     /// Returns the id of the cluster, which is a hash of its name (FNV-1a, 64 bits). Nodes of
     /// clusters with different ids refuse each other.
     pub fn cluster_id(&self) -> ClusterId {
-        let mix = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-        ClusterId(self.name.bytes().fold(0xcbf2_9ce4_8422_2325, mix))
+        let mut hash = FnvHasher::default();
+        hash.write(self.name.as_bytes());
+        ClusterId(hash.finish())
     }
 
     /// Returns the initial configuration of a new cluster, in which every node is a voter.

@@ -1,10 +1,12 @@
 //! Inspects a data directory without changing it: lists its content and all damage.
 
+use std::hash::Hasher as _;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use fnv::FnvHasher;
 use raft_core::{ClusterId, Entry, Index, LogId, Membership, NodeId, Payload, SnapshotMeta};
 
 use crate::check::Check;
@@ -202,7 +204,9 @@ impl EntryInspection {
                 },
             },
         };
-        Self { id: entry.id, hash: fnv(&bytes), clock_ms, content }
+        let mut hash = FnvHasher::default();
+        hash.write(&bytes);
+        Self { id: entry.id, hash: hash.finish(), clock_ms, content }
     }
 
     /// Whether an entry has a command for the state machine. Internal.
@@ -234,13 +238,6 @@ impl EntryInspection {
         let Content::Upgrade(upgrade) = Content::of(entry)? else { return None };
         upgrade.rules
     }
-}
-
-/// The hash function FNV-1a.
-fn fnv(bytes: &[u8]) -> u64 {
-    bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, &byte| {
-        (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3)
-    })
 }
 
 /// Inspects the data directory `root`. Returns an error only if the directory itself cannot be

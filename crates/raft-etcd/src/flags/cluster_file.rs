@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder};
+use std::hash::Hasher as _;
 use std::io;
 use std::net::IpAddr;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 use std::time::Duration;
 
+use fnv::FnvHasher;
 use raft_api::cluster::TlsMode;
 use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
@@ -133,8 +135,9 @@ impl Flags {
         let token = self.value("initial-cluster-token").unwrap_or("etcd-cluster");
         let parts = listed.iter().flat_map(|(name, peer)| [&**name, &**peer]).chain([token]);
         // FNV-1a. Members of different versions must compute the same name.
-        let mix = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-        let hash = parts.flat_map(|part| part.bytes().chain([0])).fold(0xcbf2_9ce4_8422_2325, mix);
+        let mut hash = FnvHasher::default();
+        hash.write(&parts.flat_map(|part| part.bytes().chain([0])).collect::<Vec<u8>>());
+        let hash = hash.finish();
         let peers = numbered().map(|(id, (_, peer))| (id, peer.clone())).collect();
         let names = numbered().map(|(id, (name, _))| (id, name.clone())).collect();
         Ok((StoredMember { cluster: format!("etcd-{hash:016x}"), id, peers }, names))

@@ -83,6 +83,7 @@ fn members_agree_on_the_cluster_only_with_equal_lists_and_tokens() {
     let (c, c_id) = start(&format!("--name c {reordered}")).unwrap();
     assert_eq!((a_id, c_id), (NodeId(1), NodeId(3)));
     assert_eq!((&a.name, a.membership()), (&c.name, c.membership()));
+    assert_eq!(a.name, "etcd-2072620a1ea676f5", "members of all versions must compute this name");
     assert_eq!(a.client_endpoints(), ["h1:1"]);
     for other in [format!("{THREE} --initial-cluster-token t"), THREE.replace("h3", "h4")] {
         assert_ne!(start(&format!("--name a {other}")).unwrap().0.name, a.name);

@@ -15,6 +15,10 @@
 mod reader;
 mod writer;
 
+use std::hash::Hasher as _;
+
+use fnv::FnvHasher;
+
 pub(super) use self::reader::{Database, Item};
 pub use self::reader::{ReadAt, is_database};
 pub(super) use self::writer::{Bucket, Layout, write_head, write_trees};
@@ -45,6 +49,7 @@ const IS_BUCKET: u32 = 1;
 
 /// The checksum of the first two pages.
 pub(super) fn fnv(data: &[u8]) -> u64 {
-    let mix = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
-    data.iter().fold(0xcbf2_9ce4_8422_2325, mix)
+    let mut hash = FnvHasher::default();
+    hash.write(data);
+    hash.finish()
 }
