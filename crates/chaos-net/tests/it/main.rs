@@ -1,6 +1,6 @@
 //! Tests with real sockets and real links.
 
-#![expect(clippy::unwrap_used, reason = "the helpers of tests may fail as tests may")]
+#![cfg(test)]
 
 mod bounds;
 mod cuts;

@@ -3,36 +3,23 @@
 //! tests with `UPDATE_GOLDENFILES=1`, and read the difference. Commit it only if you can explain
 //! every line.
 
-#[cfg(test)]
+#![cfg(test)]
+
 mod announce;
-#[cfg(test)]
 mod cluster;
-#[cfg(test)]
 mod every_step;
-#[cfg(test)]
 mod fuzz;
-#[cfg(test)]
 mod imports;
-#[cfg(test)]
 mod lockstep;
-#[cfg(test)]
 mod random_walk;
-#[cfg(test)]
 mod record;
-#[cfg(test)]
 #[path = "generated/released.rs"]
 mod released;
-#[cfg(test)]
 mod rows;
-#[cfg(test)]
 mod script;
-#[cfg(test)]
 mod show;
-#[cfg(test)]
 mod slow_disks;
-#[cfg(test)]
 mod tidy;
-#[cfg(test)]
 mod verb;
 
 use std::path::Path;

@@ -1,17 +1,13 @@
 //! Tests of the public interface of the store.
 
-#[cfg(test)]
+#![cfg(test)]
+
 mod encoding;
-#[cfg(test)]
 mod image;
-#[cfg(test)]
 mod model;
-#[cfg(test)]
 #[path = "generated/released.rs"]
 mod released;
-#[cfg(test)]
 mod requests;
-#[cfg(test)]
 mod revisions;
 
 use bytes::Bytes;
