@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use serde_json::{Value, json};
+use test_support::{built, installed};
 
-use super::etcd::is_here;
 use super::readme::root;
-use super::servers::built;
 use super::stage::{finish, text};
 
 fn script(name: &str, args: &[&str]) -> Output {
@@ -117,7 +116,7 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 
 #[test]
 fn benchmark_compares_with_etcd() {
-    if !is_here() {
+    if installed("etcd").is_none() {
         return;
     }
     let dir = tempfile::tempdir().unwrap();

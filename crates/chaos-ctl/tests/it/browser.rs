@@ -2,21 +2,13 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use serde_json::{Value, json};
 
 use super::stage::{TIME_LIMIT, wait_for};
-
-/// The path of the browser. `None` if this machine has none.
-pub(crate) fn chromium() -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    let names = ["chromium", "chromium-browser", "google-chrome"];
-    let files = std::env::split_paths(&path).flat_map(|dir| names.map(|name| dir.join(name)));
-    files.into_iter().find(|path| path.is_file())
-}
 
 /// A running browser.
 pub(crate) struct Browser {

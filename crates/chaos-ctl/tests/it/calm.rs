@@ -5,8 +5,8 @@ use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use test_support::built;
 
-use super::servers::built;
 use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for};
 
 const CALM: &str =

@@ -6,9 +6,9 @@ use std::process::{Child, Command, Output};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use serde_json::Value;
+use test_support::built;
 
 use super::readme::{commands, shell};
-use super::servers::built;
 use super::stage::{Stage, finish, text, wait_for};
 
 fn client(stage: &Stage, args: &[&str]) -> Output {

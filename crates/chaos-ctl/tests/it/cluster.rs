@@ -8,8 +8,8 @@ use std::sync::LazyLock;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
+use test_support::{built, server};
 
-use super::servers::{built, server};
 use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
 
 static SERVER: LazyLock<PathBuf> = LazyLock::new(|| built("raft-server"));

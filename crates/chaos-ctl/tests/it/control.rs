@@ -6,8 +6,8 @@ use std::process::{Output, Stdio};
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
+use test_support::built;
 
-use super::servers::built;
 use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
 
 fn code(output: &Output) -> i32 {

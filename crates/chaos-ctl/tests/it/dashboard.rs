@@ -8,9 +8,9 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::Signal;
 use raft_console::numbers::Shown;
 use serde_json::Value;
+use test_support::{built, chromium, installed};
 
-use super::browser::{Browser, chromium};
-use super::servers::built;
+use super::browser::Browser;
 use super::stage::{Stage, TIME_LIMIT, events, finish, of_kind, signal, text, wait_for};
 
 /// The address of a dashboard, and its token.
@@ -158,10 +158,7 @@ fn page_checks_access_shows_events_and_executes_commands() {
 /// A load and a killed leader, as a user sees them on a wide screen and on a phone.
 #[test]
 fn the_page_says_what_a_fault_has_cost() {
-    let Some(program) = chromium() else {
-        eprintln!("SKIPPED: there is no Chromium on this machine, so no page was opened");
-        return;
-    };
+    let Some(program) = chromium() else { return };
     let stage = Stage::new();
     built("raft-client");
     let server = built("raft-server");
@@ -317,7 +314,8 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
 
 #[test]
 fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
-    for system in ["raft", "etcd"].into_iter().filter(|it| *it == "raft" || super::etcd::is_here())
+    for system in
+        ["raft", "etcd"].into_iter().filter(|it| *it == "raft" || installed("etcd").is_some())
     {
         let stage = Stage::new();
         let (child, page) = scenario(&stage, &["kill-leader", "--system", system]);
@@ -388,10 +386,7 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
 
 #[test]
 fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
-    let Some(program) = chromium() else {
-        eprintln!("SKIPPED: there is no Chromium on this machine, so no page was opened");
-        return;
-    };
+    let Some(program) = chromium() else { return };
     let stage = Stage::new();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.args(["up", "--dashboard", "--slow", "--bin"]).arg(built("raft-server"));

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use nix::sys::signal::Signal;
+use test_support::built;
 
-use super::servers::built;
 use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for};
 
 /// Runs a cluster, ends it, and removes the data of one node. The ready timeout is short, because

@@ -1,27 +1,13 @@
 //! The same faults, load and checks with etcd as the system under test, if it is installed.
 
-use std::io::Write as _;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
+use test_support::{built, installed};
 
-use super::servers::built;
 use super::stage::{Stage, finish, text};
 
-/// Whether etcd is installed. If not, the test says so on standard error, even if its output is
-/// captured.
-pub(super) fn is_here() -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let here = std::env::split_paths(&path).any(|place| place.join("etcd").is_file());
-    if !here {
-        let mut screen = std::io::stderr();
-        writeln!(screen, "SKIPPED: etcd is not installed, so nothing is run on it").unwrap();
-    }
-    here
-}
-
 fn run(stage: &Stage, args: &[&str]) -> (Output, Value) {
-    built("raft-client");
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.arg("run").args(args).args(["--json", "--seed", "7", "-c", "4"]);
     command.arg("--dir").arg(stage.path("run"));
@@ -39,7 +25,7 @@ fn claim<'a>(results: &'a Value, name: &str) -> &'a Value {
 
 #[test]
 fn leaders_of_etcd_are_killed_and_its_promises_kept() {
-    if !is_here() {
+    if installed("etcd").is_none() {
         return;
     }
     let stage = Stage::new();
@@ -82,7 +68,7 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
 /// outdated.
 #[test]
 fn stale_reads_of_etcd_are_caught_during_a_partition() {
-    if !is_here() {
+    if installed("etcd").is_none() {
         return;
     }
     let stage = Stage::new();

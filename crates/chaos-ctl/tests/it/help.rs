@@ -4,7 +4,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use super::servers::built;
+use test_support::built;
+
 use super::stage::{Stage, text};
 
 const PROGRAMS: [&str; 4] = ["raft-server", "raft-client", "chaos-ctl", "raft-sim"];

@@ -28,8 +28,6 @@ mod scenario;
 #[path = "../../../raft-client/tests/it/schema.rs"]
 mod schema;
 mod script;
-#[path = "../../../raft-server/tests/it/support/servers.rs"]
-mod servers;
 mod stage;
 mod supervisor;
 mod systems;

@@ -4,9 +4,10 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use test_support::built;
+
 use super::no_file::usual_ports;
 use super::readme::{commands, root};
-use super::servers::built;
 use super::stage::{Stage, finish, text};
 
 /// Stands for what the pages expect around their commands: an operator who stops a node and removes its

@@ -9,8 +9,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::Signal;
 use raft_api::cluster::ClusterSpec;
+use test_support::{Node, built};
 
-use super::servers::{Node, built};
 use super::stage::{finish, signal, text, wait_for};
 
 /// These clusters take the usual ports if they are free, so only one test at a time may start them.

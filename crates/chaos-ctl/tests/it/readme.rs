@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
+use test_support::built;
 
-use super::servers::built;
 use super::stage::{Stage, finish, signal, text};
 
 pub(super) fn root() -> PathBuf {

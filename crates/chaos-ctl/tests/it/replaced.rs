@@ -4,9 +4,9 @@ use std::fs;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
+use test_support::{Node, built, server};
 
 use super::data_wiped::wiped;
-use super::servers::{Node, built, server};
 use super::stage::{Stage, text, wait_for};
 
 fn client(stage: &Stage, args: &[&str]) -> Output {

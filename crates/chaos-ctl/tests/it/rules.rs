@@ -7,8 +7,8 @@ use std::process::{Command, Output, Stdio};
 use chaos_ctl::process::procfs::ProcessIdentity;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
+use test_support::built;
 
-use super::servers::built;
 use super::stage::{
     Stage, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
 };

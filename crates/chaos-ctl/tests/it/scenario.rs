@@ -6,8 +6,8 @@ use std::process::{Command, Output, Stdio};
 use std::sync::{Condvar, Mutex};
 
 use serde_json::Value;
+use test_support::built;
 
-use super::servers::built;
 use super::stage::{Stage, events, finish, of_kind, text};
 
 fn chaos(args: &[&str]) -> Command {

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
+use test_support::built;
+
 use super::readme::{root, shell};
-use super::servers::built;
 use super::stage::{Stage, finish, text, wait_for};
 
 /// The exit code and the whole output of a command.

@@ -11,8 +11,7 @@ use std::time::{Duration, Instant};
 use chaos_ctl::process::procfs::Stat;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-
-use super::servers::{cluster_yaml, free_ports};
+use test_support::{cluster_yaml, free_ports};
 
 /// No step of a test takes longer than this, even on a slow machine.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(1);

@@ -9,9 +9,9 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
+use test_support::built;
 
 use super::scenario::Permit;
-use super::servers::built;
 use super::stage::{Stage, finish, text};
 
 const SYSTEM: &str = r#"version: 1

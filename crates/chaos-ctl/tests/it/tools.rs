@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use serde_json::{Value, json};
+use test_support::built;
 
 use super::control::by_name;
 use super::schema;
-use super::servers::built;
 use super::stage::{Stage, finish, text, wait_for};
 
 /// Runs `chaos-ctl ARGS…` in this directory. No cluster file is given.

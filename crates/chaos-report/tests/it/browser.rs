@@ -1,26 +1,13 @@
 //! Opens the page in a browser. It must load without an error, send no request, and show everything
-//! without JavaScript. The tests need Chromium. On a machine without Chromium they report that they
-//! were skipped.
+//! without JavaScript. The tests need Chromium.
 
-use std::io::Write as _;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
+use test_support::chromium;
+
 use crate::support::{copy, report, results, set_results};
-
-pub(crate) fn chromium() -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    let names = ["chromium", "chromium-browser", "google-chrome"];
-    let all = std::env::split_paths(&path).flat_map(|dir| names.map(|name| dir.join(name)));
-    all.into_iter().find(|path| path.is_file())
-}
-
-/// Writes to standard error directly, because the test runner hides the output of tests that pass.
-pub(crate) fn skipped() {
-    let words = "SKIPPED: there is no Chromium on this machine, so no page was opened";
-    writeln!(std::io::stderr(), "{words}").expect("standard error takes a line");
-}
 
 /// The results of opening a page in the browser.
 pub(crate) struct Seen {
@@ -76,9 +63,7 @@ fn asked(net: &str) -> Vec<&str> {
 
 #[test]
 fn report_opens_in_a_browser() {
-    let Some(browser) = chromium() else {
-        return skipped();
-    };
+    let Some(browser) = chromium() else { return };
     let dir = copy();
     let page = report(dir.path());
     let seen = open(&browser, dir.path(), &page);
@@ -125,9 +110,7 @@ fn report_opens_in_a_browser() {
 
 #[test]
 fn report_is_complete_without_javascript() {
-    let Some(browser) = chromium() else {
-        return skipped();
-    };
+    let Some(browser) = chromium() else { return };
     let dir = copy();
     let page = report(dir.path());
     let without = page.replace("script-src 'unsafe-inline'", "script-src 'none'");
@@ -147,9 +130,7 @@ fn report_is_complete_without_javascript() {
 /// Opens the address of a fault, as a reader does who got it from somebody else.
 #[test]
 fn fault_link_zooms_to_the_fault() {
-    let Some(browser) = chromium() else {
-        return skipped();
-    };
+    let Some(browser) = chromium() else { return };
     let dir = copy();
     let path = dir.path().join("report.html");
     report(dir.path());
@@ -178,9 +159,7 @@ pub(crate) fn widths(browser: &Path, dir: &Path, page: &str) {
 
 #[test]
 fn no_page_scrolls_sideways() {
-    let Some(browser) = chromium() else {
-        return skipped();
-    };
+    let Some(browser) = chromium() else { return };
     let dir = copy();
     widths(&browser, dir.path(), &report(dir.path()));
 }
@@ -188,9 +167,7 @@ fn no_page_scrolls_sideways() {
 /// The table of faults has the most columns.
 #[test]
 fn all_columns_fit_a_wide_window() {
-    let Some(browser) = chromium() else {
-        return skipped();
-    };
+    let Some(browser) = chromium() else { return };
     let dir = copy();
     let mut results = results(dir.path());
     let fault = &mut results["faults"][1];

@@ -112,10 +112,8 @@ fn the_page_shows_both_runs_on_the_same_axes() {
     let ids: Vec<&str> =
         page.split(" id=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
     assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), ids.len(), "an identifier occurs twice");
-    if let Some(browser) = crate::browser::chromium() {
+    if let Some(browser) = test_support::chromium() {
         crate::browser::widths(&browser, long.path(), &page);
-    } else {
-        crate::browser::skipped();
     }
 }
 
@@ -193,9 +191,7 @@ fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
     let page = report(chaos.path());
     assert!(section(&page).contains("Timeline of calm: 3.00 s with 0 faults"));
     assert!(section(&page).contains("Timeline of chaos: 3.00 s with 8 faults"));
-    if let Some(browser) = crate::browser::chromium() {
+    if let Some(browser) = test_support::chromium() {
         crate::browser::widths(&browser, chaos.path(), &page);
-    } else {
-        crate::browser::skipped();
     }
 }

@@ -10,8 +10,9 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Duration;
 
 use chaos_report::dashboard_page;
+use test_support::chromium;
 
-use crate::browser::{chromium, open, visit};
+use crate::browser::{open, visit};
 
 /// Timeout for each step of the test.
 const TIME_LIMIT: Duration = Duration::from_secs(15);
@@ -110,7 +111,7 @@ fn request(stream: &TcpStream) -> Option<(String, String)> {
 
 #[test]
 fn page_draws_its_feed_and_sends_commands() {
-    let Some(browser) = chromium() else { return crate::browser::skipped() };
+    let Some(browser) = chromium() else { return };
     let page = dashboard_page("a&b").replace("</body>", PRESS);
     let page = page.replace("img-src data:", "img-src data: 'self'");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -172,7 +173,7 @@ const RESIZE: &str = "<script>const box = document.createElement('div');\
 
 #[test]
 fn a_wider_screen_shows_more_time_and_no_label_is_cut() {
-    let Some(browser) = chromium() else { return crate::browser::skipped() };
+    let Some(browser) = chromium() else { return };
     let dir = tempfile::tempdir().unwrap();
     let page = dashboard_page("a").replace("</body>", RESIZE);
     let seen = open(&browser, dir.path(), &page);

@@ -30,9 +30,7 @@ fn the_picture_stands_alone_in_both_schemes() {
 /// Browsers show an SVG file only if it is well-formed XML.
 #[test]
 fn the_picture_is_well_formed() {
-    let Some(browser) = crate::browser::chromium() else {
-        return crate::browser::skipped();
-    };
+    let Some(browser) = test_support::chromium() else { return };
     let dir = copy();
     let mut results = results(dir.path());
     results["why"] = "a < b & \"c\" > 'd'".into();

@@ -24,7 +24,7 @@ pub(crate) fn script(dir: &Path) -> Option<Command> {
         String::from_utf8(output.ok().filter(|it| it.status.success())?.stdout).ok()
     });
     let Some(python) = &*PYTHON else {
-        eprintln!("skipped: python3 is not installed");
+        test_support::skip("python3 is not installed");
         return None;
     };
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts/verify_certificate.py");

@@ -5,15 +5,12 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
+use test_support::{code_blocks, example, installed};
 use tokio::sync::watch;
 
-use crate::real::{Node, Real, built};
+use crate::real::{Node, Real};
 
 const PAGE: &str = include_str!("../../../../docs/applications.md");
-
-fn blocks(language: &str) -> Vec<&'static str> {
-    PAGE.split("```").filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
-}
 
 async fn follow(kv: &Kv, apply: impl Fn(&Mirror)) -> Result<(), StoreError> {
     let mut config = kv.mirror(Keys::prefix("config/")).await?;
@@ -48,7 +45,7 @@ async fn register(kv: &Kv) -> Result<KeepAlive, StoreError> {
 
 #[tokio::test]
 async fn examples_in_rust_work() {
-    let examples = blocks("rust");
+    let examples = code_blocks(PAGE, "rust");
     assert_eq!(examples.len(), 4);
     for example in examples {
         let function = &example[example.find("async fn").unwrap()..];
@@ -82,14 +79,7 @@ async fn examples_in_rust_work() {
 
 #[tokio::test]
 async fn second_worker_continues_after_the_first() {
-    let program = built("raft-client").with_file_name("examples").join("worker");
-    // Cargo has built the example, unless only this test binary was requested.
-    if !program.exists() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--offline", "-p", "raft-client", "--example", "worker"]);
-        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
-        assert!(cargo.status().unwrap().success(), "the example compiles");
-    }
+    let program = example("worker");
     let real = Real::start();
     let kv = real.library().await.kv();
     let mut done = kv.mirror(Keys::prefix("done/")).await.unwrap();
@@ -113,16 +103,11 @@ async fn second_worker_continues_after_the_first() {
 async fn examples_in_the_shell_work() {
     let real = Real::start();
     let address = real.library().await.options().endpoints[0].clone();
-    let etcd = std::env::var("RAFT_ETCD_BIN").ok();
-    let has_etcdctl = etcd.is_some();
-    if !has_etcdctl {
-        println!("skipped: the commands with etcdctl, because RAFT_ETCD_BIN is not set");
-    }
+    let has_etcdctl = installed("etcdctl").is_some();
     // A child that has not started its program yet can lose a SIGTERM in the shell's handler.
     let mut script = vec!["set -e; trap 'kill -KILL $started; wait' EXIT".to_owned()];
-    script.extend(etcd.map(|dir| format!("PATH='{dir}':$PATH")));
     let mut shown = Vec::new();
-    for line in blocks("console").concat().lines() {
+    for line in code_blocks(PAGE, "console").concat().lines() {
         match line.strip_prefix("$ ") {
             None => shown.push(line.to_owned()),
             Some(command) if command.starts_with("etcdctl") && !has_etcdctl => (),

@@ -5,7 +5,6 @@ mod reach;
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,8 +12,7 @@ use std::time::{Duration, Instant};
 
 use nix::unistd::{Uid, getpid};
 use tempfile::TempDir;
-
-use crate::real::servers::{Node, built};
+use test_support::{Node, built, skip};
 
 /// The namespaces. They are removed when this value is dropped.
 struct Hosts {
@@ -39,9 +37,7 @@ storage: {dir: data, segment: 1MiB}
 impl Hosts {
     /// Starts a healthy cluster. Returns `None` if this machine does not allow namespaces.
     fn started() -> Option<Self> {
-        let skip = |why: &String| {
-            writeln!(std::io::stderr(), "SKIPPED: no cluster of several hosts: {why}").unwrap();
-        };
+        let skip = |why: &String| skip(format_args!("no network namespaces are allowed: {why}"));
         let mut hosts = Self::create().inspect_err(skip).ok()?;
         (1..=3).for_each(|id| hosts.start_node(id));
         hosts.until_healthy();

@@ -1,8 +1,5 @@
 //! Runs real servers in a temporary directory. They stop with the test.
 
-#[path = "../../../raft-server/tests/it/support/servers.rs"]
-pub(crate) mod servers;
-
 use std::fs::File;
 use std::net::TcpListener;
 use std::path::Path;
@@ -15,7 +12,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_client::{Client, Keys, Options};
 use tempfile::TempDir;
 
-pub(crate) use servers::{Node, built, cluster_yaml, free_ports, server};
+pub(crate) use test_support::{Node, built, cluster_yaml, free_ports, server};
 
 /// A cluster of three nodes.
 pub(crate) struct Real {

@@ -1,24 +1,10 @@
 //! Runs the commands against real nodes with another state machine: the example `counter` of
 //! `raft-server`.
 
-use std::path::PathBuf;
-use std::process::Command;
-
 use serde_json::Value;
+use test_support::example;
 
-use crate::real::{Real, built};
-
-/// The path of the example. Cargo has built it, unless only the tests of this crate were requested.
-fn counter() -> PathBuf {
-    let program = built("raft-server").with_file_name("examples").join("counter");
-    if !program.is_file() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--quiet", "--locked", "-p", "raft-server", "--example", "counter"]);
-        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
-        assert!(cargo.status().unwrap().success(), "the example compiles");
-    }
-    program
-}
+use crate::real::Real;
 
 /// The exit code, standard output and standard error.
 fn run(real: &Real, arguments: &[&str]) -> (i32, String, String) {
@@ -29,7 +15,7 @@ fn run(real: &Real, arguments: &[&str]) -> (i32, String, String) {
 
 #[test]
 fn the_counter_returns_its_results_and_its_reasons() {
-    let real = Real::of_program(&counter());
+    let real = Real::of_program(&example("counter"));
     let printed = |result: &str| (0, result.to_owned(), String::new());
     assert_eq!(run(&real, &["propose", "--raw", "add 5"]), printed("5"));
     assert_eq!(run(&real, &["propose", "--raw", "add -2"]), printed("3"));
@@ -53,7 +39,7 @@ fn the_counter_returns_its_results_and_its_reasons() {
 
 #[test]
 fn each_command_of_the_store_names_the_other_state_machine() {
-    let real = Real::of_program(&counter());
+    let real = Real::of_program(&example("counter"));
     let commands = [
         "put k v",
         "put k v --lease 1",

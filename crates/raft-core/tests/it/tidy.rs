@@ -7,7 +7,8 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 22] = [
+const IMPORTS: [(&str, &[&str]); 23] = [
+    ("test-support", &[]),
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),

@@ -1,15 +1,10 @@
 //! Executes the examples of docs/api.md and compares their output with the page.
-//!
-//! If a tool that the page uses is not installed, its examples are skipped with a message.
 
-use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::support::Cluster;
+use test_support::{code_blocks, installed, root, works};
 
-pub(crate) fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
+use crate::support::Cluster;
 
 /// Returns the page's code blocks of one language, with the addresses of this cluster.
 fn blocks(language: &str, cluster: &Cluster) -> Vec<String> {
@@ -17,9 +12,7 @@ fn blocks(language: &str, cluster: &Cluster) -> Vec<String> {
     for id in cluster.ids() {
         page = page.replace(&format!("127.0.0.1:710{id}"), &cluster.client_address(id));
     }
-    let begin = format!("```{language}\n");
-    let blocks = page.split(&begin).skip(1);
-    blocks.map(|rest| rest.split("```").next().unwrap().to_owned()).collect()
+    code_blocks(&page, language).into_iter().map(str::to_owned).collect()
 }
 
 /// Returns the console commands of the page that contain this word.
@@ -37,19 +30,9 @@ pub(crate) fn run(command: &mut Command) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Whether a tool works here. Otherwise, a message says that its part of the test is skipped.
-pub(crate) fn has(program: &str, arguments: &[&str]) -> bool {
-    let there = Command::new(program).args(arguments).output();
-    let there = there.is_ok_and(|output| output.status.success());
-    if !there {
-        println!("skipped: {program} {} does not work here", arguments.join(" "));
-    }
-    there
-}
-
 #[tokio::test]
 async fn the_examples_in_python() {
-    if !has("python3", &["-c", "import grpc, grpc_tools"]) {
+    if !works(Command::new("python3").args(["-c", "import grpc, grpc_tools"])) {
         return;
     }
     let mut cluster = Cluster::new(3);
@@ -79,7 +62,7 @@ print(kv_pb2_grpc.KvStub(channel).Put(put, timeout=60, wait_for_ready=True).head
 
 #[tokio::test]
 async fn the_examples_with_grpcurl() {
-    if !has("grpcurl", &["-version"]) {
+    if installed("grpcurl").is_none() {
         return;
     }
     let mut cluster = Cluster::new(3);

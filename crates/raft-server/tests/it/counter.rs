@@ -2,11 +2,12 @@
 //! processes.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
+use test_support::example;
 use tonic::Code;
 
 use crate::scrape::Scrape;
@@ -14,23 +15,8 @@ use crate::support::{Cluster, server, until};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Returns the path of the example. Cargo has built it, unless only this test binary was requested.
-fn program() -> PathBuf {
-    let server = Path::new(env!("CARGO_BIN_EXE_raft-server"));
-    let program = server.with_file_name("examples").join("counter");
-    if !program.exists() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--offline", "-p", "raft-server", "--example", "counter"]);
-        if !cfg!(debug_assertions) {
-            cargo.arg("--release");
-        }
-        assert!(cargo.status().unwrap().success(), "the example compiles");
-    }
-    program
-}
-
 fn node(cluster: &Cluster, id: u64) -> Command {
-    let mut command = Command::new(program());
+    let mut command = Command::new(example("counter"));
     command.arg("--id").arg(id.to_string()).arg("--config").arg(cluster.config());
     command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
     command.stdin(Stdio::null()).stdout(Stdio::null());
@@ -123,7 +109,7 @@ async fn the_store_cannot_join_the_counter() {
 
 /// Runs the counter in this directory, and returns all its output.
 fn output(dir: &Path, arguments: &[&str]) -> String {
-    let mut command = Command::new(program());
+    let mut command = Command::new(example("counter"));
     // Only the key-value store takes etcd's variables as its command line.
     command.env_clear().env("ETCD_NAME", "a");
     let output = command.args(arguments).current_dir(dir).output().unwrap();

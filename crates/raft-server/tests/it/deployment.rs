@@ -1,25 +1,10 @@
 //! The files in `deploy/` and the container image. The tests use the tools that are installed.
 
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::path::Path;
+use std::process::Command;
 
 use raft_api::ClusterSpec;
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
-}
-
-/// Runs a tool. If it is not installed, says so on standard error, even if the test's output is
-/// captured.
-fn run(command: &mut Command) -> Option<Output> {
-    let output = command.output();
-    if output.is_err() {
-        let tool = command.get_program().display();
-        writeln!(std::io::stderr(), "SKIPPED: `{tool}` is not installed").unwrap();
-    }
-    output.ok()
-}
+use test_support::{installed, root};
 
 fn text(bytes: &[u8]) -> &str {
     std::str::from_utf8(bytes).unwrap()
@@ -32,12 +17,12 @@ fn systemd_accepts_the_unit() {
     let unit = std::fs::read_to_string(root().join("deploy/raft-server@.service")).unwrap();
     // The program need not be installed.
     let program = format!("ExecStart={} ", env!("CARGO_BIN_EXE_raft-server"));
-    let installed = unit.replace("ExecStart=raft-server ", &program);
-    assert_ne!(unit, installed);
+    let adapted = unit.replace("ExecStart=raft-server ", &program);
+    assert_ne!(unit, adapted);
     let file = dir.path().join("raft-server@.service");
-    std::fs::write(&file, installed).unwrap();
-    let mut verify = Command::new("systemd-analyze");
-    let Some(output) = run(verify.args(["verify", "--man=no"]).arg(&file)) else { return };
+    std::fs::write(&file, adapted).unwrap();
+    let Some(analyze) = installed("systemd-analyze") else { return };
+    let output = Command::new(analyze).args(["verify", "--man=no"]).arg(&file).output().unwrap();
     let said = text(&output.stderr);
     let about_unit: Vec<_> = said.lines().filter(|line| line.contains("raft-server@")).collect();
     assert!(output.status.success() && about_unit.is_empty(), "{said}");
@@ -143,9 +128,9 @@ fn the_image_is_complete() {
         {"Config": blob(&manifest["config"]), "RepoTags": ["raft:test"], "Layers": [layer]}
     ]);
     assert_eq!(read("manifest.json"), docker);
-    if let Some(output) =
-        run(Command::new("skopeo").arg("inspect").arg(format!("oci-archive:{}", archive.display())))
-    {
+    if let Some(skopeo) = installed("skopeo") {
+        let image = format!("oci-archive:{}", archive.display());
+        let output = Command::new(skopeo).args(["inspect", &image]).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     }
 }

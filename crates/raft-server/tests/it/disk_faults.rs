@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use prost::Message as _;
 use raft_api::pb;
+use test_support::works;
 use tokio::time::{Instant, sleep};
 use tonic::transport::Endpoint;
 
@@ -17,22 +18,12 @@ use crate::support::{Cluster, TIME_LIMIT, is_gone, server, until};
 struct SmallDisk(PathBuf);
 
 impl SmallDisk {
-    /// Mounts a small file system, or prints the reason why that is not possible.
+    /// Mounts a small file system, or skips the test.
     fn mount(at: &Path, options: &str) -> Option<Self> {
         std::fs::create_dir_all(at).unwrap();
-        let output =
-            Command::new("mount").args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(at).output();
-        match output {
-            Ok(output) if output.status.success() => Some(Self(at.to_owned())),
-            Ok(output) => {
-                println!("skipped: no mount: {}", String::from_utf8_lossy(&output.stderr));
-                None
-            }
-            Err(error) => {
-                println!("skipped: no mount: {error}");
-                None
-            }
-        }
+        let mut mount = Command::new("mount");
+        works(mount.args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(at))
+            .then(|| Self(at.to_owned()))
     }
 
     /// Uses up all free space.
@@ -66,9 +57,7 @@ fn injected(cluster: &Cluster, id: u64, injection: &str) -> Option<Command> {
     let trace = injection.split(':').next().unwrap();
     let options =
         ["-D", "-f", "-q", "-o", "/dev/null", "-e", &format!("trace={trace}")].map(str::to_owned);
-    let probe = Command::new("strace").args(&options).arg("true").output();
-    if !probe.as_ref().is_ok_and(|output| output.status.success()) {
-        println!("skipped: no strace: {probe:?}");
+    if !works(Command::new("strace").args(&options).arg("true")) {
         return None;
     }
     let program = server(&cluster.config(), id);

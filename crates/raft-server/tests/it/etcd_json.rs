@@ -20,7 +20,7 @@ use tonic::body::Body;
 use tonic::transport::Channel;
 use tower::ServiceExt as _;
 
-use crate::api_page::{has, run};
+use crate::api_page::run;
 use crate::scrape::Scrape;
 use crate::support::{Cluster, TIME_LIMIT, connect, until};
 use crate::{rights, tls};
@@ -230,7 +230,7 @@ async fn json_calls_have_the_rights_of_the_certificate() {
     let mut lines = web.stream("watch", &json!({ "create_request": key("web/a") })).await;
     assert_eq!(lines.next().await.unwrap()["result"]["canceled"], Value::Null);
 
-    let has_curl = has("curl", &["--version"]);
+    let has_curl = test_support::installed("curl").is_some();
     let curl = |version: &str, path: &str| {
         let (host, address) = ("n1.test.raft-node.internal", cluster.client_address(1));
         let mut curl = Command::new("curl");

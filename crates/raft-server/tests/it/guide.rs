@@ -1,13 +1,8 @@
 //! docs/guide.md shows the complete examples, which other tests compile and run.
 
-const GUIDE: &str = include_str!("../../../../docs/guide.md");
+use test_support::code_blocks;
 
-fn blocks(language: &str) -> Vec<&'static str> {
-    GUIDE
-        .split("```")
-        .filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n'))
-        .collect()
-}
+const GUIDE: &str = include_str!("../../../../docs/guide.md");
 
 #[test]
 fn guide_shows_the_examples() {
@@ -17,12 +12,12 @@ fn guide_shows_the_examples() {
     let worker = include_str!("../../../raft-client/examples/worker.rs");
     let tests = include_str!("../../examples/bank/tests.rs");
     for file in [worker, previous, &main, tests] {
-        assert!(blocks("rust").contains(&file), "{file}");
+        assert!(code_blocks(GUIDE, "rust").contains(&file), "{file}");
     }
-    assert!(blocks("yaml").contains(&include_str!("../../examples/bank/bank.yaml")));
+    assert!(code_blocks(GUIDE, "yaml").contains(&include_str!("../../examples/bank/bank.yaml")));
 
     let mut bank = previous.to_owned();
-    for hunk in blocks("diff")[0].split("@@\n") {
+    for hunk in code_blocks(GUIDE, "diff")[0].split("@@\n") {
         let without = |sign| -> String {
             let lines = hunk.split_inclusive('\n').filter(|line| !line.starts_with(sign));
             lines.map(|line| &line[1..]).collect()

@@ -10,33 +10,17 @@ mod requests;
 mod snapshots;
 mod tls;
 
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use raft_api::etcd::RangeRequest;
 use raft_api::etcd::kv_client::KvClient;
+use test_support::installed;
 
 use crate::support::{Cluster, connect, until};
 
 fn raft_server() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_raft-server"))
-}
-
-/// Finds one of etcd's programs. With `RAFT_ETCD_BIN`, the program must be in that directory. Otherwise the
-/// function searches `PATH`, and says on standard error if the test is skipped.
-fn installed(name: &str) -> Option<PathBuf> {
-    if let Some(dir) = std::env::var_os("RAFT_ETCD_BIN").filter(|dir| !dir.is_empty()) {
-        let program = Path::new(&dir).join(name);
-        assert!(program.is_file(), "{} is missing: run scripts/install-systems", program.display());
-        return Some(program);
-    }
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|dir| dir.join(name)).find(|it| it.is_file());
-    if found.is_none() {
-        writeln!(std::io::stderr(), "SKIPPED: {name} is not installed").unwrap();
-    }
-    found
 }
 
 /// Returns the command of a member, without the flags that only its first start needs. Its name is `m` and

@@ -7,8 +7,10 @@ use std::fs::{read_to_string, write};
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
+use test_support::root;
+use test_support::{code_blocks, installed};
 
-use crate::api_page::{has, root, run};
+use crate::api_page::run;
 use crate::scrape::{LabelSet, Scrape, parse_series};
 use crate::support::{Cluster, until};
 
@@ -74,7 +76,7 @@ async fn alerts_and_dashboard_use_existing_series() {
         }
     }
 
-    if has("promtool", &["--version"]) {
+    if installed("promtool").is_some() {
         let mut check = promtool(&["check", "metrics"]);
         let mut check = check.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         std::io::Write::write_all(&mut check.stdin.take().unwrap(), scrape.text.as_bytes())
@@ -105,7 +107,7 @@ fn every_alert_has_a_runbook() {
 /// Prometheus evaluates the condition of etcd's alert on the samples of a real node.
 #[tokio::test]
 async fn etcd_no_leader_fires_only_without_a_leader() {
-    if !has("promtool", &["--version"]) {
+    if installed("promtool").is_none() {
         return;
     }
     let mut cluster = Cluster::new(3);
@@ -133,7 +135,7 @@ async fn etcd_no_leader_fires_only_without_a_leader() {
 
 #[test]
 fn prometheus_accepts_the_files() {
-    if !has("promtool", &["--version"]) {
+    if installed("promtool").is_none() {
         return;
     }
     run(&mut promtool(&["check", "rules", "alerts.yaml"]));
@@ -151,7 +153,7 @@ fn prometheus_accepts_the_files() {
     run(promtool(&["check", "rules", "dashboard.yaml"]).current_dir(dir.path()));
 
     let page = include_str!("../../../../docs/monitoring.md");
-    let config = page.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
+    let config = code_blocks(page, "yaml")[0];
     write(dir.path().join("prometheus.yml"), config).unwrap();
     write(dir.path().join("alerts.yaml"), alerts()).unwrap();
     run(promtool(&["check", "config", "prometheus.yml"]).current_dir(dir.path()));

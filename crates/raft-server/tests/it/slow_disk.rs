@@ -8,6 +8,7 @@ use std::process::{Child, ChildStderr, Command, Stdio};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use raft_api::pb;
+use test_support::{installed, skip};
 
 use crate::support::{Cluster, until};
 
@@ -21,20 +22,17 @@ struct SlowDisk {
 impl SlowDisk {
     fn of(cluster: &Cluster, id: u64) -> Option<Self> {
         let injection = "inject=fdatasync,fsync:delay_enter=900000";
-        let mut command = Command::new("strace");
+        let mut command = Command::new(installed("strace")?);
         command.args(["-f", "-o", "/dev/null", "-e", "trace=fdatasync,fsync", "-e", injection]);
         command.arg("-p").arg(cluster.pid(id).to_string());
-        let spawned = command.stdin(Stdio::null()).stderr(Stdio::piped()).spawn();
-        let Ok(mut child) = spawned else {
-            println!("skipped: no strace: {spawned:?}");
-            return None;
-        };
+        #[expect(clippy::zombie_processes, reason = "dropping the result waits for it")]
+        let mut child = command.stdin(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let mut words = BufReader::new(child.stderr.take()?);
         let mut line = String::new();
         words.read_line(&mut line).unwrap();
         let tracer = Self { tracer: child, _words: words };
         if !line.contains("attached") {
-            println!("skipped: strace may not: {line}");
+            skip(format_args!("strace cannot attach: {line}"));
             return None;
         }
         Some(tracer)

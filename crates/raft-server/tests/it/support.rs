@@ -1,7 +1,5 @@
 //! Runs clusters of real processes in temporary directories.
 
-mod servers;
-
 use std::fs::File;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -18,8 +16,8 @@ use tokio::time::{Instant, sleep};
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
 
-pub(crate) use servers::server;
-use servers::{Node, cluster_yaml, free_ports};
+pub(crate) use test_support::server;
+use test_support::{Node, cluster_yaml, free_ports};
 
 /// The time limit for every wait. It is long enough for a machine that is busy with other work.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(1);

@@ -2,25 +2,14 @@
 //! are a usage error before the first fault.
 
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 
-use super::{CHAOS_CTL, Lab, assert_says};
+use super::{Lab, assert_says};
 
-const EXAMPLE: &str = "bank";
 const SYSTEM: &str = include_str!("../../../../raft-server/examples/bank/bank.yaml");
 const POWER_LOSS: &str = "power_loss: {target: all, downtime: 100ms}";
 
-/// Returns the path of the example. Cargo has built it, unless only this crate was requested.
 fn example() -> String {
-    let program = Path::new(CHAOS_CTL).with_file_name("examples").join(EXAMPLE);
-    if !program.exists() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--offline", "-p", "raft-server", "--example", EXAMPLE]);
-        cargo.args((!cfg!(debug_assertions)).then_some("--release"));
-        assert!(cargo.status().unwrap().success(), "the example compiles");
-    }
-    program.display().to_string()
+    test_support::example("bank").display().to_string()
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Snapshots of etcd: the procedure of docs/etcd-migration.md, and the files that `restore` refuses.
 
 use std::collections::BTreeSet;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
@@ -42,7 +41,7 @@ impl Hosts {
     fn new() -> Option<Self> {
         let version = Command::new(installed("etcd")?).arg("--version").output().unwrap();
         if version.stdout.starts_with(b"etcd Version: 3.4.") {
-            writeln!(std::io::stderr(), "SKIPPED: etcd 3.4 has no etcdutl").unwrap();
+            test_support::skip("etcd 3.4 has no etcdutl");
             return None;
         }
         let cluster = Cluster::new(2);

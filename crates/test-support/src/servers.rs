@@ -1,13 +1,15 @@
-//! Real servers on free ports. The tests of raft-client and chaos-ctl include this file, too.
+//! Real servers on free ports.
 
 use std::fmt::Write as _;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 
+use crate::built;
+
 /// The process of a node. It is killed when this value is dropped.
-pub(crate) struct Node(pub(crate) Child);
+pub struct Node(pub Child);
 
 impl Drop for Node {
     fn drop(&mut self) {
@@ -17,7 +19,7 @@ impl Drop for Node {
 }
 
 /// Returns the command that runs a node, without the environment variables of the test.
-pub(crate) fn server(config: &Path, id: u64) -> Command {
+pub fn server(config: &Path, id: u64) -> Command {
     let mut command = Command::new(built("raft-server"));
     command.arg("--id").arg(id.to_string()).arg("--config").arg(config);
     command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
@@ -25,27 +27,9 @@ pub(crate) fn server(config: &Path, id: u64) -> Command {
     command
 }
 
-/// Returns the path of a program of this workspace in the build directory. Builds it if it is
-/// missing: cargo builds only the programs of the tested package.
-pub(crate) fn built(name: &str) -> PathBuf {
-    let test = std::env::current_exe().unwrap();
-    let folder = test.ancestors().nth(2).unwrap();
-    let program = folder.join(name);
-    if !program.is_file() {
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["build", "--quiet", "--locked", "-p", name]);
-        if folder.ends_with("release") {
-            cargo.arg("--release");
-        }
-        assert!(cargo.status().unwrap().success(), "{name} can be built");
-        assert!(program.is_file(), "{} is where cargo puts it", program.display());
-    }
-    program
-}
-
 /// Returns the beginning of a cluster file. Each node has three of the ports: for peers, for
 /// clients and for HTTP.
-pub(crate) fn cluster_yaml(name: &str, ports: &[u16]) -> String {
+pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
     let mut yaml = format!("version: 1\ncluster: {{name: {name}}}\nnodes:\n");
     for (id, ports) in (1..).zip(ports.chunks(3)) {
         let [peer, client, http] = [0, 1, 2].map(|place| format!("127.0.0.1:{}", ports[place]));
@@ -59,7 +43,7 @@ pub(crate) fn cluster_yaml(name: &str, ports: &[u16]) -> String {
 /// Each port is reserved as long as its listener exists. Several test processes can run at the same
 /// time, and must not take the port of a node that is down. Nodes do not use 127.0.0.2, so the
 /// reservations use this address.
-pub(crate) fn free_ports(count: usize) -> (Vec<u16>, Vec<TcpListener>) {
+pub fn free_ports(count: usize) -> (Vec<u16>, Vec<TcpListener>) {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let start = u16::try_from(std::process::id() % 900).unwrap() * 11;
     let (mut ports, mut reservations) = (Vec::new(), Vec::new());
