@@ -3,11 +3,15 @@
 
 usage: public_items.py CHECKOUT
 
-CHECKOUT is a checkout of the release. The script runs rustdoc there, and writes one file for each library into this
-workspace: crates/CRATE/tests/it/generated/released.rs. The files only have to compile. Run it only for a new release.
+CHECKOUT is a checkout of the release. The script runs rustdoc there, and adds what the release promises to one file for
+each library in this workspace: crates/CRATE/tests/it/generated/released.rs. The promises of earlier releases stay in
+these files, which only have to compile. Run the script only for a new release.
+
+A release promises what its rustdoc shows. Hidden items and internal crates are free, except for what a public crate
+exports from them.
 
 Covered: every path, fields and variants with their types, signatures, constants, implemented traits (of the automatic
-ones Send, Sync and Unpin), and what an implementation of a trait must contain. Hidden and deprecated items count.
+ones Send, Sync and Unpin), and what an implementation of a trait must contain.
 Not covered: behavior, values, the arguments of macros, the traits of returned futures and of `impl Trait`, blanket
 implementations, and the members of types without a public path. A type that the test cannot name becomes `_`. If
 that is impossible, the file has a line that starts with "// Not covered".
@@ -27,6 +31,12 @@ Json = dict[str, Any]
 
 # The format of rustdoc's JSON is unstable. This is the version of Rust 1.95.
 FORMAT = 57
+
+# Internal crates whose description did not say so in a release.
+INTERNAL = {"chaos_client", "chaos_intercept"}
+
+# The crates that test the libraries without tests of their own.
+HOSTS = {"raft-sdk": "raft-client", "raft-bench": "raft-client", "raft-typed": "raft-client"}
 
 # Modules behind a feature that is off when raft-api is tested alone.
 FEATURES = {"raft_api::pb::etcd": "etcd", "raft_api::fold": "fold"}
@@ -55,10 +65,10 @@ FOREIGN = [
 ]
 
 HEADER = """\
-//! Uses the public items of release {commit} as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -70,7 +80,7 @@ HEADER = """\
 
 use std::mem::ManuallyDrop;
 
-const fn any<T>() -> T {{ panic!() }}
+const fn any<T>() -> T { panic!() }
 """
 
 
@@ -93,7 +103,7 @@ def identifier(name: str) -> str:
 class Release:
     """The libraries of a release. An item is known by the path of its definition."""
 
-    def __init__(self, docs: dict[str, Json]) -> None:
+    def __init__(self, docs: dict[str, Json], internal: set[str]) -> None:
         self.docs = docs
         self.items = {
             self.key(doc, item["id"]): (doc, item)
@@ -104,6 +114,8 @@ class Release:
         # For each crate, the public paths of each item, the shortest first.
         self.paths: dict[str, dict[tuple[str, str], list[str]]] = {}
         for name, doc in docs.items():
+            if name in internal:
+                continue
             found = self.paths[name] = {}
             for path, key in sorted(set(self.walk(doc, doc["index"][str(doc["root"])], name))):
                 found.setdefault(key, []).append(path)
@@ -261,24 +273,25 @@ def arguments(generics: Json, lifetimes: bool = True) -> str:
 class Writer(Printer):
     """Writes the test of one crate. Each check is a function that nothing calls."""
 
-    def file(self, commit: str) -> str:
-        lines = [HEADER.format(commit=commit)]
+    def new_checks(self, known: str) -> list[str]:
+        """The checks that the text of a file does not have yet."""
+        lines: list[str] = []
         for key, paths in sorted(self.release.paths[self.crate].items(), key=lambda it: it[1]):
             checks = [f"use {path} as _;" for path in paths]
             if key in self.release.items:
                 self.doc, item = self.release.items[key]
-                for check in self.checks(item, paths, key[0].split("::")[0] == self.crate):
+                home = key[0].split("::")[0]
+                for check in self.checks(item, paths, home == self.crate or home not in self.release.paths):
                     try:
                         checks.append(check())
                     except Unnameable as error:
                         checks.append(f"// Not covered: a use of {paths[0]} that needs {error}.")
-            for text in dict.fromkeys(filter(None, checks)):
+            for text in dict.fromkeys(it for it in checks if it not in known):
                 needed = {feature for module, feature in FEATURES.items() if re.search(rf"\b{module}\b", text)}
                 if self.crate == "raft_api" and not text.startswith("//"):
                     lines += [f'#[cfg(feature = "{feature}")]' for feature in sorted(needed)]
                 lines.append(text if text.startswith(("use ", "//")) else f"const _: () = {{ {text} }};")
-            lines.append("")
-        return "\n".join(lines)
+        return lines
 
     def checks(self, item: Json, paths: list[str], is_own: bool) -> Iterator[Callable[[], str]]:
         form, path = kind(item), paths[0]
@@ -297,7 +310,7 @@ class Writer(Printer):
         elif form in ("struct", "enum"):
             # Each path must lead to the same type, and must allow its patterns and constructors.
             own = arguments(inner["generics"])
-            first = self.release.paths[self.release.key(self.doc, item["id"])[0].split("::")[0]]
+            first = self.release.paths.get(self.release.key(self.doc, item["id"])[0].split("::")[0], {})
             home = first.get(self.release.key(self.doc, item["id"]), paths)[0]
             home = home if home.split("::")[0] in self.imports else path
             for each in paths:
@@ -445,7 +458,7 @@ class Writer(Printer):
 
 
 def run(checkout: Path, *command: str) -> str:
-    flags = {"RUSTC_BOOTSTRAP": "1", "RUSTDOCFLAGS": "-Z unstable-options --output-format json --document-hidden-items"}
+    flags = {"RUSTC_BOOTSTRAP": "1", "RUSTDOCFLAGS": "-Z unstable-options --output-format json"}
     return subprocess.check_output(command, cwd=checkout, env=os.environ | flags, text=True)
 
 
@@ -459,15 +472,18 @@ def write_tests(metadata: Json, commit: str) -> None:
     docs = {name: json.loads(Path(metadata["target_directory"], "doc", f"{name}.json").read_text()) for name in libraries}
     if any(doc["format_version"] != FORMAT for doc in docs.values()):
         sys.exit(f"this script reads only version {FORMAT} of rustdoc's JSON")
-    release = Release(docs)
-    for name, package in libraries.items():
-        if not release.paths[name]:
-            continue
-        imports = {(it["rename"] or it["name"]).replace("-", "_") for it in package["dependencies"] if it["kind"] != "build"}
-        file = Path(__file__).resolve().parents[1] / "crates" / package["name"] / "tests/it/generated/released.rs"
+    internal = INTERNAL | {name for name, it in libraries.items() if it["description"].startswith("Internal")}
+    release = Release(docs, internal)
+    packages = {it["name"]: it for it in libraries.values()}
+    for name in (name for name, paths in release.paths.items() if paths):
+        host = packages[HOSTS.get(libraries[name]["name"], libraries[name]["name"])]
+        imports = {(it["rename"] or it["name"]).replace("-", "_") for it in host["dependencies"] if it["kind"] != "build"}
+        file = Path(__file__).resolve().parents[1] / "crates" / host["name"] / "tests/it/generated/released.rs"
         file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(Writer(release, name, imports).file(commit))
-        print(f"{package['name']}: {sum(map(len, release.paths[name].values()))} paths")
+        known = file.read_text() if file.exists() else HEADER
+        lines = Writer(release, name, imports - internal).new_checks(known)
+        file.write_text(known + "".join(f"{line}\n" for line in lines and [f"\n// {name} of release {commit}", *lines]))
+        print(f"{name}: {len(lines)} new lines")
 
 
 def main() -> None:

@@ -9,6 +9,8 @@
 //! < {"id":7,"result":"ok"}
 //! ```
 
+#![doc(hidden)]
+
 mod client;
 mod process;
 mod protocol;

@@ -7,6 +7,8 @@
 //! connections to proxies, and keeps a copy of their durable data for a simulated power loss.
 //! docs/dev/launcher.md describes the design.
 
+#![doc(hidden)]
+
 mod args;
 mod caller;
 mod check;

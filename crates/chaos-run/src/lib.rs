@@ -3,6 +3,8 @@
 //! The load generator, the laboratory and the report share these definitions. This crate is internal to
 //! the project.
 
+#![doc(hidden)]
+
 pub mod check;
 pub mod disk;
 pub mod events;

@@ -3,6 +3,8 @@
 //!
 //! This crate is internal to the project.
 
+#![doc(hidden)]
+
 pub mod channel;
 mod etcd;
 mod file;

@@ -2,6 +2,8 @@
 //!
 //! This crate is internal to the project. It knows nothing of Raft or of the store.
 
+#![doc(hidden)]
+
 #[cfg(feature = "command-line")]
 pub mod command_line;
 pub mod exit;

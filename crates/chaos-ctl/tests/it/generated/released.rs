@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -109,3 +109,9 @@ const _: () = { fn check(it: chaos_ctl::process::spawner::Spawner) -> impl std::
 
 use chaos_ctl::process::spawner::leave_session as _;
 const _: () = { fn check(a0: &mut std::process::Command) { let _: () = chaos_ctl::process::spawner::leave_session(a0); } };
+
+// chaos_ctl of release fadb1e0
+use chaos_ctl::process::node_process::LaunchSpec as _;
+const _: () = { fn check(it: &chaos_ctl::process::node_process::LaunchSpec) { let chaos_ctl::process::node_process::LaunchSpec { program: f0, args: f1, env: f2, log: f3, piped: f4, ends_by_signal: f5 } = it; let _: *const std::path::PathBuf = &raw const *f0; let _: *const std::vec::Vec<std::ffi::OsString> = &raw const *f1; let _: *const std::vec::Vec<(std::string::String, std::string::String)> = &raw const *f2; let _: *const std::path::PathBuf = &raw const *f3; let _: *const bool = &raw const *f4; let _: *const bool = &raw const *f5; } };
+const _: () = { fn check(it: chaos_ctl::process::node_process::LaunchSpec) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check(a0: chaos_ctl::NodeId, a1: chaos_ctl::process::node_process::LaunchSpec) { let _: chaos_ctl::process::node_process::Process = <chaos_ctl::process::node_process::Process>::new(a0, a1); } };

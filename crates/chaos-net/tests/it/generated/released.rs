@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -150,3 +150,6 @@ const _: () = { fn check(a0: &chaos_net::partition::Group, a1: u64) { let _: std
 
 use chaos_net::partition::swizzle as _;
 const _: () = { fn check(a0: &std::collections::BTreeSet<chaos_net::Link>, a1: u64) { let _: chaos_net::partition::Swizzle = chaos_net::partition::swizzle(a0, a1); } };
+
+// chaos_net of release fadb1e0
+const _: () = { fn check(a0: u64) { let _: chaos_net::Net = <chaos_net::Net>::without_idle_connections(a0); } };

@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -1511,3 +1511,98 @@ const _: () = { fn check(it: &raft_api::yaml::Step) { use raft_api::yaml::Step::
     raft_api::yaml::Step::Item(f0) => { let _: *const usize = &raw const *f0; }
 } } };
 const _: () = { fn check(it: raft_api::yaml::Step) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+
+// raft_api of release fadb1e0
+const _: () = { fn check(a0: &raft_api::ClusterConfig) { let _: std::result::Result<raft_api::ClusterSpec, raft_api::ConfigError> = <raft_api::ClusterConfig>::to_spec(a0); } };
+use raft_api::ClusterSpec as _;
+use raft_api::cluster::ClusterSpec as _;
+const _: () = { fn check(it: &raft_api::ClusterSpec) { let raft_api::ClusterSpec { path: f0, name: f1, nodes: f2, raft: f3, storage: f4, runner: f5, tls: f6, access: f7, memory_limits: f8, listen_host: f9, history: f10, etcd: f11, .. } = it; let _: *const std::path::PathBuf = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const std::vec::Vec<raft_api::cluster::NodeConfig> = &raw const *f2; let _: *const raft_api::cluster::RaftConfig = &raw const *f3; let _: *const raft_api::cluster::StorageConfig = &raw const *f4; let _: *const raft_api::cluster::RunnerConfig = &raw const *f5; let _: *const raft_api::cluster::TlsMode = &raw const *f6; let _: *const std::option::Option<raft_api::cluster::AccessRules> = &raw const *f7; let _: *const raft_api::cluster::MemoryLimits = &raw const *f8; let _: *const std::option::Option<std::string::String> = &raw const *f9; let _: *const raft_api::cluster::HistoryLimits = &raw const *f10; let _: *const raft_api::cluster::EtcdConfig = &raw const *f11; } };
+const _: () = { fn check(it: &raft_api::cluster::ClusterSpec) { let raft_api::cluster::ClusterSpec { path: f0, name: f1, nodes: f2, raft: f3, storage: f4, runner: f5, tls: f6, access: f7, memory_limits: f8, listen_host: f9, history: f10, etcd: f11, .. } = it; let _: *const std::path::PathBuf = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const std::vec::Vec<raft_api::cluster::NodeConfig> = &raw const *f2; let _: *const raft_api::cluster::RaftConfig = &raw const *f3; let _: *const raft_api::cluster::StorageConfig = &raw const *f4; let _: *const raft_api::cluster::RunnerConfig = &raw const *f5; let _: *const raft_api::cluster::TlsMode = &raw const *f6; let _: *const std::option::Option<raft_api::cluster::AccessRules> = &raw const *f7; let _: *const raft_api::cluster::MemoryLimits = &raw const *f8; let _: *const std::option::Option<std::string::String> = &raw const *f9; let _: *const raft_api::cluster::HistoryLimits = &raw const *f10; let _: *const raft_api::cluster::EtcdConfig = &raw const *f11; } };
+const _: () = { fn check(it: raft_api::cluster::ClusterSpec) { let _: raft_api::ClusterSpec = it; } };
+const _: () = { fn check(a0: &std::path::Path) { let _: std::result::Result<raft_api::ClusterSpec, raft_api::ConfigError> = <raft_api::ClusterSpec>::load(a0); } };
+const _: () = { fn check(a0: &str, a1: &[(raft_api::NodeId, &str)], a2: &std::path::Path) { let _: std::result::Result<raft_api::ClusterSpec, raft_api::ConfigError> = <raft_api::ClusterSpec>::new(a0, a1, a2); } };
+const _: () = { fn check(a0: std::option::Option<&std::path::Path>) { let _: std::result::Result<std::option::Option<std::path::PathBuf>, raft_api::ConfigError> = <raft_api::ClusterSpec>::locate(a0); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec, a1: raft_api::NodeId) { let _: std::option::Option<&raft_api::cluster::NodeConfig> = <raft_api::ClusterSpec>::node(a0, a1); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec, a1: raft_api::NodeId) { let _: std::string::String = <raft_api::ClusterSpec>::node_name(a0, a1); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec) { let _: raft_core::ClusterId = <raft_api::ClusterSpec>::cluster_id(a0); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec) { let _: raft_core::Membership = <raft_api::ClusterSpec>::membership(a0); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec, a1: raft_api::NodeId, a2: std::option::Option<&str>) { let _: std::result::Result<raft_api::cluster::NodeConfig, raft_api::ConfigError> = <raft_api::ClusterSpec>::newcomer(a0, a1, a2); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec) { let _: std::vec::Vec<std::string::String> = <raft_api::ClusterSpec>::client_endpoints(a0); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec) { let _: std::result::Result<(), raft_api::ConfigError> = <raft_api::ClusterSpec>::check_data_dirs(a0); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec) { let _: std::result::Result<(), raft_api::ConfigError> = <raft_api::ClusterSpec>::check_logs_dir(a0); } };
+const _: () = { fn check(a0: &raft_api::ClusterSpec) { let _: std::vec::Vec<std::string::String> = <raft_api::ClusterSpec>::warnings(a0); } };
+const _: () = { fn check(it: raft_api::ClusterSpec) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+// Not covered: a use of raft_api::ConfigError that needs raft_console::exit::Failure.
+const _: () = { fn check(it: raft_api::contact::NodeAddresses) { let _: raft_api::NodeAddresses = it; } };
+const _: () = { fn check(a0: &raft_api::NodeAddresses) { let _: bytes::Bytes = <raft_api::NodeAddresses>::encode(a0); } };
+const _: () = { fn check(a0: &raft_api::NodeAddresses) { let _: std::result::Result<(), std::string::String> = <raft_api::NodeAddresses>::check(a0); } };
+const _: () = { fn check(a0: &bytes::Bytes) { let _: raft_api::NodeAddresses = <raft_api::NodeAddresses>::decode(a0); } };
+const _: () = { fn check(it: raft_api::NodeAddresses) -> impl std::convert::From<raft_api::pb::Contact> { it } };
+const _: () = { fn check(it: raft_api::pb::Contact) -> impl std::convert::From<raft_api::NodeAddresses> { it } };
+const _: () = { fn check(it: raft_api::NodeAddresses) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::cluster::EtcdConfig as _;
+const _: () = { fn check(it: &raft_api::cluster::EtcdConfig) { let raft_api::cluster::EtcdConfig { request_bytes_max: f0, operations_max: f1, progress_interval: f2, retention: f3, .. } = it; let _: *const std::option::Option<u64> = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::time::Duration = &raw const *f2; let _: *const std::option::Option<raft_api::cluster::Retention> = &raw const *f3; } };
+const _: () = { fn check(it: raft_api::cluster::EtcdConfig) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::cluster::HistoryLimits as _;
+const _: () = { fn check(it: &raft_api::cluster::HistoryLimits) { let raft_api::cluster::HistoryLimits { bytes_max: f0, saved_bytes_max: f1, .. } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; } };
+const _: () = { fn check(it: raft_api::cluster::HistoryLimits) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check() { let _: u64 = <raft_api::cluster::MemoryLimits>::MEMORY_MIN; } };
+const _: () = { fn check(a0: &raft_api::cluster::NodeConfig) { let _: raft_api::NodeAddresses = <raft_api::cluster::NodeConfig>::contact(a0); } };
+const _: () = { fn check(it: &raft_api::cluster::RaftConfig) { let raft_api::cluster::RaftConfig { heartbeat: f0, election_timeout: f1, fast_failover: f2, snapshot_entries: f3, snapshot_bytes: f4, trailing_entries: f5, command_bytes_max: f6 } = it; let _: *const std::time::Duration = &raw const *f0; let _: *const _ = &raw const *f1; let _: *const bool = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const u64 = &raw const *f6; } };
+use raft_api::cluster::Retention as _;
+const _: () = { fn check(it: &raft_api::cluster::Retention) { use raft_api::cluster::Retention::{Age as _, Revisions as _}; match it {
+    raft_api::cluster::Retention::Age(f0) => { let _: *const std::time::Duration = &raw const *f0; }
+    raft_api::cluster::Retention::Revisions(f0) => { let _: *const u64 = &raw const *f0; }
+    _ => {}
+} } };
+const _: () = { fn check(it: raft_api::cluster::Retention) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check(it: &raft_api::cluster::TlsFiles) { let raft_api::cluster::TlsFiles { dir: f0, name: f1, optional: f2, overlap: f3, .. } = it; let _: *const std::path::PathBuf = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const bool = &raw const *f2; let _: *const std::time::Duration = &raw const *f3; } };
+const _: () = { fn check(a0: impl std::convert::Into<std::path::PathBuf>, a1: impl std::convert::Into<std::string::String>) { let _: raft_api::cluster::TlsFiles = <raft_api::cluster::TlsFiles>::new(a0, a1); } };
+const _: () = { fn check(it: raft_api::NodeAddresses) -> impl std::convert::From<raft_api::pb::Contact> { it } };
+const _: () = { fn check(it: raft_api::pb::Contact) -> impl std::convert::From<raft_api::NodeAddresses> { it } };
+use raft_api::pb::FoundRequest as _;
+const _: () = { fn check(it: &raft_api::pb::FoundRequest) { let raft_api::pb::FoundRequest { incarnation: f0, empty_nodes: f1 } = it; let _: *const u64 = &raw const *f0; let _: *const std::vec::Vec<u64> = &raw const *f1; } };
+const _: () = { fn check(it: raft_api::pb::FoundRequest) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::FoundResponse as _;
+const _: () = { fn check(it: &raft_api::pb::FoundResponse) { let raft_api::pb::FoundResponse {  } = it; } };
+const _: () = { fn check(it: raft_api::pb::FoundResponse) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::GetDigestRequest as _;
+const _: () = { fn check(it: &raft_api::pb::GetDigestRequest) { let raft_api::pb::GetDigestRequest {  } = it; } };
+const _: () = { fn check(it: raft_api::pb::GetDigestRequest) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::GetDigestResponse as _;
+const _: () = { fn check(it: &raft_api::pb::GetDigestResponse) { let raft_api::pb::GetDigestResponse { applied_index: f0, state_hash: f1, digest: f2 } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::option::Option<u64> = &raw const *f2; } };
+const _: () = { fn check(a0: &raft_api::pb::GetDigestResponse) { let _: u64 = <raft_api::pb::GetDigestResponse>::digest(a0); } };
+const _: () = { fn check(it: raft_api::pb::GetDigestResponse) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::GetStopNoticeRequest as _;
+const _: () = { fn check(it: &raft_api::pb::GetStopNoticeRequest) { let raft_api::pb::GetStopNoticeRequest {  } = it; } };
+const _: () = { fn check(it: raft_api::pb::GetStopNoticeRequest) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::GetStopNoticeResponse as _;
+const _: () = { fn check(it: &raft_api::pb::GetStopNoticeResponse) { let raft_api::pb::GetStopNoticeResponse { is_announced: f0 } = it; let _: *const bool = &raw const *f0; } };
+const _: () = { fn check(it: raft_api::pb::GetStopNoticeResponse) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::SetStopNoticeRequest as _;
+const _: () = { fn check(it: &raft_api::pb::SetStopNoticeRequest) { let raft_api::pb::SetStopNoticeRequest { is_announced: f0 } = it; let _: *const bool = &raw const *f0; } };
+const _: () = { fn check(it: raft_api::pb::SetStopNoticeRequest) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_api::pb::SetStopNoticeResponse as _;
+const _: () = { fn check(it: &raft_api::pb::SetStopNoticeResponse) { let raft_api::pb::SetStopNoticeResponse {  } = it; } };
+const _: () = { fn check(it: raft_api::pb::SetStopNoticeResponse) -> impl prost::Message + std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::default::Default + std::fmt::Debug + std::hash::Hash + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { async fn check<T>(a0: &mut raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>, a1: impl tonic::IntoRequest<raft_api::pb::GetDigestRequest>) where T: tonic::client::GrpcService<tonic::body::Body>, <T as tonic::client::GrpcService<tonic::body::Body>>::Error: std::convert::Into<tonic::codegen::StdError>, <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody: tonic::codegen::Body<Data = bytes::Bytes> + std::marker::Send + 'static, <<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody as tonic::codegen::Body>::Error: std::convert::Into<tonic::codegen::StdError> + std::marker::Send { let _: std::result::Result<tonic::Response<raft_api::pb::GetDigestResponse>, tonic::Status> = <raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>>::get_digest(a0, a1).await; } };
+const _: () = { async fn check<T>(a0: &mut raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>, a1: impl tonic::IntoRequest<raft_api::pb::FoundRequest>) where T: tonic::client::GrpcService<tonic::body::Body>, <T as tonic::client::GrpcService<tonic::body::Body>>::Error: std::convert::Into<tonic::codegen::StdError>, <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody: tonic::codegen::Body<Data = bytes::Bytes> + std::marker::Send + 'static, <<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody as tonic::codegen::Body>::Error: std::convert::Into<tonic::codegen::StdError> + std::marker::Send { let _: std::result::Result<tonic::Response<raft_api::pb::FoundResponse>, tonic::Status> = <raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>>::found(a0, a1).await; } };
+const _: () = { async fn check<T>(a0: &mut raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>, a1: impl tonic::IntoRequest<raft_api::pb::SetStopNoticeRequest>) where T: tonic::client::GrpcService<tonic::body::Body>, <T as tonic::client::GrpcService<tonic::body::Body>>::Error: std::convert::Into<tonic::codegen::StdError>, <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody: tonic::codegen::Body<Data = bytes::Bytes> + std::marker::Send + 'static, <<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody as tonic::codegen::Body>::Error: std::convert::Into<tonic::codegen::StdError> + std::marker::Send { let _: std::result::Result<tonic::Response<raft_api::pb::SetStopNoticeResponse>, tonic::Status> = <raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>>::set_stop_notice(a0, a1).await; } };
+const _: () = { async fn check<T>(a0: &mut raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>, a1: impl tonic::IntoRequest<raft_api::pb::GetStopNoticeRequest>) where T: tonic::client::GrpcService<tonic::body::Body>, <T as tonic::client::GrpcService<tonic::body::Body>>::Error: std::convert::Into<tonic::codegen::StdError>, <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody: tonic::codegen::Body<Data = bytes::Bytes> + std::marker::Send + 'static, <<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody as tonic::codegen::Body>::Error: std::convert::Into<tonic::codegen::StdError> + std::marker::Send { let _: std::result::Result<tonic::Response<raft_api::pb::GetStopNoticeResponse>, tonic::Status> = <raft_api::pb::cluster_rpc_client::ClusterRpcClient<T>>::get_stop_notice(a0, a1).await; } };
+const _: () = { fn check<'life0, 'async_trait, This: raft_api::pb::cluster_rpc_server::ClusterRpc>(a0: &'life0 This, a1: tonic::Request<raft_api::pb::GetDigestRequest>) where This: 'async_trait, 'life0: 'async_trait { let _: std::pin::Pin<std::boxed::Box<dyn std::future::Future<Output = std::result::Result<tonic::Response<raft_api::pb::GetDigestResponse>, tonic::Status>> + std::marker::Send + 'async_trait>> = <This as raft_api::pb::cluster_rpc_server::ClusterRpc>::get_digest(a0, a1); } };
+const _: () = { fn check<'life0, 'async_trait, This: raft_api::pb::cluster_rpc_server::ClusterRpc>(a0: &'life0 This, a1: tonic::Request<raft_api::pb::FoundRequest>) where This: 'async_trait, 'life0: 'async_trait { let _: std::pin::Pin<std::boxed::Box<dyn std::future::Future<Output = std::result::Result<tonic::Response<raft_api::pb::FoundResponse>, tonic::Status>> + std::marker::Send + 'async_trait>> = <This as raft_api::pb::cluster_rpc_server::ClusterRpc>::found(a0, a1); } };
+const _: () = { fn check<'life0, 'async_trait, This: raft_api::pb::cluster_rpc_server::ClusterRpc>(a0: &'life0 This, a1: tonic::Request<raft_api::pb::SetStopNoticeRequest>) where This: 'async_trait, 'life0: 'async_trait { let _: std::pin::Pin<std::boxed::Box<dyn std::future::Future<Output = std::result::Result<tonic::Response<raft_api::pb::SetStopNoticeResponse>, tonic::Status>> + std::marker::Send + 'async_trait>> = <This as raft_api::pb::cluster_rpc_server::ClusterRpc>::set_stop_notice(a0, a1); } };
+const _: () = { fn check<'life0, 'async_trait, This: raft_api::pb::cluster_rpc_server::ClusterRpc>(a0: &'life0 This, a1: tonic::Request<raft_api::pb::GetStopNoticeRequest>) where This: 'async_trait, 'life0: 'async_trait { let _: std::pin::Pin<std::boxed::Box<dyn std::future::Future<Output = std::result::Result<tonic::Response<raft_api::pb::GetStopNoticeResponse>, tonic::Status>> + std::marker::Send + 'async_trait>> = <This as raft_api::pb::cluster_rpc_server::ClusterRpc>::get_stop_notice(a0, a1); } };
+use raft_api::status_warnings as _;
+use raft_api::status_warnings::DENIED as _;
+const _: () = { fn check() { let _: &str = raft_api::status_warnings::DENIED; } };
+use raft_api::status_warnings::OVER_QUOTA as _;
+const _: () = { fn check() { let _: &str = raft_api::status_warnings::OVER_QUOTA; } };
+use raft_api::status_warnings::PEER_PORT as _;
+const _: () = { fn check() { let _: &str = raft_api::status_warnings::PEER_PORT; } };
+use raft_api::status_warnings::REQUIRE_TLS as _;
+const _: () = { fn check() { let _: &str = raft_api::status_warnings::REQUIRE_TLS; } };
+use raft_api::status_warnings::USE_TLS as _;
+const _: () = { fn check() { let _: &str = raft_api::status_warnings::USE_TLS; } };
+use raft_api::status_warnings::full_disk as _;
+const _: () = { fn check(a0: &raft_api::pb::StatusResponse) { let _: std::option::Option<std::string::String> = raft_api::status_warnings::full_disk(a0); } };

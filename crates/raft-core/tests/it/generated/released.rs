@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -599,3 +599,15 @@ const _: () = { fn check(it: raft_core::record::Summary) -> impl std::clone::Clo
 
 use raft_core::record::replay as _;
 const _: () = { fn check(a0: &[u8], a1: impl std::ops::FnMut(raft_core::record::Moment<'_>)) { let _: std::result::Result<raft_core::record::Summary, raft_core::record::ReplayError> = raft_core::record::replay(a0, a1); } };
+
+// raft_core of release fadb1e0
+const _: () = { fn check(a0: &raft_core::Node) { let _: raft_core::TransferReadiness = <raft_core::Node>::transfer_readiness(a0); } };
+use raft_core::ProcessFence as _;
+const _: () = { fn check(it: &raft_core::ProcessFence) { let raft_core::ProcessFence { .. } = it; } };
+const _: () = { fn check(a0: &mut raft_core::ProcessFence, a1: raft_core::Speaker, a2: raft_core::Place) { let _: raft_core::Opening = <raft_core::ProcessFence>::begin(a0, a1, a2); } };
+const _: () = { fn check(a0: &mut raft_core::ProcessFence, a1: raft_core::Speaker, a2: raft_core::Place, a3: std::option::Option<raft_core::ProcessId>) { let _: raft_core::Verdict = <raft_core::ProcessFence>::settle(a0, a1, a2, a3); } };
+const _: () = { fn check(a0: &raft_core::ProcessFence, a1: raft_core::Speaker) { let _: bool = <raft_core::ProcessFence>::may_speak(a0, a1); } };
+const _: () = { fn check(a0: &raft_core::ProcessFence, a1: raft_core::Speaker) { let _: std::option::Option<raft_core::ProcessId> = <raft_core::ProcessFence>::process_of(a0, a1); } };
+const _: () = { fn check(a0: &mut raft_core::ProcessFence, a1: raft_core::Speaker) { let _: () = <raft_core::ProcessFence>::end(a0, a1); } };
+const _: () = { fn check(it: raft_core::ProcessFence) -> impl std::clone::Clone + std::default::Default + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check(it: raft_core::TransferReadiness) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::fmt::Debug + std::marker::Copy + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };

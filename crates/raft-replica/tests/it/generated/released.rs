@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -586,3 +586,11 @@ const _: () = { fn check<S: raft_replica::StateMachine>(a0: &std::sync::Arc<dyn 
 
 use raft_replica::restore_backup as _;
 const _: () = { fn check<S: raft_replica::StateMachine>(a0: (&(dyn raft_replica::Disk), &std::path::Path), a1: (&std::sync::Arc<dyn raft_replica::Disk>, &std::path::Path), a2: (raft_core::NodeId, raft_replica::NewCluster)) { let _: std::result::Result<raft_replica::ForcedNewCluster, raft_replica::BackupError> = raft_replica::restore_backup::<S>(a0, a1, a2); } };
+
+// raft_replica of release fadb1e0
+const _: () = { fn check(it: &raft_replica::BackupInspection) { let raft_replica::BackupInspection { meta: f0, cluster_id: f1, level: f2, rules: f3, state_hash: f4, items: f5, sessions: f6, .. } = it; let _: *const raft_core::SnapshotMeta = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u32 = &raw const *f2; let _: *const u32 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const u64 = &raw const *f6; } };
+const _: () = { fn check<This: raft_replica::DiskFile>(a0: &This) { let _: std::io::Result<bool> = <This as raft_replica::DiskFile>::has_other_names(a0); } };
+const _: () = { fn check(it: &raft_replica::MemoryUse) { let raft_replica::MemoryUse { data: f0, state: f1, history: f2, log: f3, snapshot: f4, .. } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; } };
+const _: () = { fn check<S: raft_replica::StateMachine>(it: raft_replica::SnapshotJob<S>) -> impl std::marker::Sync where S: std::marker::Sync, <S as raft_replica::StateMachine>::Image: std::marker::Sync { it } };
+const _: () = { fn check<This: raft_replica::StateMachine>(a0: &This) { let _: u64 = <This as raft_replica::StateMachine>::item_overhead(a0); } };
+const _: () = { fn check<S: raft_replica::StateMachine>(it: raft_replica::Turn<S>) -> impl std::marker::Sync where S: std::marker::Sync, <S as raft_replica::StateMachine>::Image: std::marker::Sync { it } };

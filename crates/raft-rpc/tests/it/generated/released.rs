@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -186,3 +186,36 @@ const _: () = { fn check<T>(it: raft_rpc::tls::TlsStream<T>) -> impl std::marker
 const _: () = { fn check<T>(it: raft_rpc::tls::TlsStream<T>) -> impl std::marker::Unpin where T: std::marker::Unpin { it } };
 const _: () = { fn check<T: std::fmt::Debug>(it: raft_rpc::tls::TlsStream<T>) -> impl std::fmt::Debug { it } };
 const _: () = { fn check<T: tokio::io::AsyncRead + tokio::io::AsyncWrite + std::marker::Unpin>(it: raft_rpc::tls::TlsStream<T>) -> impl tokio::io::AsyncRead + tokio::io::AsyncWrite { it } };
+
+// raft_rpc of release fadb1e0
+use raft_rpc::Reservation as _;
+use raft_rpc::ResponseBudget as _;
+const _: () = { async fn check(a0: &raft_rpc::client::Channel, a1: http::uri::PathAndQuery, a2: usize) { let _: std::result::Result<_, tonic::Status> = <raft_rpc::client::Channel>::open_stream(a0, a1, a2).await; } };
+const _: () = { fn check(it: raft_rpc::client::Channel) -> impl tonic::codegen::Service<tonic::codegen::http::Request<tonic::body::Body>, Error = raft_rpc::client::Broken> { it } };
+const _: () = { fn check(it: &raft_rpc::client::Options) { let raft_rpc::client::Options { stream_window: f0, connection_window: f1, frame_bytes_max: f2, keepalive: f3 } = it; let _: *const u32 = &raw const *f0; let _: *const u32 = &raw const *f1; let _: *const u32 = &raw const *f2; let _: *const _ = &raw const *f3; } };
+const _: () = { struct Outside<T>(T); impl<This: raft_rpc::server::Handler> raft_rpc::server::Handler for Outside<This> where Self: std::marker::Send + std::marker::Unpin + 'static {
+    type Method = This::Method;
+    type Ended = This::Ended;
+    type Held = This::Held;
+    fn method(self: &Self, _: &str) -> std::option::Option<Self::Method> { any() }
+    fn talker(self: &Self, _: &str) -> std::option::Option<raft_rpc::StreamHandler> { any() }
+    fn take_up(self: &Self, _: Self::Method, _: bytes::Bytes, _: raft_rpc::server::Responder<Self::Ended>) -> std::result::Result<Self::Held, tonic::Status> { any() }
+    fn answer(self: &Self, _: Self::Method, _: std::option::Option<Self::Ended>, _: &mut bytes::BytesMut) -> std::result::Result<(), tonic::Status> { any() }
+} };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: &str) { let _: std::option::Option<This::Method> = <This as raft_rpc::server::Handler>::method(a0, a1); } };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: &str) { let _: std::result::Result<(), tonic::Status> = <This as raft_rpc::server::Handler>::permit(a0, a1); } };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: &mut http::Extensions) { let _: () = <This as raft_rpc::server::Handler>::describe(a0, a1); } };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: &str) { let _: std::option::Option<raft_rpc::StreamHandler> = <This as raft_rpc::server::Handler>::talker(a0, a1); } };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: This::Method, a2: bytes::Bytes, a3: raft_rpc::server::Responder<This::Ended>) { let _: std::result::Result<This::Held, tonic::Status> = <This as raft_rpc::server::Handler>::take_up(a0, a1, a2, a3); } };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: This::Method, a2: std::option::Option<This::Ended>, a3: &mut bytes::BytesMut) { let _: std::result::Result<(), tonic::Status> = <This as raft_rpc::server::Handler>::answer(a0, a1, a2, a3); } };
+const _: () = { fn check<This: raft_rpc::server::Handler>(a0: &This, a1: This::Method) { let _: bool = <This as raft_rpc::server::Handler>::is_read(a0, a1); } };
+const _: () = { async fn check<I, T, D>(a0: I, a1: (impl std::ops::Fn(&T) -> D, tonic::service::Routes), a2: raft_rpc::server::Options, a3: impl std::future::Future<Output = ()>) where I: futures_util::Stream<Item = std::io::Result<T>>, T: tokio::io::AsyncRead + tokio::io::AsyncWrite + std::marker::Send + std::marker::Unpin + 'static, D: raft_rpc::server::Handler { let _: () = raft_rpc::server::serve::<I, T, D>(a0, a1, a2, a3).await; } };
+const _: () = { async fn check<I, T, D>(a0: I, a1: (impl std::ops::Fn(&T) -> D, tonic::service::Routes), a2: raft_rpc::server::Options, a3: (impl std::future::Future<Output = ()>, impl futures_util::Stream<Item = ()>)) where I: futures_util::Stream<Item = std::io::Result<T>>, T: tokio::io::AsyncRead + tokio::io::AsyncWrite + std::marker::Send + std::marker::Unpin + 'static, D: raft_rpc::server::Handler { let _: () = raft_rpc::server::serve_with_renewals::<I, T, D>(a0, a1, a2, a3).await; } };
+const _: () = { fn check(it: &raft_rpc::tls::TlsError) { use raft_rpc::tls::TlsError::{Lost as _, Plain as _, Refused as _, Untrusted as _, Handshake as _}; match it {
+    raft_rpc::tls::TlsError::Lost(f0) => { let _: *const std::io::Error = &raw const *f0; }
+    raft_rpc::tls::TlsError::Plain => { }
+    raft_rpc::tls::TlsError::Refused(f0) => { let _: *const std::string::String = &raw const *f0; }
+    raft_rpc::tls::TlsError::Untrusted(f0) => { let _: *const std::string::String = &raw const *f0; }
+    raft_rpc::tls::TlsError::Handshake(f0) => { let _: *const std::string::String = &raw const *f0; }
+    _ => {}
+} } };

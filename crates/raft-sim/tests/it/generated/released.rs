@@ -1,7 +1,7 @@
-//! Uses the public items of release 931546b as an outside program would. It only has to compile.
+//! Uses the public items of all releases as an outside program would. It only has to compile.
 //!
-//! Made by `scripts/public_items.py CHECKOUT`, with a checkout of that release. Only a new release
-//! changes this file. An error here means that programs written for the release no longer compile.
+//! `scripts/public_items.py CHECKOUT` adds the items of a release. Nothing else changes this file. An
+//! error here means that programs written for a release no longer compile.
 
 #![cfg_attr(rustfmt, rustfmt::skip)]
 #![allow(
@@ -830,3 +830,17 @@ const _: () = { fn check(it: &raft_sim::world::World) { let raft_sim::world::Wor
 const _: () = { fn check(a0: raft_sim::Plan, a1: raft_sim::trace::Trace) { let _: raft_sim::world::World = <raft_sim::world::World>::new(a0, a1); } };
 const _: () = { fn check(a0: &mut raft_sim::world::World) { let _: std::result::Result<(), raft_sim::Violation> = <raft_sim::world::World>::run(a0); } };
 const _: () = { fn check(it: raft_sim::world::World) -> impl std::marker::Unpin { it } };
+
+// raft_sim of release fadb1e0
+const _: () = { fn check(it: &raft_sim::Scenario) { let raft_sim::Scenario { seed: f0, faults_us: f1, faults: f2, fault_gap_us: f3, nodes: f4, learners: f5, spares: f6, habits: f7, hints_permille: f8, clients: f9, client_ops: f10, keys: f11, padding: f12, quota: f13, slow_machine: f14, think_us: f15, delay_us: f16, loss_permille: f17, write_us: f18, notice_us: f19, sabotage: f20, level: f21, has_names: f22, .. } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::collections::BTreeSet<raft_sim::Fault> = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const u64 = &raw const *f6; let _: *const raft_sim::scenario::Habits = &raw const *f7; let _: *const u64 = &raw const *f8; let _: *const std::collections::BTreeSet<u64> = &raw const *f9; let _: *const u64 = &raw const *f10; let _: *const u64 = &raw const *f11; let _: *const usize = &raw const *f12; let _: *const u64 = &raw const *f13; let _: *const u64 = &raw const *f14; let _: *const u64 = &raw const *f15; let _: *const (u64, u64) = &raw const *f16; let _: *const u64 = &raw const *f17; let _: *const (u64, u64) = &raw const *f18; let _: *const (u64, u64) = &raw const *f19; let _: *const std::option::Option<raft_sim::Sabotage> = &raw const *f20; let _: *const u32 = &raw const *f21; let _: *const bool = &raw const *f22; } };
+const _: () = { fn check(it: &raft_sim::scenario::Scenario) { let raft_sim::scenario::Scenario { seed: f0, faults_us: f1, faults: f2, fault_gap_us: f3, nodes: f4, learners: f5, spares: f6, habits: f7, hints_permille: f8, clients: f9, client_ops: f10, keys: f11, padding: f12, quota: f13, slow_machine: f14, think_us: f15, delay_us: f16, loss_permille: f17, write_us: f18, notice_us: f19, sabotage: f20, level: f21, has_names: f22, .. } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::collections::BTreeSet<raft_sim::Fault> = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const u64 = &raw const *f6; let _: *const raft_sim::scenario::Habits = &raw const *f7; let _: *const u64 = &raw const *f8; let _: *const std::collections::BTreeSet<u64> = &raw const *f9; let _: *const u64 = &raw const *f10; let _: *const u64 = &raw const *f11; let _: *const usize = &raw const *f12; let _: *const u64 = &raw const *f13; let _: *const u64 = &raw const *f14; let _: *const u64 = &raw const *f15; let _: *const (u64, u64) = &raw const *f16; let _: *const u64 = &raw const *f17; let _: *const (u64, u64) = &raw const *f18; let _: *const (u64, u64) = &raw const *f19; let _: *const std::option::Option<raft_sim::Sabotage> = &raw const *f20; let _: *const u32 = &raw const *f21; let _: *const bool = &raw const *f22; } };
+use raft_sim::invariants::Life as _;
+const _: () = { fn check(it: raft_sim::invariants::Life) { let _: u64 = it; } };
+const _: () = { fn check(a0: &mut raft_sim::host::Host, a1: &mut raft_sim::agenda::Env, a2: (raft_core::ClusterId, raft_core::Incarnation)) { let _: std::result::Result<std::option::Option<(raft_core::Membership, raft_sim::invariants::RecoveredState)>, raft_sim::Violation> = <raft_sim::host::Host>::found_anew(a0, a1, a2); } };
+const _: () = { fn check(a0: &mut raft_sim::host::Host, a1: &mut raft_sim::agenda::Env) { let _: () = <raft_sim::host::Host>::wipe_founder(a0, a1); } };
+// Not covered: a use of raft_sim::host::Host that needs raft_replica::replica::founding::Reachability.
+const _: () = { fn check(a0: &raft_sim::host::Host, a1: &raft_sim::agenda::Env) { let _: bool = <raft_sim::host::Host>::is_paused(a0, a1); } };
+use raft_sim::invariants::RecoveredState as _;
+const _: () = { fn check(it: &raft_sim::invariants::RecoveredState) { let raft_sim::invariants::RecoveredState { node: f0, entries: f1, disk: f2 } = it; let _: *const raft_core::NodeId = &raw const *f0; let _: *const std::vec::Vec<raft_core::Entry> = &raw const *f1; let _: *const raft_sim::invariants::DiskModel = &raw const *f2; } };
+const _: () = { fn check(it: raft_sim::invariants::RecoveredState) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check(a0: &raft_sim::Scenario, a1: raft_sim::invariants::RecoveredState) { let _: raft_sim::invariants::Witness = <raft_sim::invariants::Witness>::heir(a0, a1); } };
