@@ -59,7 +59,11 @@ impl Survey {
         let deadline = began + client.options().operation_timeout;
         survey.earlier = survey::poll_again(client, &mut survey.nodes, deadline).await;
         survey.digests = with_digests(client, &survey.nodes).await;
-        let upgrade = [levels::pending_upgrade(&survey), levels::shared_sessions(&survey)];
+        let upgrade = [
+            levels::versions(&survey.reports()),
+            levels::pending_upgrade(&survey),
+            levels::shared_sessions(&survey),
+        ];
         survey.notes.extend(upgrade.into_iter().flatten());
         survey.sort();
         survey

@@ -1,13 +1,31 @@
-//! Says what a cluster lacks until `raft-client upgrade`.
+//! Says which versions the nodes run, and what a cluster lacks until `raft-client upgrade`.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use raft_api::pb::StatusResponse;
 use raft_api::status_warnings::UNRESTRICTED_CHECKSUM;
 use raft_sdk::NodeIdentity;
+use raft_sdk::health::names;
 
 use super::Survey;
 
 /// The first levels with random session ids, and with owners of sessions.
 const LEVEL_OF_RANDOM_IDS: u32 = 2;
 const LEVEL_OF_OWNERS: u32 = 4;
+
+/// The remark if the nodes and this client are not all of one version.
+pub(super) fn versions(reports: &[&StatusResponse]) -> Option<String> {
+    const OWN: &str = env!("CARGO_PKG_VERSION");
+    let mut nodes: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
+    for report in reports.iter().filter(|report| !report.version.is_empty()) {
+        nodes.entry(&report.version).or_default().insert(report.node_id);
+    }
+    // The version of a program with its own state machine contains that of the library.
+    let differs = nodes.len() > 1 || nodes.keys().any(|version| !version.contains(OWN));
+    let each: Vec<_> =
+        nodes.iter().map(|(version, ids)| format!("{version} on {}", names(ids))).collect();
+    differs.then(|| format!("versions: {}; this client is {OWN}\n", each.join("; ")))
+}
 
 /// The remark if all nodes run a program that supports more than the cluster uses.
 pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
@@ -71,4 +89,29 @@ fn leader(survey: &Survey) -> Option<&NodeIdentity> {
     let node =
         survey.nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it == leader))?;
     survey.identities.at(&node.addr)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_other_versions_get_a_remark() {
+        let own = env!("CARGO_PKG_VERSION");
+        let remark = |all: [&str; 2]| {
+            let [first, second] = [1, 2].map(|node_id| StatusResponse {
+                node_id,
+                version: all[usize::from(node_id == 2)].to_owned(),
+                ..StatusResponse::default()
+            });
+            versions(&[&first, &second])
+        };
+        assert_eq!(remark([own; 2]), None);
+        assert_eq!(remark([&*format!("7.0.0 (raft-server {own})"); 2]), None);
+        assert_eq!(
+            remark(["0.1.1"; 2]).unwrap(),
+            format!("versions: 0.1.1 on n1, n2; this client is {own}\n")
+        );
+        assert!(remark([own, "0.1.1"]).unwrap().contains(&format!("0.1.1 on n2; {own} on n1")));
+    }
 }
