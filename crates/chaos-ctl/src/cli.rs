@@ -27,7 +27,7 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use raft_console::command_line::{self, Heading};
 use raft_console::{exit, pages};
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output;
 use crate::system::template_client;
 
@@ -38,7 +38,7 @@ use crate::system::template_client;
     version,
     propagate_version = true,
     after_help = EXAMPLES,
-    after_long_help = format!("{EXAMPLES}\n\n{}", exit::help(&[Verdict::Refused, Verdict::NotFound, Verdict::TimedOut])),
+    after_long_help = format!("{EXAMPLES}\n\n{}", exit::help(&[ProgramExit::Refused, ProgramExit::NotFound, ProgramExit::TimedOut])),
     max_term_width = command_line::COLUMNS_MAX
 )]
 struct Cli {
@@ -101,7 +101,7 @@ pub fn main() -> ExitCode {
     let cli: Cli = command_line::parse(&HEADINGS);
     let ended = run(cli.command).and_then(|code| match output::unwritten() {
         // Another exit code than success says more than the missing output.
-        Some(failure) if code != Verdict::Done => Err(Failure { code, ..failure }),
+        Some(failure) if code != ProgramExit::Done => Err(Failure { code, ..failure }),
         Some(failure) => Err(failure),
         None => Ok(code),
     });
@@ -114,7 +114,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn run(command: Command) -> Result<Verdict, Failure> {
+fn run(command: Command) -> Result<ProgramExit, Failure> {
     // A single thread is enough, and leaves the cores to the servers. Proxies on links and the
     // dashboard need a second thread.
     let another = match &command {
@@ -163,11 +163,11 @@ fn run(command: Command) -> Result<Verdict, Failure> {
     })
 }
 
-fn print(text: &str) -> Verdict {
+fn print(text: &str) -> ProgramExit {
     if !text.is_empty() {
         output::Output::stdout().line(text.trim_end());
     }
-    Verdict::Done
+    ProgramExit::Done
 }
 
 /// Prints the error and its hint to standard error.

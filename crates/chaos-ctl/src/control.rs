@@ -12,7 +12,7 @@ use std::fmt;
 use raft_console::units::{ByteSize, DurationRange, HumanDuration};
 use serde::{Deserialize, Serialize};
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Percent, Target};
 
 pub(crate) use socket::{CommandSocket, PendingCommand, ask, listen_privately};
@@ -215,7 +215,7 @@ impl Answer {
         match self {
             Self::Done { lines } => Ok(lines),
             Self::Refused { why, hint } => {
-                Err(Failure { hint, ..Failure::new(Verdict::Usage, why) })
+                Err(Failure { hint, ..Failure::new(ProgramExit::Usage, why) })
             }
         }
     }

@@ -13,6 +13,6 @@ mod text;
 pub(crate) use chaos_run::events::Event;
 pub(crate) use clock::{micros, monotonic_us};
 pub(crate) use journal::{EventSink, Format, Journal, Traces};
-pub(crate) use raft_console::numbers::{Shown, counted, grouped};
+pub(crate) use raft_console::numbers::{HumanMicros, counted, grouped};
 pub(crate) use summary::Summary;
 pub(crate) use text::{id_list, leads};

@@ -2,14 +2,14 @@
 
 use anstyle::{AnsiColor, Style};
 
-pub(crate) use raft_console::exit::{Failure, Verdict};
+pub(crate) use raft_console::exit::{Failure, ProgramExit};
 
 /// The verdict for people, in colour. `results.json` has the same word for all failures. Here, a
 /// violated guarantee differs from a slow cluster.
-pub(crate) fn headline(verdict: Verdict) -> String {
+pub(crate) fn headline(verdict: ProgramExit) -> String {
     let (word, color) = match verdict {
-        Verdict::Unsafe => ("UNSAFE", AnsiColor::Red),
-        Verdict::TooSlow => ("TOO SLOW", AnsiColor::Yellow),
+        ProgramExit::Unsafe => ("UNSAFE", AnsiColor::Red),
+        ProgramExit::TooSlow => ("TOO SLOW", AnsiColor::Yellow),
         other => match other.word() {
             "PASS" => ("PASS", AnsiColor::Green),
             "INCONCLUSIVE" => ("INCONCLUSIVE", AnsiColor::Yellow),
@@ -27,13 +27,13 @@ mod tests {
     #[test]
     fn headline_distinguishes_unsafe_from_slow() {
         let table = [
-            (Verdict::Done, "PASS", AnsiColor::Green),
-            (Verdict::Unsafe, "UNSAFE", AnsiColor::Red),
-            (Verdict::TooSlow, "TOO SLOW", AnsiColor::Yellow),
-            (Verdict::Crashed, "FAIL", AnsiColor::Red),
-            (Verdict::NotRecovered, "FAIL", AnsiColor::Red),
-            (Verdict::Inconclusive, "INCONCLUSIVE", AnsiColor::Yellow),
-            (Verdict::Internal, "HARNESS ERROR", AnsiColor::Red),
+            (ProgramExit::Done, "PASS", AnsiColor::Green),
+            (ProgramExit::Unsafe, "UNSAFE", AnsiColor::Red),
+            (ProgramExit::TooSlow, "TOO SLOW", AnsiColor::Yellow),
+            (ProgramExit::Crashed, "FAIL", AnsiColor::Red),
+            (ProgramExit::NotRecovered, "FAIL", AnsiColor::Red),
+            (ProgramExit::Inconclusive, "INCONCLUSIVE", AnsiColor::Yellow),
+            (ProgramExit::Internal, "HARNESS ERROR", AnsiColor::Red),
         ];
         for (verdict, word, color) in table {
             let style = Style::new().bold().fg_color(Some(color.into()));

@@ -35,7 +35,7 @@ use self::record::FaultRecord;
 use self::removed_nodes::RemovedNode;
 use self::simulated_disks::SimulatedDisks;
 use crate::events::{Event, monotonic_us};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Draw, MaxDown};
 use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
 
@@ -161,7 +161,7 @@ impl FaultInjector {
                 Ok(())
             }
             // The node exited by itself at the same moment. The supervisor has recorded the crash.
-            Err(failure) if failure.code == Verdict::Crashed => Ok(()),
+            Err(failure) if failure.code == ProgramExit::Crashed => Ok(()),
             Err(failure) => Err(failure),
         }
     }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use anstream::AutoStream;
 use raft_console::queued_writer::QueuedWriter;
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 
 #[cfg(test)]
 pub(crate) use golden::expect_view;
@@ -67,7 +67,7 @@ static UNWRITTEN: OnceLock<String> = OnceLock::new();
 /// take missing output for success.
 pub(crate) fn unwritten() -> Option<Failure> {
     let why = UNWRITTEN.get()?;
-    Some(Failure::new(Verdict::Internal, format!("could not write to standard output: {why}")))
+    Some(Failure::new(ProgramExit::Internal, format!("could not write to standard output: {why}")))
 }
 
 fn note_unwritten(why: &str) {

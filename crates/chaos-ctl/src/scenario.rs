@@ -22,8 +22,8 @@ use self::engine::Engine;
 use self::opening::Opening;
 use self::start::StartedRun;
 use crate::dashboard::Feed;
-use crate::events::{Format, Shown, micros, monotonic_us};
-use crate::exit::{Failure, Verdict};
+use crate::events::{Format, HumanMicros, micros, monotonic_us};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::output::TextWidth;
 use crate::plan::{Plan, Scenario};
@@ -92,7 +92,7 @@ const READING_MAX: Duration = Duration::from_mins(10);
 impl Run {
     /// Runs the scenario. No process is left, in whatever way the run ends. If the run cannot begin,
     /// no new file is left either.
-    pub(crate) async fn run(self) -> Result<Verdict, Failure> {
+    pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         if self.against_calm {
             check_dir(&self.dir.join(chaos_report::CALM_DIR), MARK, OTHER_DIR)?;
         }
@@ -176,7 +176,7 @@ impl Run {
         let until = engine.faults.supervisor.compared_at();
         let (logs, entries) =
             if is_managed { read_logs(&engine.faults.supervisor) } else { Default::default() };
-        let not_written = not_written.err().map(|it| Failure { code: Verdict::Internal, ..it });
+        let not_written = not_written.err().map(|it| Failure { code: ProgramExit::Internal, ..it });
         let halts = [acted.err(), unable, unreported, not_written].into_iter().flatten().collect();
         let run = RunDescription {
             scenario: self.scenario.clone(),
@@ -211,7 +211,7 @@ impl Run {
     }
 
     /// Writes and prints the results. If they cannot be written, they are still printed.
-    fn publish(&self, mut ended: EndedRun) -> Verdict {
+    fn publish(&self, mut ended: EndedRun) -> ProgramExit {
         let EndedRun { results, dir, supervisor, .. } = &mut ended;
         if let Err(failure) = write_results(results, dir) {
             results.not_written(&failure.error);
@@ -284,12 +284,12 @@ async fn recover(
 ) -> (Recovery, Option<Failure>) {
     let system = &faults.capabilities.system;
     let recovery = match halt.map(|halt| halt.code) {
-        Some(Verdict::Interrupted) => Ok(Recovery::Unknown),
+        Some(ProgramExit::Interrupted) => Ok(Recovery::Unknown),
         _ if system.is_managed() => faults.recover().await,
         // With a wrong client or with damaged files, a cluster cannot recover, and is not to blame.
-        Some(Verdict::Usage | Verdict::Internal) => Ok(Recovery::Unknown),
+        Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
         // The cluster has had its time already.
-        Some(Verdict::NotRecovered) => faults.recover_within(Duration::ZERO).await,
+        Some(ProgramExit::NotRecovered) => faults.recover_within(Duration::ZERO).await,
         _ => faults.recover_within(system.file.timeout).await,
     };
     recovery.map_or_else(|failure| (Recovery::Unknown, Some(failure)), |done| (done, None))
@@ -318,14 +318,14 @@ async fn end_clients(engine: &mut Engine, recovery: Recovery) -> (ClientResults,
     let ended = tokio::time::timeout(READING_MAX, reading).await;
     let failure = match ended {
         Ok(Ok(EndReason::Done)) => return clients.results(),
-        Ok(Ok(EndReason::GaveUp)) => Failure::new(Verdict::Crashed, "a node exits repeatedly"),
+        Ok(Ok(EndReason::GaveUp)) => Failure::new(ProgramExit::Crashed, "a node exits repeatedly"),
         Ok(Ok(EndReason::Stopped(_))) => {
             faults.supervisor.stopped_early("interrupted during the final reads")
         }
         Ok(Err(failure)) => failure,
         Err(_elapsed) => {
             let what = format!("the final reads took longer than {READING_MAX:?}");
-            Failure::new(Verdict::Inconclusive, what)
+            Failure::new(ProgramExit::Inconclusive, what)
         }
     };
     clients.kill().await;
@@ -337,7 +337,8 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
     let mut plan = Plan::new(scenario.clone(), seed);
     let line = |when: String, draw: &crate::plan::Draw| {
         let target = draw.fault.target().map(|target| target.pick(0).to_string());
-        let lasts = draw.fault.lasts().map(|range| format!("for {}", Shown(micros(range.max()))));
+        let lasts =
+            draw.fault.lasts().map(|range| format!("for {}", HumanMicros(micros(range.max()))));
         let (kind, target) = (draw.fault.kind(), target.unwrap_or_default());
         let text = format!("{when:<28}  {kind:<12} {target:<10} {}", lasts.unwrap_or_default());
         text.trim_end().to_owned()
@@ -345,13 +346,13 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
     let scheduled = plan.schedule();
     let mut lines: Vec<String> = scheduled
         .iter()
-        .map(|draw| line(format!("at {}", Shown(micros(draw.delay))), draw))
+        .map(|draw| line(format!("at {}", HumanMicros(micros(draw.delay))), draw))
         .collect();
     let after = if scenario.guards.healthy_first { "once healthy" } else { "after the last fault" };
     while lines.len() < most
         && let Some(draw) = plan.draw()
     {
-        lines.push(line(format!("{} {after}", Shown(micros(draw.delay))), &draw));
+        lines.push(line(format!("{} {after}", HumanMicros(micros(draw.delay))), &draw));
     }
     lines
 }

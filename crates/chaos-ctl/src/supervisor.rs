@@ -30,7 +30,7 @@ use tokio::time::{sleep, sleep_until};
 use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal, micros};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::probes::Probes;
 use crate::observe::status::{CatchUp, StatusPoller, View, recorded_role};
 use crate::output::Output;
@@ -231,7 +231,7 @@ impl Supervisor {
     /// the cause. Otherwise the user has interrupted the run.
     pub(crate) fn stopped_early(&self, interrupted: &str) -> Failure {
         let unwritten = self.journal.write_error();
-        unwritten.unwrap_or_else(|| Failure::new(Verdict::Interrupted, interrupted))
+        unwritten.unwrap_or_else(|| Failure::new(ProgramExit::Interrupted, interrupted))
     }
 
     /// Whether the terms come from the nodes. Otherwise they only number the claims to lead.
@@ -332,7 +332,7 @@ impl Supervisor {
             }
             tokio::select! { biased;
                 signal = self.signals.next() => {
-                    return Err(Failure::new(Verdict::Interrupted, format!("{signal} before it was ready")));
+                    return Err(Failure::new(ProgramExit::Interrupted, format!("{signal} before it was ready")));
                 }
                 exit = self.cluster.next_exit() => {
                     let exit = exit?;
@@ -371,7 +371,7 @@ impl Supervisor {
             if status.node_id != id.0 || !right_pid {
                 let (node, pid) = (status.node_id, status.pid);
                 let what = format!("process {pid} answers as n{node} at the address of {id}");
-                return Err(Failure::new(Verdict::NotReady, what).hint("stop that process"));
+                return Err(Failure::new(ProgramExit::NotReady, what).hint("stop that process"));
             }
         }
         Ok(())
@@ -412,8 +412,12 @@ impl Supervisor {
     }
 
     /// The verdict if the cluster does not start. The cause is usually in the user's system file.
-    fn failed_start(&self) -> Verdict {
-        if self.cluster.system().file.path.is_some() { Verdict::Usage } else { Verdict::NotReady }
+    fn failed_start(&self) -> ProgramExit {
+        if self.cluster.system().file.path.is_some() {
+            ProgramExit::Usage
+        } else {
+            ProgramExit::NotReady
+        }
     }
 
     /// Does what is due, and waits until `event` is ready, something else happens, or it is `due`.

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use chaos_run::results::SystemKind;
-use chaos_system::{Builtin, BuiltinClient, ClientKind, Operation, Place, SystemFile};
+use chaos_system::{Builtin, ClientKind, EtcdClient, Operation, Place, SystemFile};
 use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 
 pub(crate) use self::limits::fit_load;
@@ -45,7 +45,7 @@ pub(crate) struct System {
     /// The directories and ports of the nodes. Empty if the cluster file alone describes them.
     places: BTreeMap<u64, Place>,
     /// The built-in client of a system that is not managed.
-    pub(crate) builtin: Option<BuiltinClient>,
+    pub(crate) builtin: Option<EtcdClient>,
 }
 
 /// Whether the nodes are this project's servers. They have a management service, read the cluster
@@ -79,7 +79,7 @@ impl System {
         }
         let mut system = Self { file, places, builtin: None };
         if let ClientKind::Builtin(builtin) = system.file.client {
-            system.builtin = BuiltinClient::new(builtin, &system.client_addresses());
+            system.builtin = EtcdClient::new(builtin, &system.client_addresses());
         }
         Ok(system)
     }

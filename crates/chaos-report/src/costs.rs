@@ -6,7 +6,7 @@ use chaos_run::fault::{FaultKind, FaultResult};
 use chaos_run::load_report::Verification;
 use chaos_run::outage::Spread;
 use chaos_run::results::Results;
-use raft_console::numbers::{Shown, counted, grouped};
+use raft_console::numbers::{HumanMicros, counted, grouped};
 
 /// Internal: a sentence for each kind of fault, and one for the writes, as far as they were measured.
 pub fn costs(results: &Results) -> Vec<String> {
@@ -35,7 +35,7 @@ fn outages(faults: &[&FaultResult]) -> String {
         let is_shared = faults.iter().any(|it| it.same_outage_as.is_some());
         return if is_shared { "no further outage" } else { "writes had no outage" }.to_owned();
     };
-    let [min, median, max] = [spread.min_us, spread.median_us, spread.max_us].map(Shown);
+    let [min, median, max] = [spread.min_us, spread.median_us, spread.max_us].map(HumanMicros);
     let often = if spread.count == faults.len() {
         String::new()
     } else {

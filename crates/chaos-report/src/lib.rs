@@ -37,7 +37,7 @@ pub use compare::{Comparison, Figure, RunSummary};
 #[doc(hidden)]
 pub use costs::costs;
 pub use dashboard::dashboard_page;
-pub use raft_console::numbers::{Shown, grouped};
+pub use raft_console::numbers::{HumanMicros as Shown, grouped};
 use run::Run;
 #[doc(hidden)]
 pub use run::clients::{client_findings, client_groups, clock_note};

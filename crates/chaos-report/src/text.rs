@@ -3,7 +3,7 @@
 use std::fmt::{self, Display, Write as _};
 
 pub(crate) use raft_console::numbers::as_float as real;
-use raft_console::numbers::{Shown, grouped};
+use raft_console::numbers::{HumanMicros, grouped};
 
 /// Escapes text from a file for a place between tags or in a quoted attribute.
 ///
@@ -88,7 +88,7 @@ pub(crate) fn counted(number: u64, noun: &str) -> String {
 
 /// Formats a duration for the page, with three significant digits.
 pub(crate) fn micros(us: u64) -> String {
-    Shown(us).precise()
+    HumanMicros(us).precise()
 }
 
 /// Formats a time since the start of the run.

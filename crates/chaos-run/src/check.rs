@@ -1,6 +1,6 @@
 //! The checks of a run, as `results.json` records them.
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use serde::{Deserialize, Serialize};
 
 use crate::named::named_enum;
@@ -71,29 +71,29 @@ pub struct Check {
     pub evidence: String,
     /// The verdict on the run if the check fails. The file does not have it.
     #[serde(skip)]
-    pub code: Verdict,
+    pub code: ProgramExit,
 }
 
 impl Check {
     /// A check whose failure has the usual severity for its property.
     pub fn new(id: CheckId, verdict: CheckResult, how: &str, evidence: String) -> Self {
         let code = match id {
-            CheckId::NoCrash => Verdict::Crashed,
-            CheckId::Recovered => Verdict::NotRecovered,
-            CheckId::FaultsTookEffect | CheckId::EnoughLoad => Verdict::Inconclusive,
-            CheckId::ShortOutages => Verdict::TooSlow,
-            _ => Verdict::Unsafe,
+            CheckId::NoCrash => ProgramExit::Crashed,
+            CheckId::Recovered => ProgramExit::NotRecovered,
+            CheckId::FaultsTookEffect | CheckId::EnoughLoad => ProgramExit::Inconclusive,
+            CheckId::ShortOutages => ProgramExit::TooSlow,
+            _ => ProgramExit::Unsafe,
         };
         Self { id, verdict, how: how.to_owned(), evidence, code }
     }
 
     /// The verdict on the run that follows from this check.
-    pub fn exit(&self) -> Verdict {
+    pub fn exit(&self) -> ProgramExit {
         match self.verdict {
             CheckResult::Fail => self.code,
-            CheckResult::Unknown | CheckResult::Other(_) => Verdict::Inconclusive,
+            CheckResult::Unknown | CheckResult::Other(_) => ProgramExit::Inconclusive,
             CheckResult::Pass | CheckResult::NotExercised | CheckResult::NotPromised => {
-                Verdict::Done
+                ProgramExit::Done
             }
         }
     }
@@ -106,7 +106,7 @@ impl Check {
     /// If the cluster was too slow on a busy machine, this proves nothing about the cluster.
     pub fn excuse(&mut self, busy: Option<BusyMachine>) {
         if let Some(busy) = busy
-            && self.exit() == Verdict::TooSlow
+            && self.exit() == ProgramExit::TooSlow
         {
             self.verdict = CheckResult::Unknown;
             self.evidence = format!("{}; but {busy}", self.evidence);
@@ -164,7 +164,7 @@ mod tests {
         let check = |result| Check::new(CheckId::NoWriteLost, result, "", String::new());
         assert_eq!(passed_text(&[check(CheckResult::Pass)]), "all checks passed");
         let lost = check(CheckResult::NotPromised);
-        assert!(lost.has_failed() && lost.exit() == Verdict::Done);
+        assert!(lost.has_failed() && lost.exit() == ProgramExit::Done);
         let text = passed_text(&[lost]);
         assert!(text.ends_with("not promised: \"no acknowledged write lost\""), "{text}");
     }

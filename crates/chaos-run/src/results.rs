@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -130,7 +130,7 @@ pub struct Results {
     /// The verdict. In results that were read, it is a failure, a pass, a usage error, or
     /// inconclusive.
     #[serde(skip)]
-    pub exit: Verdict,
+    pub exit: ProgramExit,
 }
 
 named_enum! {
@@ -273,15 +273,15 @@ impl Results {
             self.convert_sentences();
         }
         self.exit = match (self.verdict, self.code) {
-            (VerdictWord::Pass, _) => Verdict::Done,
+            (VerdictWord::Pass, _) => ProgramExit::Done,
             (VerdictWord::Fail, Some(6)) if self.not_recovered == Some(true) => {
-                Verdict::NotRecovered
+                ProgramExit::NotRecovered
             }
-            (VerdictWord::Fail, Some(6)) => Verdict::TooSlow,
-            (VerdictWord::Fail, Some(9)) => Verdict::Crashed,
-            (VerdictWord::Fail, _) => Verdict::Unsafe,
-            (_, Some(2)) => Verdict::Usage,
-            _ => Verdict::Inconclusive,
+            (VerdictWord::Fail, Some(6)) => ProgramExit::TooSlow,
+            (VerdictWord::Fail, Some(9)) => ProgramExit::Crashed,
+            (VerdictWord::Fail, _) => ProgramExit::Unsafe,
+            (_, Some(2)) => ProgramExit::Usage,
+            _ => ProgramExit::Inconclusive,
         };
         if let Some(calm) = &mut self.calm {
             calm.complete();
@@ -305,17 +305,17 @@ impl Results {
     }
 
     /// Sets all fields of the verdict.
-    pub fn set_verdict(&mut self, exit: Verdict, why: String) {
+    pub fn set_verdict(&mut self, exit: ProgramExit, why: String) {
         (self.exit, self.code, self.why) = (exit, Some(exit.exit_code()), why);
         self.verdict = VerdictWord::named(exit.word());
-        self.not_recovered = Some(exit == Verdict::NotRecovered);
+        self.not_recovered = Some(exit == ProgramExit::NotRecovered);
     }
 
     /// Records that the results could not be written. A run that passed fails then, because it
     /// cannot be checked again. Other verdicts stay.
     pub fn not_written(&mut self, error: &str) {
-        if self.exit == Verdict::Done {
-            self.set_verdict(Verdict::Internal, error.to_owned());
+        if self.exit == ProgramExit::Done {
+            self.set_verdict(ProgramExit::Internal, error.to_owned());
         } else {
             self.why = format!("{}; and {error}", self.why);
         }
@@ -389,7 +389,7 @@ mod tests {
 
     #[test]
     fn verdict_survives_the_file() {
-        use Verdict::{Crashed, Done, Inconclusive, NotRecovered, TooSlow, Unsafe};
+        use ProgramExit::{Crashed, Done, Inconclusive, NotRecovered, TooSlow, Unsafe};
         for exit in [Done, TooSlow, Inconclusive, NotRecovered, Crashed, Unsafe] {
             let mut results = Results::default();
             results.set_verdict(exit, String::new());
@@ -400,7 +400,7 @@ mod tests {
     #[test]
     fn missing_or_unknown_verdict_is_no_pass() {
         for json in ["{}", r#"{"verdict":"FINE","code":0}"#] {
-            assert_eq!(Results::parse(json.as_bytes()).unwrap().exit, Verdict::Inconclusive);
+            assert_eq!(Results::parse(json.as_bytes()).unwrap().exit, ProgramExit::Inconclusive);
         }
     }
 }

@@ -19,7 +19,7 @@ use crate::Builtin;
 /// A built-in client of a system that lacks this project's management service. Clones share their
 /// connections and their knowledge.
 #[derive(Clone, Debug)]
-pub struct BuiltinClient {
+pub struct EtcdClient {
     nodes: Arc<BTreeMap<u64, (SocketAddr, MaintenanceClient<Channel>)>>,
     members: Arc<Mutex<Members>>,
 }
@@ -32,8 +32,8 @@ struct Members {
     version: String,
 }
 
-impl BuiltinClient {
-    /// The unit of [`BuiltinClient::position`].
+impl EtcdClient {
+    /// The unit of [`EtcdClient::position`].
     pub const POSITION: &str = "revision";
 
     /// The client for the nodes at these addresses. It connects when it is needed. `None` for this

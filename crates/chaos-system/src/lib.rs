@@ -12,7 +12,7 @@ pub mod store_load;
 mod system;
 mod variables;
 
-pub use etcd::BuiltinClient;
+pub use etcd::EtcdClient;
 pub use file::{Builtin, ClientKind, Operation, Promise, Templates, check_name};
 pub use system::{BUILTIN, SystemFile};
 pub use variables::Place;

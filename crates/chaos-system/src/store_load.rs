@@ -16,7 +16,7 @@ use lin_check::store::{Action, Keys, Step, Tolerance, Txn};
 use nix::time::{ClockId, clock_gettime};
 use raft_api::NodeId;
 use raft_api::cluster::ClusterSpec;
-use raft_console::exit::{Failure, Verdict};
+use raft_console::exit::{Failure, ProgramExit};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -74,7 +74,7 @@ impl StoreLoad {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| {
             let what = format!("could not start the load for etcd's API: {error}");
-            Failure::new(Verdict::Internal, what)
+            Failure::new(ProgramExit::Internal, what)
         })?;
         let (shared, mut task) = (Arc::clone(&state), JoinSet::new());
         // On its own thread, the load does not delay the faults and the proxies.

@@ -7,7 +7,6 @@
 //! The recorded keys must be absent at first, and only recorded calls may write them. Other clients
 //! may write other keys, so the revisions may have gaps.
 
-mod breach;
 mod leases;
 mod ledger;
 mod locks;
@@ -17,16 +16,17 @@ pub mod messages;
 mod nodes;
 mod record;
 mod replay;
+mod violation;
 mod watches;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::breach::{Breach, Rule, Subject};
 use self::ledger::Ledger;
 pub use self::record::{
     Action, Event, KeyValue, Keys, Notice, Record, Reply, Step, Txn, TxnResult, Watch, lock_key,
 };
 use self::replay::Replay;
+pub use self::violation::{Rule, StoreViolation, Subject};
 
 /// How exact the timing of leases must be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +41,7 @@ pub struct Tolerance {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Audit {
     /// The violations. Each part of the check stops at its first one.
-    pub breaches: Vec<Breach>,
+    pub violations: Vec<StoreViolation>,
     /// How much was checked.
     pub checked: Checked,
 }
@@ -99,11 +99,11 @@ pub fn audit(records: &[Record], tolerance: Tolerance) -> Result<Audit, Unfit> {
             results.push(watches::check_completeness(&ledger, &changes, &mut checked));
             results.extend([replayed, ledger.check_real_time()]);
         }
-        Err(breach) => results.push(Err(breach)),
+        Err(violation) => results.push(Err(violation)),
     }
     results.push(watches::check_endings(records, &mut checked));
     results.push(nodes::check(records, &mut checked));
     results.push(leases::check(records, &ends, tolerance, &mut checked));
     results.push(locks::check(records, &mut checked));
-    Ok(Audit { breaches: results.into_iter().filter_map(Result::err).collect(), checked })
+    Ok(Audit { violations: results.into_iter().filter_map(Result::err).collect(), checked })
 }

@@ -41,10 +41,14 @@ pub use raft_console::fold;
 pub use raft_console::schema;
 #[doc(hidden)]
 pub use raft_console::{
-    exit as verdict, exit::Verdict, queued_writer as outlet, signals, static_nss as host_names,
+    exit::ProgramExit as Verdict, queued_writer as outlet, signals, static_nss as host_names,
 };
 #[cfg(feature = "config")]
 #[doc(hidden)]
 pub use raft_console::{units, yaml};
 #[doc(hidden)]
 pub use status_warnings as trouble;
+#[doc(hidden)]
+pub mod verdict {
+    pub use raft_console::exit::{ProgramExit as Verdict, *};
+}

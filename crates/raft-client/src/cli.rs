@@ -51,7 +51,7 @@ use std::time::Duration;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use raft_api::cluster::ClusterSpec;
 use raft_console::command_line::{self, Heading};
-use raft_console::exit::{self, Verdict};
+use raft_console::exit::{self, ProgramExit};
 use raft_console::pages;
 use raft_console::units::{HumanDuration, UnitError};
 use raft_sdk::Client;
@@ -88,7 +88,7 @@ const HEADINGS: [Heading; 4] = [
     name = "raft-client",
     version,
     after_help = EXAMPLES,
-    after_long_help = format!("{EXAMPLES}\n\n{}", exit::help(&[Verdict::Crashed])),
+    after_long_help = format!("{EXAMPLES}\n\n{}", exit::help(&[ProgramExit::Crashed])),
     max_term_width = command_line::COLUMNS_MAX
 )]
 struct Arguments {
@@ -299,7 +299,7 @@ fn run_command_line() -> ExitCode {
         Err(error) => {
             if error.use_stderr() {
                 complain(Failure::misuse_in_words(&error).trim_end());
-                return Verdict::Usage.into();
+                return ProgramExit::Usage.into();
             }
             // If printing fails, there is no other place to report it.
             drop(error.print());
@@ -382,7 +382,8 @@ impl Command {
         context.client.set_needs_store(self.needs_store());
         let done = self.execute(context).await?;
         // `cas` changes nothing if the key has another value.
-        let may_have_changed = done.may_have_changed || writes && done.code != Verdict::NotFound;
+        let may_have_changed =
+            done.may_have_changed || writes && done.code != ProgramExit::NotFound;
         Ok(Done { may_have_changed, ..done })
     }
 

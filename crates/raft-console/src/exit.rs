@@ -16,7 +16,7 @@ use std::process::ExitCode;
 /// did their work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
-pub enum Verdict {
+pub enum ProgramExit {
     /// The run did everything, and all checks passed.
     #[default]
     Done,
@@ -53,7 +53,7 @@ pub enum Verdict {
     Unsafe,
 }
 
-impl Verdict {
+impl ProgramExit {
     /// The exit code of the program. `docs/troubleshooting.md` explains the codes.
     pub fn exit_code(self) -> u8 {
         match self {
@@ -98,8 +98,8 @@ impl Verdict {
     }
 }
 
-impl From<Verdict> for ExitCode {
-    fn from(verdict: Verdict) -> Self {
+impl From<ProgramExit> for ExitCode {
+    fn from(verdict: ProgramExit) -> Self {
         Self::from(verdict.exit_code())
     }
 }
@@ -122,7 +122,7 @@ const MEANINGS: [(u8, &str); 13] = [
 ];
 
 /// The list of exit codes for a help page, without those that the program never returns.
-pub fn help(unused: &[Verdict]) -> String {
+pub fn help(unused: &[ProgramExit]) -> String {
     let used = MEANINGS.iter().filter(|(code, _)| unused.iter().all(|it| it.exit_code() != *code));
     let lines: Vec<String> =
         used.map(|(code, meaning)| format!("  {code:>3}  {meaning}")).collect();
@@ -133,7 +133,7 @@ pub fn help(unused: &[Verdict]) -> String {
 #[derive(Debug)]
 pub struct Failure {
     /// Determines the exit code of the program.
-    pub code: Verdict,
+    pub code: ProgramExit,
     /// The error that the program prints.
     pub error: String,
     /// How the user can correct the error.
@@ -142,13 +142,13 @@ pub struct Failure {
 
 impl Failure {
     /// An error with the given exit code.
-    pub fn new(code: Verdict, error: impl Display) -> Self {
+    pub fn new(code: ProgramExit, error: impl Display) -> Self {
         Self { code, error: error.to_string(), hint: None }
     }
 
     /// An error that the user can correct, for example a wrong argument.
     pub fn usage(error: impl Display) -> Self {
-        Self::new(Verdict::Usage, error)
+        Self::new(ProgramExit::Usage, error)
     }
 
     /// Replaces the hint.
@@ -174,7 +174,7 @@ impl From<crate::yaml::ConfigError> for Failure {
 #[cfg(feature = "command-line")]
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {
-        Self::new(Verdict::Internal, format!("{error:#}"))
+        Self::new(ProgramExit::Internal, format!("{error:#}"))
     }
 }
 
@@ -183,10 +183,10 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::MEANINGS;
-    use super::Verdict::{self, *};
+    use super::ProgramExit::{self, *};
 
     /// Events with their verdicts and exit codes, in ascending order of severity.
-    const TABLE: [(&str, Verdict, u8, &str); 16] = [
+    const TABLE: [(&str, ProgramExit, u8, &str); 16] = [
         ("every promise was kept under load", Done, 0, "PASS"),
         ("`get` found no value", NotFound, 7, "INCONCLUSIVE"),
         ("`put` exceeds the quota", Refused, 4, "INCONCLUSIVE"),
@@ -226,15 +226,15 @@ mod tests {
     #[test]
     fn the_gravest_of_several_verdicts_counts() {
         let rows = TABLE.iter().map(|(what, verdict, ..)| (*verdict, *what));
-        let rows: Vec<(Verdict, &str)> = rows.collect();
+        let rows: Vec<(ProgramExit, &str)> = rows.collect();
         for (place, graver) in rows.iter().enumerate().skip(1) {
             for milder in &rows[..place] {
-                assert_eq!(Verdict::gravest([*milder, *graver]), Some(*graver));
-                assert_eq!(Verdict::gravest([*graver, *milder]), Some(*graver));
+                assert_eq!(ProgramExit::gravest([*milder, *graver]), Some(*graver));
+                assert_eq!(ProgramExit::gravest([*graver, *milder]), Some(*graver));
             }
         }
-        assert_eq!(Verdict::gravest([(Done, "all"), (Done, "well")]), None);
+        assert_eq!(ProgramExit::gravest([(Done, "all"), (Done, "well")]), None);
         let equals = [(Unsafe, "lost"), (Unsafe, "twice")];
-        assert_eq!(Verdict::gravest(equals), Some((Unsafe, "lost")));
+        assert_eq!(ProgramExit::gravest(equals), Some((Unsafe, "lost")));
     }
 }

@@ -18,9 +18,9 @@ pub fn grouped(number: u64) -> String {
 
 /// Displays microseconds in a readable unit: `61 ms`, `1.25 s`, `2m05s`.
 #[derive(Clone, Copy, Debug)]
-pub struct Shown(pub u64);
+pub struct HumanMicros(pub u64);
 
-impl fmt::Display for Shown {
+impl fmt::Display for HumanMicros {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = Duration::from_micros(self.0).as_secs_f64();
         let minutes = self.0 / 60_000_000;
@@ -33,7 +33,7 @@ impl fmt::Display for Shown {
     }
 }
 
-impl Shown {
+impl HumanMicros {
     /// The same for times that are not precise: `3.1 s`.
     pub fn rounded(self) -> String {
         match self.0 {
@@ -183,11 +183,11 @@ mod tests {
             (3_723_000_000, "1h02m"),
         ];
         for (micros, text) in shown {
-            assert_eq!(Shown(micros).to_string(), text);
+            assert_eq!(HumanMicros(micros).to_string(), text);
         }
-        assert_eq!(format!("[{:>7}]", Shown(61_000)), "[  61 ms]");
-        assert_eq!([61_000, 3_140_000].map(|us| Shown(us).rounded()), ["61 ms", "3.1 s"]);
-        assert_eq!([812, 61_000].map(|us| Shown(us).precise()), ["812 µs", "61.0 ms"]);
+        assert_eq!(format!("[{:>7}]", HumanMicros(61_000)), "[  61 ms]");
+        assert_eq!([61_000, 3_140_000].map(|us| HumanMicros(us).rounded()), ["61 ms", "3.1 s"]);
+        assert_eq!([812, 61_000].map(|us| HumanMicros(us).precise()), ["812 µs", "61.0 ms"]);
         assert_eq!(
             [0, 1, 1204].map(|it| counted(it, "fault")),
             ["0 faults", "1 fault", "1 204 faults"]

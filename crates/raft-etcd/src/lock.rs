@@ -12,7 +12,7 @@ use raft_api::etcd::{
     Compare, DeleteRangeRequest, LeaseGrantRequest, LockRequest, LockResponse, ResponseHeader,
     TxnRequest, TxnResponse, UnlockRequest, UnlockResponse, WatchCreateRequest,
 };
-use raft_kv::locks::{self, Claim, Standing};
+use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::request::{self, StoreError};
 use raft_kv::{ReadBudget, Store};
 use tokio::sync::oneshot;
@@ -153,10 +153,10 @@ impl Waiter {
             let read = move |store: &Store, budget| store.read_txn(&check, budget);
             let mut response = read_patiently(&self.backend, read).await?;
             self.backend.fill(&mut response.header);
-            let (key, revision) = match Standing::from_response(&response).ok_or(UNEXPECTED)? {
-                Standing::Holds => return Ok(response.header),
-                Standing::Lost => return Err(Status::unknown("mutex: session is expired")),
-                Standing::Behind { key, revision } => (key, revision),
+            let (key, revision) = match LockState::from_response(&response).ok_or(UNEXPECTED)? {
+                LockState::Holds => return Ok(response.header),
+                LockState::Lost => return Err(Status::unknown("mutex: session is expired")),
+                LockState::Behind { key, revision } => (key, revision),
             };
             let deletions = |key| {
                 self.watches.subscribe(WatchCreateRequest {

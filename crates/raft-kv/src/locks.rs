@@ -28,7 +28,7 @@ pub struct Claim {
 
 /// The result of [`Claim::check`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum LockState {
     /// The client holds the lock.
     Holds,
     /// The client must check again when this key or its own is deleted.
@@ -112,7 +112,7 @@ impl Claim {
         }
     }
 
-    /// Reads the client's [`Standing`]. One transaction looks at the client's key and the earlier
+    /// Reads the client's [`LockState`]. One transaction looks at the client's key and the earlier
     /// keys, so a client whose lease has ended never takes itself for the holder.
     pub fn check(&self, name: &[u8]) -> TxnRequest {
         self.guarded(Op::RequestRange(RangeRequest {
@@ -140,7 +140,7 @@ impl Claim {
     }
 }
 
-impl Standing {
+impl LockState {
     /// Reads the response to [`Claim::check`]. `None` for the response to another transaction.
     pub fn from_response(response: &TxnResponse) -> Option<Self> {
         if !response.succeeded {
@@ -193,9 +193,9 @@ mod tests {
         Claim::from_response(b"job", lease, &response).unwrap()
     }
 
-    fn standing(store: &Store, claim: &Claim) -> Standing {
+    fn standing(store: &Store, claim: &Claim) -> LockState {
         let response = store.read_txn(&claim.check(b"job"), ReadBudget::SHORT).unwrap();
-        Standing::from_response(&response).unwrap()
+        LockState::from_response(&response).unwrap()
     }
 
     #[test]
@@ -211,13 +211,13 @@ mod tests {
         let [first, second, third] = [3, 1, 2].map(|lease| enter(store, lease, None));
         assert_eq!([first.1, second.1, third.1], [true, false, false]);
         assert_eq!(enter(store, 1, None), second);
-        let behind = |key: &'static str, revision| Standing::Behind { key: key.into(), revision };
+        let behind = |key: &'static str, revision| LockState::Behind { key: key.into(), revision };
         assert_eq!(standing(store, &third.0), behind("job/1", 4));
         store.apply_bytes(&Request::Revoke(Revoke::new(1)).encode());
         assert_eq!(standing(store, &third.0), behind("job/3", 5));
         assert!(run(store, first.0.release()).succeeded);
-        assert_eq!(standing(store, &second.0), Standing::Lost);
-        assert_eq!(standing(store, &third.0), Standing::Holds);
+        assert_eq!(standing(store, &second.0), LockState::Lost);
+        assert_eq!(standing(store, &third.0), LockState::Holds);
     }
 
     #[test]
@@ -228,7 +228,7 @@ mod tests {
         let (new, _) = enter(store, 1, None);
         assert!(!run(store, old.release()).succeeded);
         assert!(!run(store, old.proclaim(1, "stale".into())).succeeded);
-        assert_eq!([&old, &new].map(|it| standing(store, it)), [Standing::Lost, Standing::Holds]);
+        assert_eq!([&old, &new].map(|it| standing(store, it)), [LockState::Lost, LockState::Holds]);
     }
 
     #[test]

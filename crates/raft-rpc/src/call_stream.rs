@@ -48,7 +48,7 @@ pub struct StreamedCall<M> {
 #[derive(Clone, Debug)]
 pub enum Loss {
     /// The request was never sent, or the server ended the stream without accepting it.
-    NotTakenUp,
+    NotSent,
     /// The stream broke, or could not be opened.
     Broken(Status),
 }
@@ -124,9 +124,7 @@ impl<M> Future for StreamedCall<M> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         // The task answers every request that it has sent.
-        Poll::Ready(
-            ready!(Pin::new(&mut self.answer).poll(context)).unwrap_or(Err(Loss::NotTakenUp)),
-        )
+        Poll::Ready(ready!(Pin::new(&mut self.answer).poll(context)).unwrap_or(Err(Loss::NotSent)))
     }
 }
 
@@ -218,7 +216,7 @@ impl<M: Message> Sender<M> {
     /// Passes an answer to the call that has waited longest.
     fn answer(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
         let broken = |why: &str| Loss::Broken(Status::internal(why));
-        let message = message.ok_or(Loss::NotTakenUp)?.map_err(|status| match status.code() {
+        let message = message.ok_or(Loss::NotSent)?.map_err(|status| match status.code() {
             // One answer is too large. To the other calls, this code would say that they had no effect.
             Code::OutOfRange => broken(status.message()),
             _ => Loss::Broken(status),

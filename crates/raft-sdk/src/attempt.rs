@@ -312,7 +312,7 @@ pub(crate) fn streamed_reply(
     let status = match answer.map(ProposeAnswer::decode) {
         Ok(Ok(answer)) => return proposed(answer),
         Ok(Err(error)) => Status::internal(format!("invalid answer: {error}")),
-        Err(Loss::NotTakenUp) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
+        Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
     };
     Err(failed_on(link, connection, of_status(&status)))

@@ -22,7 +22,7 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 use nix::sys::signal::{SigSet, Signal};
 use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_console::command_line::{self, Heading};
-use raft_console::exit::{Failure, Verdict};
+use raft_console::exit::{Failure, ProgramExit};
 use raft_console::pages::{Completions, ManPages};
 use raft_console::signals::StopRequests;
 use raft_core::NodeId;
@@ -399,14 +399,14 @@ fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Res
 fn on_signal(signal: Signal, stop: &CancellationToken, serving: &CancellationToken) {
     let code = if stop.is_cancelled() {
         tracing::warn!("{signal} again: exiting at once");
-        Verdict::Interrupted
+        ProgramExit::Interrupted
     } else if serving.is_cancelled() {
         tracing::info!("{signal}: stopping");
         service_manager::report_stopping();
         return stop.cancel();
     } else {
         tracing::info!("{signal}: exiting during the start");
-        Verdict::Done
+        ProgramExit::Done
     };
     fatal::flush_before_exit();
     std::process::exit(code.exit_code().into())

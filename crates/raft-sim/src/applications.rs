@@ -317,8 +317,8 @@ impl Applications {
         let audit = audit(&self.common.records, tolerance).map_err(|unfit| {
             Violation::named("the checker accepts the records")(unfit.to_string())
         })?;
-        let Some(breach) = audit.breaches.first() else { return Ok(()) };
-        Err(Violation::named(property(breach.rule.subject()))(breach.to_string()))
+        let Some(violation) = audit.violations.first() else { return Ok(()) };
+        Err(Violation::named(property(violation.rule.subject()))(violation.to_string()))
     }
 }
 

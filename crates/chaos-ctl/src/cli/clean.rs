@@ -10,7 +10,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_console::numbers::binary_size;
 
 use crate::events::counted;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
 use crate::process::procfs::ProcessIdentity;
 use crate::process::run_dir::RunDir;
@@ -55,13 +55,13 @@ struct FoundRun {
 }
 
 impl CleanArgs {
-    pub(super) fn run(mut self) -> Result<Verdict, Failure> {
+    pub(super) fn run(mut self) -> Result<ProgramExit, Failure> {
         if let Some(file) = self.config.take() {
             let config = ClusterSpec::load(&file)?;
             let run_dir = RunDir::of(&config).dir().to_owned();
             if !run_dir.is_dir() {
                 Output::stdout().line(&format!("nothing in {}", run_dir.display()));
-                return Ok(Verdict::Done);
+                return Ok(ProgramExit::Done);
             }
             let name = run_dir.file_name().unwrap_or_default().to_string_lossy().into_owned();
             self.names = vec![name];
@@ -78,7 +78,7 @@ impl CleanArgs {
         let mut output = Output::stdout();
         if found.is_empty() {
             output.line(&format!("nothing in {}", self.dir.display()));
-            return Ok(Verdict::Done);
+            return Ok(ProgramExit::Done);
         }
         let (mut total, width) = (0, TextWidth::of_stdout());
         for it in &found {
@@ -98,13 +98,13 @@ impl CleanArgs {
         if !self.yes {
             let size = binary_size(total);
             output.line(&format!("\nremovable {}, {size}; --yes removes them", dead.len()));
-            return Ok(Verdict::Done);
+            return Ok(ProgramExit::Done);
         }
         for it in &dead {
             remove(&it.path)?;
         }
         output.line(&format!("\nremoved {}, {}", dead.len(), binary_size(total)));
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 
     fn poll(&self) -> Result<Vec<FoundRun>, Failure> {

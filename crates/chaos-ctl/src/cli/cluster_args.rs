@@ -9,7 +9,7 @@ use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_api::discovery::{self, Discovered, MADE, ports};
 use serde_yaml::{Mapping, Value};
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output;
 use crate::process::run_dir::RunDir;
 use crate::process::scratch_cluster::ScratchCluster;
@@ -45,7 +45,7 @@ impl ClusterArgs {
             let file = offset_dir(&config, offset).join("cluster.yaml");
             if !file.is_file() {
                 let what = format!("cluster {} was never started on these ports", config.name);
-                return Err(Failure::new(Verdict::NotReady, what)
+                return Err(Failure::new(ProgramExit::NotReady, what)
                     .hint(format!("`chaos-ctl up --port-offset {offset}` starts it")));
             }
             return Ok(ClusterSpec::load(&file)?);

@@ -6,7 +6,7 @@ use chaos_report::{Comparison, RunSummary};
 use clap::Args;
 
 use super::report::unreadable;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
 use crate::verdict::figure_table::figure_lines;
 
@@ -32,7 +32,7 @@ pub(super) struct CompareArgs {
 }
 
 impl CompareArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let comparison = Comparison::read([&self.before, &self.after]).map_err(unreadable)?;
         let page = match &self.output {
             None if self.json => None,
@@ -45,7 +45,7 @@ impl CompareArgs {
         let mut output = Output::stdout();
         if self.json {
             output.line(&comparison.json().to_string());
-            return Ok(Verdict::Done);
+            return Ok(ProgramExit::Done);
         }
         for line in lines(&comparison, TextWidth::of_stdout()) {
             output.line(&line);
@@ -53,7 +53,7 @@ impl CompareArgs {
         if let Some(file) = page {
             output.line(&format!("\nboth timelines: {}", file.display()));
         }
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 }
 

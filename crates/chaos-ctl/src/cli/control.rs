@@ -6,20 +6,20 @@ use raft_console::units::{ByteSize, DurationRange, HumanDuration};
 
 use super::cluster_args::ClusterArgs;
 use crate::control::{ControlCommand, Direction, DiskEffect, KillSignal, LinkEffect, Scope, ask};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::plan::{Percent, Target};
 use crate::process::run_dir::RunDir;
 
 /// Sends a command to the supervisor of the cluster, and prints the answer.
-async fn send(which: ClusterArgs, order: ControlCommand) -> Result<Verdict, Failure> {
+async fn send(which: ClusterArgs, order: ControlCommand) -> Result<ProgramExit, Failure> {
     let config = which.load()?;
     let answer = ask(&RunDir::of(&config), &config.name, &order).await?;
     let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
     for line in answer.lines()? {
         output.line(&width.fold(&with_own_name(&line), 2));
     }
-    Ok(Verdict::Done)
+    Ok(ProgramExit::Done)
 }
 
 /// The nodes of a command.
@@ -52,7 +52,7 @@ pub(super) struct KillArgs {
 }
 
 impl KillArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let Self { whom, signal, restart_after } = self;
         let (target, which) = whom.resolve()?;
         send(which, ControlCommand::Kill { target, signal, restart_after }).await
@@ -67,7 +67,7 @@ pub(super) struct StopArgs {
 }
 
 impl StopArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let (target, which) = self.whom.resolve()?;
         send(which, ControlCommand::Stop { target }).await
     }
@@ -81,7 +81,7 @@ pub(super) struct StartArgs {
 }
 
 impl StartArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let (target, which) = self.whom.resolve()?;
         send(which, ControlCommand::Start { target }).await
     }
@@ -95,7 +95,7 @@ pub(super) struct RestartArgs {
 }
 
 impl RestartArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let (target, which) = self.whom.resolve()?;
         send(which, ControlCommand::Restart { target }).await
     }
@@ -112,7 +112,7 @@ pub(super) struct PauseArgs {
 }
 
 impl PauseArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let Self { whom, lasts } = self;
         let (target, which) = whom.resolve()?;
         send(which, ControlCommand::Pause { target, lasts }).await
@@ -127,7 +127,7 @@ pub(super) struct ResumeArgs {
 }
 
 impl ResumeArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let (target, which) = self.whom.resolve()?;
         send(which, ControlCommand::Resume { target }).await
     }
@@ -153,7 +153,7 @@ pub(super) struct PartitionArgs {
 }
 
 impl PartitionArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let Self { cut, one_way, refuse, lasts, which } = self;
         send(which, ControlCommand::Partition { cut, one_way, refuse, lasts }).await
     }
@@ -192,7 +192,7 @@ pub(super) struct LinkArgs {
 }
 
 impl LinkArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let Self { links, delay, jitter, loss, rate, hang, reset, lasts, which } = self;
         let effect = LinkEffect { delay, jitter, loss, rate, hang, reset };
         send(which, ControlCommand::Link { links, effect, lasts }).await
@@ -210,7 +210,7 @@ pub(super) struct HealArgs {
 }
 
 impl HealArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         send(self.which, ControlCommand::Heal { what: self.what }).await
     }
 }
@@ -226,7 +226,7 @@ pub(super) struct PowerLossArgs {
 }
 
 impl PowerLossArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let Self { whom, restart_after } = self;
         let (target, which) = whom.resolve()?;
         send(which, ControlCommand::PowerLoss { target, restart_after }).await
@@ -262,7 +262,7 @@ struct DiskEffectArgs {
 }
 
 impl DiskArgs {
-    pub(super) async fn send(self) -> Result<Verdict, Failure> {
+    pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
         let Self { whom, trouble, lasts } = self;
         let (target, which) = whom.resolve()?;
         let trouble = match (trouble.slow_fsync, trouble.full) {

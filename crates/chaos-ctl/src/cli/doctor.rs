@@ -11,8 +11,8 @@ use raft_console::command_line::JsonFlag;
 use serde::Serialize;
 
 use super::cluster_args::ClusterArgs;
-use crate::events::{Shown, micros};
-use crate::exit::{Failure, Verdict};
+use crate::events::{HumanMicros, micros};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::capabilities::faketime;
 use crate::output::{Output, TextWidth};
 use crate::process::procfs;
@@ -53,7 +53,7 @@ enum CheckStatus {
 use CheckStatus::{Bad, Good, Less};
 
 impl DoctorArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let located = ClusterSpec::locate(self.which.config.as_deref()).ok().flatten();
         let named = self.which.config.is_some() || self.which.offset.port_offset.is_some();
         let config = if named || located.is_some() { Some(self.which.load()?) } else { None };
@@ -66,7 +66,7 @@ impl DoctorArgs {
             output.line(&shown(&findings, TextWidth::of_stdout()));
         }
         let bad = findings.iter().any(|finding| finding.verdict == Bad);
-        Ok(if bad { Verdict::Degraded } else { Verdict::Done })
+        Ok(if bad { ProgramExit::Degraded } else { ProgramExit::Done })
     }
 }
 
@@ -168,9 +168,10 @@ fn disk(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
                  times do not include the disk"
             ),
         ),
-        Ok(time) => {
-            (Good, format!("{place} is {kind}; a sync takes {}", Shown(micros(time)).precise()))
-        }
+        Ok(time) => (
+            Good,
+            format!("{place} is {kind}; a sync takes {}", HumanMicros(micros(time)).precise()),
+        ),
     }
 }
 

@@ -8,8 +8,8 @@ use nix::unistd::Pid;
 use raft_api::cluster::ClusterSpec;
 
 use super::cluster_args::ClusterArgs;
-use crate::events::{Shown, micros};
-use crate::exit::{Failure, Verdict};
+use crate::events::{HumanMicros, micros};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::StatusPoller;
 use crate::output::Output;
 use crate::process::node_process::end_groups;
@@ -25,7 +25,7 @@ pub(super) struct DownArgs {
 }
 
 impl DownArgs {
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let config = self.which.load()?;
         let run_dir = RunDir::of(&config);
         let mut output = Output::stdout();
@@ -36,7 +36,7 @@ impl DownArgs {
                     .as_deref()
                     .unwrap_or(&format!("nothing runs for cluster {}", config.name)),
             );
-            return Ok(if strangers.is_some() { Verdict::Degraded } else { Verdict::Done });
+            return Ok(if strangers.is_some() { ProgramExit::Degraded } else { ProgramExit::Done });
         };
         let begun = Instant::now();
         // The supervisor ends its nodes itself, and does it cleanly.
@@ -56,7 +56,7 @@ impl DownArgs {
         let births: Vec<ProcessIdentity> = nodes.map(|node| node.process).collect();
         let left = end_groups(&births).await.len();
         run_dir.clear_state().map_err(anyhow::Error::from)?;
-        let took = Shown(micros(begun.elapsed()));
+        let took = HumanMicros(micros(begun.elapsed()));
         let rest = left_over(left);
         output.line(&format!("stopped cluster {} in {took}; {rest}", config.name));
         let strangers = strangers(&config).await?;
@@ -64,9 +64,9 @@ impl DownArgs {
             output.line(strangers);
         }
         Ok(match (left, strangers) {
-            (0, None) => Verdict::Done,
-            (0, Some(_)) => Verdict::Degraded,
-            _ => Verdict::Internal,
+            (0, None) => ProgramExit::Done,
+            (0, Some(_)) => ProgramExit::Degraded,
+            _ => ProgramExit::Internal,
         })
     }
 }
@@ -94,8 +94,9 @@ async fn strangers(config: &ClusterSpec) -> Result<Option<String>, Failure> {
 fn send(pid: i32, signal: Signal) -> Result<(), Failure> {
     match kill(Pid::from_raw(pid), signal) {
         Ok(()) | Err(nix::errno::Errno::ESRCH) => Ok(()),
-        Err(error) => {
-            Err(Failure::new(Verdict::Internal, format!("could not signal process {pid}: {error}")))
-        }
+        Err(error) => Err(Failure::new(
+            ProgramExit::Internal,
+            format!("could not signal process {pid}: {error}"),
+        )),
     }
 }

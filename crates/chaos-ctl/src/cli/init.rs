@@ -7,7 +7,7 @@ use std::io::{self, Write as _};
 use clap::Args;
 
 use super::cluster_args::cluster_name;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, own_name};
 
 /// Print a cluster file, or write files to test your own system
@@ -69,13 +69,13 @@ const SYSTEM_TEMPLATES: [(&str, &str); 3] = [
 ];
 
 impl InitArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let text = match &self.system {
             Some(name) => write_system(name)?,
             None => self.cluster_file(),
         };
         Output::stdout().line(text.trim_end());
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 
     fn cluster_file(&self) -> String {
@@ -133,13 +133,13 @@ fn unwritable(path: &str, error: &io::Error) -> Failure {
 }
 
 impl SchemaArgs {
-    pub(super) fn run(&self) -> Verdict {
+    pub(super) fn run(&self) -> ProgramExit {
         let text = match self.of {
             FileKind::Cluster => CLUSTER_SCHEMA,
             FileKind::Scenario => SCENARIO_SCHEMA,
             FileKind::System => SYSTEM_SCHEMA,
         };
         Output::stdout().line(text.trim_end());
-        Verdict::Done
+        ProgramExit::Done
     }
 }

@@ -6,7 +6,7 @@ use raft_console::command_line::JsonFlag;
 use raft_console::table::table_within;
 use serde::Serialize;
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::capabilities::faketime;
 use crate::output::{Output, TextWidth};
 use crate::plan::Requirement;
@@ -68,16 +68,16 @@ struct FaultRow {
 }
 
 impl ListFaultsArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let rows: Vec<FaultRow> = FAULTS.iter().map(|fault| row(*fault)).collect();
         let mut output = Output::stdout();
         if self.json.is_set() {
             let text = serde_json::to_string_pretty(&rows).map_err(anyhow::Error::from)?;
             output.line(&text);
-            return Ok(Verdict::Done);
+            return Ok(ProgramExit::Done);
         }
         output.line(&shown(&rows, TextWidth::of_stdout()));
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use clap::Args;
 
 use super::cluster_args::{ClusterArgs, Offset};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::Output;
 use crate::process::run_dir::RunDir;
 
@@ -39,7 +39,7 @@ struct Source {
 }
 
 impl LogsArgs {
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let mut sources = self.sources()?;
         let mut output = Output::stdout();
         let prefixed = sources.len() > 1;
@@ -57,7 +57,7 @@ impl LogsArgs {
                 }
             }
         }
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 
     fn sources(&self) -> Result<Vec<Source>, Failure> {

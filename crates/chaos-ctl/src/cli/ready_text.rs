@@ -10,7 +10,7 @@ use raft_console::table::table_within;
 
 use super::status_text::leads;
 use crate::NodeId;
-use crate::events::{Shown, counted, micros};
+use crate::events::{HumanMicros, counted, micros};
 use crate::output::TextWidth;
 
 /// The columns that a narrow terminal does not show: the peer address and the data directory.
@@ -35,7 +35,7 @@ pub(super) struct ReadyText<'a> {
 impl ReadyText<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
         let (name, nodes) = (&self.config.name, counted(self.config.nodes.len(), "node"));
-        let took = Shown(micros(self.took));
+        let took = HumanMicros(micros(self.took));
         let about = format!("cluster {name}, {nodes}, ready in {took}, {}\n", self.more);
         let mut lines: Vec<String> =
             self.leader.iter().map(|(leader, term)| leads(*leader, Some(*term))).collect();

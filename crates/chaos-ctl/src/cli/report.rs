@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use chaos_report::ReportError;
 use clap::Args;
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::Output;
 
 /// Write the report of a run as one HTML file
@@ -24,7 +24,7 @@ pub(super) struct ReportArgs {
 }
 
 impl ReportArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let written = match &self.svg {
             Some(file) => chaos_report::write_pictures(&self.run, file),
             None => chaos_report::write(&self.run).map(|path| vec![path]),
@@ -33,7 +33,7 @@ impl ReportArgs {
         for path in written.map_err(unreadable)? {
             output.line(&path.display().to_string());
         }
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 }
 

@@ -15,7 +15,7 @@ use super::cluster_args::ClusterArgs;
 use super::system_args::{self, name_and_value};
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
 use crate::events::Format;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::process::programs;
@@ -249,9 +249,9 @@ fn find(name: &str) -> Result<Scenario, Failure> {
 }
 
 /// Prints the names and descriptions of the built-in scenarios.
-pub(super) fn list() -> Verdict {
+pub(super) fn list() -> ProgramExit {
     Output::stdout().line(&list_text(TextWidth::of_stdout()));
-    Verdict::Done
+    ProgramExit::Done
 }
 
 fn list_text(width: TextWidth) -> String {
@@ -316,7 +316,7 @@ impl RunArgs {
         Ok(system)
     }
 
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         if self.which.list {
             return Ok(list());
         }
@@ -416,7 +416,7 @@ impl RunArgs {
 }
 
 impl PlanArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         if self.which.list {
             return Ok(list());
         }
@@ -427,7 +427,7 @@ impl PlanArgs {
             plan_text(&scenario, seed, self.most, TextWidth::of_stdout())
         };
         Output::stdout().line(&text);
-        Ok(Verdict::Done)
+        Ok(ProgramExit::Done)
     }
 }
 
@@ -440,7 +440,7 @@ fn plan_text(scenario: &Scenario, seed: u64, most: usize, width: TextWidth) -> S
 }
 
 impl ReplayArgs {
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let name = if self.executed { "executed.yaml" } else { "scenario.yaml" };
         let file = self.run.join(name);
         let scenario = Scenario::load(&file).map_err(|error| {

@@ -21,7 +21,7 @@ use super::cluster_args::ClusterArgs;
 use super::status_text;
 use crate::NodeId;
 use crate::events::monotonic_us;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::recorded_role;
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
@@ -73,7 +73,7 @@ pub(super) struct NodeRow {
 }
 
 impl StatusArgs {
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let config = self.which.load()?;
         let mut output = Output::stdout();
         let is_json = self.json.is_set();
@@ -106,7 +106,7 @@ impl StatusArgs {
 const BETWEEN_REPORTS: Duration = Duration::from_secs(1);
 
 /// Surveys the nodes of the cluster file, and the other members.
-async fn poll(config: &ClusterSpec) -> Result<(StatusReport, Verdict), Failure> {
+async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failure> {
     let mut addrs: Vec<_> = config.nodes.iter().map(|node| node.client.clone()).collect();
     let mut ids: Vec<_> = config.nodes.iter().map(|node| node.id).collect();
     let client = &Client::with_certificate(Options::new(&addrs), channel::certificate(config)?);
@@ -124,10 +124,10 @@ async fn poll(config: &ClusterSpec) -> Result<(StatusReport, Verdict), Failure> 
     let report = report(config, &ids, &nodes, &earlier, known, leaderless);
     let code = match survey::reports(&nodes).len() {
         // The cluster has a supervisor, but its nodes are down, suspended or still starting.
-        0 if report.runner.is_some() => Verdict::Degraded,
-        0 => Verdict::NotReady,
-        _ if report.healthy => Verdict::Done,
-        _ => Verdict::Degraded,
+        0 if report.runner.is_some() => ProgramExit::Degraded,
+        0 => ProgramExit::NotReady,
+        _ if report.healthy => ProgramExit::Done,
+        _ => ProgramExit::Degraded,
     };
     Ok((report, code))
 }

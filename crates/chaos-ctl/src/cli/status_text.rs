@@ -4,7 +4,7 @@ use raft_api::leaderless::VoterCount;
 use raft_console::table::table_within;
 
 use super::status::{NodeRow, StatusReport};
-use crate::events::Shown;
+use crate::events::HumanMicros;
 use crate::output::TextWidth;
 
 const HEADER: [&str; 7] = ["node", "pid", "role", "term", "commit", "applied", "client"];
@@ -34,7 +34,7 @@ fn leader(report: &StatusReport) -> String {
         let row = report.nodes.iter().find(|row| row.node == leader);
         return leads(leader, row.and_then(|row| row.term));
     }
-    let lasts = report.leaderless_us.map(|time| Shown(time).rounded());
+    let lasts = report.leaderless_us.map(|time| HumanMicros(time).rounded());
     let voters = report.nodes.iter().filter(|row| row.is_voter);
     let up = voters.clone().filter(|row| row.term.is_some()).count();
     VoterCount { up, all: voters.count() }.why_leaderless(lasts.as_deref())

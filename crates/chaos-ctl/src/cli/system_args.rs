@@ -6,7 +6,7 @@ use chaos_system::SystemFile;
 use clap::Args;
 
 use crate::events::Format;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, own_name};
 use crate::scenario::{self, check_system};
 use crate::system::quoted;
@@ -33,7 +33,7 @@ pub(super) struct CheckSystemArgs {
 }
 
 impl CheckSystemArgs {
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         let nodes = system.nodes.unwrap_or(3);
         let run = scenario::Run {

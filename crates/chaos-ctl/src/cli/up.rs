@@ -17,8 +17,8 @@ use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
 use super::ready_text::{ReadyText, near};
 use crate::NodeId;
 use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
-use crate::events::{Format, Shown, micros};
-use crate::exit::{Failure, Verdict};
+use crate::events::{Format, HumanMicros, micros};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
 use crate::output::{Output, TextWidth, own_name};
@@ -194,7 +194,7 @@ impl UpArgs {
         if self.tls { secure(&config, self.bin.as_deref(), 0) } else { Ok(config) }
     }
 
-    pub(super) async fn run(self) -> Result<Verdict, Failure> {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let config = self.config()?;
         if self.place.detach && !self.place.background {
             return self.detach(&config).await;
@@ -356,7 +356,7 @@ impl UpArgs {
         let first = if self.duration.is_some_and(|lasts| lasts.0 <= first) {
             "The run ends before the first fault".to_owned()
         } else {
-            format!("First in {}", Shown(micros(first)))
+            format!("First in {}", HumanMicros(micros(first)))
         };
         let has = |kind| self.faults.contains(&kind);
         let signal = match (has(RandomFault::Kill), has(RandomFault::Pause)) {
@@ -375,7 +375,7 @@ impl UpArgs {
 
     /// Runs the same command line in its own session. With `--wait`, it returns when the cluster is
     /// ready.
-    async fn detach(&self, config: &ClusterSpec) -> Result<Verdict, Failure> {
+    async fn detach(&self, config: &ClusterSpec) -> Result<ProgramExit, Failure> {
         let run_dir = RunDir::of(config);
         // If another process runs this cluster, the error appears here and not only in a log file.
         drop(run_dir.lock()?);
@@ -397,7 +397,7 @@ impl UpArgs {
         if !self.place.wait {
             output.line(&format!("runs in the background as process {pid}"));
             output.line(&format!("  log     {}", near(&log_path)));
-            return Ok(Verdict::Done);
+            return Ok(ProgramExit::Done);
         }
         let begun = Instant::now();
         let time_limit = config.runner.ready_timeout + config.runner.stop_grace;
@@ -427,7 +427,7 @@ impl UpArgs {
             }
             if deadline < Instant::now() {
                 return Err(Failure::new(
-                    Verdict::NotReady,
+                    ProgramExit::NotReady,
                     "the background process does not report",
                 )
                 .hint(format!("see {}", log_path.display())));
@@ -438,7 +438,7 @@ impl UpArgs {
 
 /// Ends a run. If the run has reached its end, the cluster must recover first. In all cases, the
 /// nodes are compared.
-async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Verdict, Failure> {
+async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<ProgramExit, Failure> {
     let lasted = faults.supervisor.journal().elapsed();
     // A user who stops the run does not want to wait.
     let brief = Duration::from_secs(1);
@@ -456,7 +456,7 @@ async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Verdict
     let leftovers = supervisor.stop(reason).await?;
     faults.stop_proxies().await;
     let supervisor = &mut faults.supervisor;
-    let (lasted, events) = (Shown(micros(lasted)), supervisor.cluster().run_dir().events());
+    let (lasted, events) = (HumanMicros(micros(lasted)), supervisor.cluster().run_dir().events());
     let journal = supervisor.journal();
     let counts = journal.summary().to_string().replace('\n', "; ");
     let summary = format!("summary   {lasted}; {counts}; {hashes}");
@@ -466,9 +466,9 @@ async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Verdict
 }
 
 /// Prints the problems of single nodes of a running cluster, with advice how to solve them.
-fn print_problems(problems: &[String], output: &mut Output) -> Verdict {
+fn print_problems(problems: &[String], output: &mut Output) -> ProgramExit {
     if problems.is_empty() {
-        return Verdict::Done;
+        return ProgramExit::Done;
     }
     let width = TextWidth::of_stdout();
     output.line("\nthe cluster is ready, but there are problems:");
@@ -479,7 +479,7 @@ fn print_problems(problems: &[String], output: &mut Output) -> Verdict {
                   is lost or damaged: raft-client set-config --remove ID, empty its directory, start \
                   it with raft-server --join, and add it again with --add";
     output.line(&width.fold(advice, 0));
-    Verdict::Degraded
+    ProgramExit::Degraded
 }
 
 /// The error for a supervisor in the background that exited before the cluster was ready. The supervisor
@@ -487,11 +487,11 @@ fn print_problems(problems: &[String], output: &mut Output) -> Verdict {
 fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let code = match status.code() {
-        Some(2) => Verdict::Usage,
-        Some(3) => Verdict::NotReady,
-        Some(9) => Verdict::Crashed,
-        Some(130) => Verdict::Interrupted,
-        _ => Verdict::Internal,
+        Some(2) => ProgramExit::Usage,
+        Some(3) => ProgramExit::NotReady,
+        Some(9) => ProgramExit::Crashed,
+        Some(130) => ProgramExit::Interrupted,
+        _ => ProgramExit::Internal,
     };
     // An attempt to write finds out more than a look at the free space: quotas and limits, too.
     let log_end = OpenOptions::new().append(true).open(log);

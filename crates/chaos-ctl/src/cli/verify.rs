@@ -9,7 +9,7 @@ use chaos_run::results::{self, Results, SCHEMA, StoreResult};
 use clap::Args;
 
 use super::report::refuse_bench;
-use crate::exit::{Failure, Verdict, headline};
+use crate::exit::{Failure, ProgramExit, headline};
 use crate::output::{Output, TextWidth};
 use crate::verdict::check_text::{
     NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines,
@@ -47,23 +47,23 @@ struct CheckedPart {
     id: Option<CheckId>,
     title: &'static str,
     words: String,
-    code: Verdict,
+    code: ProgramExit,
     /// Whether the result is that of the run, because the check was not repeated.
     is_recorded: bool,
 }
 
 impl CheckedPart {
-    fn new(code: Verdict, title: &'static str, words: impl Into<String>) -> Self {
+    fn new(code: ProgramExit, title: &'static str, words: impl Into<String>) -> Self {
         let mark = match code {
-            Verdict::Done => "ok",
-            Verdict::Damaged => "damaged",
-            Verdict::Inconclusive => "unknown",
+            ProgramExit::Done => "ok",
+            ProgramExit::Damaged => "damaged",
+            ProgramExit::Inconclusive => "unknown",
             _ => "FAILED",
         };
         Self { mark, id: None, title, words: words.into(), code, is_recorded: false }
     }
 
-    fn of_check(code: Verdict, id: CheckId, words: impl Into<String>) -> Self {
+    fn of_check(code: ProgramExit, id: CheckId, words: impl Into<String>) -> Self {
         Self { id: Some(id), ..Self::new(code, id.title(), words) }
     }
 
@@ -75,22 +75,22 @@ impl CheckedPart {
     }
 
     /// The result of a check that cannot be repeated, as the run recorded it.
-    fn recorded(check: &Check, run: Verdict) -> Self {
+    fn recorded(check: &Check, run: ProgramExit) -> Self {
         let (mark, code) = match check.verdict {
-            CheckResult::Pass => ("then ok", Verdict::Done),
+            CheckResult::Pass => ("then ok", ProgramExit::Done),
             // The check failed, even if the verdict of the run says otherwise.
-            CheckResult::Fail if run == Verdict::Done => ("FAILED", Verdict::Unsafe),
+            CheckResult::Fail if run == ProgramExit::Done => ("FAILED", ProgramExit::Unsafe),
             CheckResult::Fail => ("FAILED", run),
-            CheckResult::NotExercised => (NOT_EXERCISED, Verdict::Done),
-            CheckResult::NotPromised => (NOT_PROMISED, Verdict::Done),
-            CheckResult::Unknown | CheckResult::Other(_) => ("unknown", Verdict::Inconclusive),
+            CheckResult::NotExercised => (NOT_EXERCISED, ProgramExit::Done),
+            CheckResult::NotPromised => (NOT_PROMISED, ProgramExit::Done),
+            CheckResult::Unknown | CheckResult::Other(_) => ("unknown", ProgramExit::Inconclusive),
         };
         Self { mark, is_recorded: true, ..Self::of_check(code, check.id, &check.evidence) }
     }
 }
 
 impl VerifyArgs {
-    pub(super) fn run(&self) -> Result<Verdict, Failure> {
+    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
         let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
         let is_store = self.run.is_file() && is_store_history(&self.run);
         self.check_certificate_path(self.run.is_file() && !is_store)?;
@@ -111,8 +111,9 @@ impl VerifyArgs {
         output.line(&opening(&results, width));
         let (mut parts, judged, store) = check(&results, &self.run);
         // If the calm run did not pass, its recorded result stays.
-        for part in
-            parts.iter_mut().filter(|it| it.id == Some(CheckId::Calm) && it.code == Verdict::Done)
+        for part in parts
+            .iter_mut()
+            .filter(|it| it.id == Some(CheckId::Calm) && it.code == ProgramExit::Done)
         {
             *part = check_calm(&self.run.join(CALM_DIR), results.calm.as_deref());
         }
@@ -139,7 +140,7 @@ impl VerifyArgs {
     }
 }
 
-fn gravest_code(parts: &[CheckedPart]) -> Verdict {
+fn gravest_code(parts: &[CheckedPart]) -> ProgramExit {
     parts.iter().map(|part| part.code).max().unwrap_or_default()
 }
 
@@ -148,12 +149,13 @@ fn gravest_code(parts: &[CheckedPart]) -> Verdict {
 fn check_calm(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
     let (code, words) = match read(dir) {
         Ok(calm) => {
-            let foreign = (recorded.map(Results::json) != Some(calm.json()))
-                .then(|| (Verdict::Damaged, format!("{} belongs to another run", dir.display())));
+            let foreign = (recorded.map(Results::json) != Some(calm.json())).then(|| {
+                (ProgramExit::Damaged, format!("{} belongs to another run", dir.display()))
+            });
             let findings = gravest(&calm, &check(&calm, dir).0).into_iter().chain(foreign);
-            Verdict::gravest(findings).unwrap_or((Verdict::Done, calm.why))
+            ProgramExit::gravest(findings).unwrap_or((ProgramExit::Done, calm.why))
         }
-        Err(failure) => (Verdict::Damaged, failure.error),
+        Err(failure) => (ProgramExit::Damaged, failure.error),
     };
     CheckedPart::of_check(code, CheckId::Calm, words)
 }
@@ -169,7 +171,7 @@ fn read(run: &Path) -> Result<Results, Failure> {
                 "{} has no results: the run is not over yet, or it ended before it wrote them",
                 run.display()
             );
-            return Failure::new(Verdict::Inconclusive, why);
+            return Failure::new(ProgramExit::Inconclusive, why);
         }
         Failure::usage(format!("could not read {}: {error}", path.display()))
             .hint("RUN_DIR is a directory that `chaos-ctl run` created")
@@ -177,7 +179,8 @@ fn read(run: &Path) -> Result<Results, Failure> {
     let parsed = Results::parse(&text)
         .inspect_err(|error| tracing::debug!(%error, "could not parse the results"));
     // Results without checks must not pass, nor may results whose fields can have other meanings.
-    let damaged = |what: &str| Failure::new(Verdict::Damaged, format!("{} {what}", path.display()));
+    let damaged =
+        |what: &str| Failure::new(ProgramExit::Damaged, format!("{} {what}", path.display()));
     let results = parsed.ok().filter(|results| !results.checks.is_empty());
     let results = results.ok_or_else(|| damaged("is damaged"))?;
     if results.schema != SCHEMA {
@@ -194,7 +197,7 @@ fn check(
 ) -> (Vec<CheckedPart>, RecheckedHistory, Option<StoreResult>) {
     let mut parts = Vec::new();
     if let Some(missing) = missing_lines(run, &results.lines) {
-        parts.push(CheckedPart::new(Verdict::Damaged, "the files are complete", missing));
+        parts.push(CheckedPart::new(ProgramExit::Damaged, "the files are complete", missing));
     }
     let judged = match &results.judgement {
         Some(recorded) => recheck_run_history(run, recorded),
@@ -207,7 +210,7 @@ fn check(
     }));
     if results.judgement.is_none() {
         let why = "the run did not check its history";
-        parts.push(CheckedPart::new(Verdict::Inconclusive, "the history is intact", why));
+        parts.push(CheckedPart::new(ProgramExit::Inconclusive, "the history is intact", why));
     }
     let (store_checks, store) =
         recheck_store(results, run).map(|it| (it.checks, it.result)).unzip();
@@ -220,7 +223,7 @@ fn check(
 /// Whether this is the check for linearizability, and a violation does not count in this run: the
 /// system does not promise it, or its client was wrong.
 fn is_excused(check: &Check, results: &Results) -> bool {
-    let is_open = check.verdict == CheckResult::Unknown && results.exit == Verdict::Usage;
+    let is_open = check.verdict == CheckResult::Unknown && results.exit == ProgramExit::Usage;
     check.id == CheckId::Linearizable && (check.verdict == CheckResult::NotPromised || is_open)
 }
 
@@ -238,7 +241,7 @@ fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
 
 /// The most serious finding. If the run found an error, it counts even if the remaining files do
 /// not show it. `None` if there is no problem.
-fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(Verdict, String)> {
+fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(ProgramExit, String)> {
     let before = (results.exit, in_short(&results.why).to_owned());
     let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
         parts.iter().partition(|it| it.is_recorded);
@@ -248,13 +251,13 @@ fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(Verdict, String)
     };
     // Among equal findings, a new one comes first. The run has summed up those that it recorded.
     let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
-    Verdict::gravest(now.chain([before]).chain(then))
+    ProgramExit::gravest(now.chain([before]).chain(then))
 }
 
 /// The scenario, and the verdict of the run.
 fn opening(results: &Results, width: TextWidth) -> String {
     let verdict = match results.exit {
-        Verdict::Inconclusive => results.verdict.to_string(),
+        ProgramExit::Inconclusive => results.verdict.to_string(),
         verdict => headline(verdict),
     };
     let (scenario, seed, why) =
@@ -277,7 +280,7 @@ fn other_checks(results: &Results, again: &[Check]) -> Vec<CheckedPart> {
     });
     let missing = again.iter().filter(|now| results.checks.iter().all(|then| then.id != now.id));
     let missing = missing.map(|it| {
-        CheckedPart::of_check(Verdict::Inconclusive, it.id, "the run did not check this")
+        CheckedPart::of_check(ProgramExit::Inconclusive, it.id, "the run did not check this")
     });
     parts.chain(missing).collect()
 }
@@ -287,7 +290,7 @@ fn history(judged: &RecheckedHistory) -> Vec<CheckedPart> {
     let words = found(CheckId::Linearizable.name(), &judged.words);
     let mut parts = vec![CheckedPart::of_check(judged.history, CheckId::Linearizable, words)];
     if let Some(damage) = &judged.damage {
-        parts.push(CheckedPart::new(Verdict::Damaged, "the history is intact", damage.clone()));
+        parts.push(CheckedPart::new(ProgramExit::Damaged, "the history is intact", damage.clone()));
     }
     if let Some((verdict, words)) = &judged.proof {
         parts.push(CheckedPart::new(*verdict, "proof file", words.clone()));
@@ -307,10 +310,10 @@ fn shown(
         mark: it.mark,
         title: it.title,
         evidence: &it.words,
-        is_problem: it.code != Verdict::Done,
+        is_problem: it.code != ProgramExit::Done,
     });
     let mut lines = vec![check_lines(&checks.collect::<Vec<_>>(), detail, width)];
-    if let Some(judged) = judged.filter(|it| it.history == Verdict::Unsafe) {
+    if let Some(judged) = judged.filter(|it| it.history == ProgramExit::Unsafe) {
         lines.push(format!("\nviolations\n{}", violation_lines(&judged.words, width)));
     }
     if let Some(Failure { error, hint, .. }) = judged.and_then(|it| it.doubt.as_ref()) {
@@ -341,11 +344,11 @@ mod tests {
             let (run, certificate) = (run.to_owned(), certificate.map(Path::to_owned));
             VerifyArgs { run, details: false, certificate }.run().unwrap_or_else(|it| it.code)
         };
-        assert_eq!(verify(&history, None), Verdict::Done);
-        assert_eq!(verify(&history, Some(&history)), Verdict::Usage);
-        assert_eq!(verify(dir.path(), Some(&proof)), Verdict::Usage);
+        assert_eq!(verify(&history, None), ProgramExit::Done);
+        assert_eq!(verify(&history, Some(&history)), ProgramExit::Usage);
+        assert_eq!(verify(dir.path(), Some(&proof)), ProgramExit::Usage);
         assert_eq!(dir.path().read_dir().unwrap().count(), 1);
-        assert_eq!(verify(&history, Some(&proof)), Verdict::Done);
+        assert_eq!(verify(&history, Some(&proof)), ProgramExit::Done);
         assert_eq!(std::fs::read_to_string(&proof).unwrap(), "{\"order\":[0]}\n");
     }
 
@@ -366,10 +369,10 @@ mod tests {
             };
             gravest(&results, &check(&results, dir.path()).0).unwrap_or_default().0
         };
-        assert_eq!(verified(CheckResult::NotPromised, Verdict::Done), Verdict::Done);
-        assert_eq!(verified(CheckResult::Unknown, Verdict::Usage), Verdict::Usage);
-        assert_eq!(verified(CheckResult::Pass, Verdict::Done), Verdict::Unsafe);
-        assert_eq!(verified(CheckResult::Unknown, Verdict::Inconclusive), Verdict::Unsafe);
+        assert_eq!(verified(CheckResult::NotPromised, ProgramExit::Done), ProgramExit::Done);
+        assert_eq!(verified(CheckResult::Unknown, ProgramExit::Usage), ProgramExit::Usage);
+        assert_eq!(verified(CheckResult::Pass, ProgramExit::Done), ProgramExit::Unsafe);
+        assert_eq!(verified(CheckResult::Unknown, ProgramExit::Inconclusive), ProgramExit::Unsafe);
     }
 
     #[test]
@@ -380,21 +383,21 @@ mod tests {
             why: "all other checks passed; time without writes as expected: the median is 246 ms \
                   instead of at most 100 ms"
                 .to_owned(),
-            exit: Verdict::TooSlow,
+            exit: ProgramExit::TooSlow,
             ..Results::default()
         };
         let judged = RecheckedHistory {
-            history: Verdict::Done,
+            history: ProgramExit::Done,
             words: "5296 operations on 64 keys, proven by certificate".to_owned(),
             proof: Some((
-                Verdict::Damaged,
+                ProgramExit::Damaged,
                 "certificate.json: unexpected end of the file".to_owned(),
             )),
             ..RecheckedHistory::default()
         };
         let mut parts = history(&judged);
         parts.push(CheckedPart::of_check(
-            Verdict::TooSlow,
+            ProgramExit::TooSlow,
             CheckId::ShortOutages,
             "the median is 246 ms instead of at most 100 ms (median 246 ms, longest 1.05 s)",
         ));

@@ -18,7 +18,7 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Answer, ControlCommand};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::process::procfs::Stat;
 use crate::process::run_dir::RunDir;
 
@@ -190,13 +190,13 @@ pub(crate) async fn ask(
         let mut answer = String::new();
         connection.read_line(&mut answer).await.map(|_bytes| answer)
     };
-    let gone = |what: &str| Failure::new(Verdict::NotReady, format!("the supervisor {what}"));
+    let gone = |what: &str| Failure::new(ProgramExit::NotReady, format!("the supervisor {what}"));
     let answered = tokio::select! { biased;
         answered = timeout(ANSWER_MAX, stream) => answered,
         pid = stands_still(supervisor) => {
             let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
             let hint = format!("continue it with `kill -CONT {pid}`, and repeat the command");
-            return Err(Failure::new(Verdict::NotReady, what).hint(hint));
+            return Err(Failure::new(ProgramExit::NotReady, what).hint(hint));
         }
     };
     match answered {
@@ -229,12 +229,12 @@ fn nobody(run_dir: &RunDir, cluster: &str) -> Failure {
         .filter(crate::process::procfs::ProcessIdentity::is_alive);
     match supervisor {
         Some(supervisor) => Failure::new(
-            Verdict::NotReady,
+            ProgramExit::NotReady,
             format!("process {} runs cluster {cluster}, but takes no commands", supervisor.pid),
         )
         .hint("only clusters of `chaos-ctl up` take commands"),
         None => {
-            Failure::new(Verdict::NotReady, format!("chaos-ctl does not run cluster {cluster}"))
+            Failure::new(ProgramExit::NotReady, format!("chaos-ctl does not run cluster {cluster}"))
                 .hint("start it with `chaos-ctl up`, or choose another cluster with -f FILE")
         }
     }
@@ -309,7 +309,7 @@ mod tests {
         assert!(run_dir.socket().exists(), "a closed socket leaves its name behind");
         in_runtime(async {
             let failure = ask(&run_dir, "test", &HEAL).await.unwrap_err();
-            assert_eq!(failure.code, Verdict::NotReady);
+            assert_eq!(failure.code, ProgramExit::NotReady);
             assert_eq!(failure.error, "chaos-ctl does not run cluster test");
             drop(CommandSocket::listen(&run_dir).unwrap());
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::request::Action;
 use super::words;
-use crate::events::{Event, Shown, counted, leads};
+use crate::events::{Event, HumanMicros, counted, leads};
 
 /// A node that does not answer a single request may only be slow. It counts as up, and a leader as
 /// the leader, for this time in microseconds.
@@ -183,7 +183,7 @@ impl ClusterPicture {
         if self.hides_leader {
             return Headline { tone, text: with_faults(count) };
         }
-        let lasts = Shown(self.now_us.saturating_sub(self.led_us)).rounded();
+        let lasts = HumanMicros(self.now_us.saturating_sub(self.led_us)).rounded();
         let text = if self.foreign.is_some() || self.nodes.values().any(|it| it.is_cut_off) {
             format!("no leader for {lasts}: {count}")
         } else {

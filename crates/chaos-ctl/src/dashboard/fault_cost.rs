@@ -7,7 +7,7 @@ use chaos_run::outage::{Window, WriteEffect};
 use super::cluster_picture::{Headline, Tone};
 use super::words;
 use crate::events::cost::CostTracker;
-use crate::events::{Event, Shown};
+use crate::events::{Event, HumanMicros};
 
 /// A new leader is an effect of the fault if it follows within this time. If the fault hit the
 /// leader, the time does not matter.
@@ -190,9 +190,10 @@ impl LatestFault {
         };
         let has_writes = matches!(effect, WriteEffect::None | WriteEffect::Stopped(_));
         let leads = match (self.new_leader, leader) {
-            (Some((node, seen_us)), _) if effect == WriteEffect::Unknown => {
-                Some(format!("n{node} leads after {}", Shown(seen_us.saturating_sub(self.at_us))))
-            }
+            (Some((node, seen_us)), _) if effect == WriteEffect::Unknown => Some(format!(
+                "n{node} leads after {}",
+                HumanMicros(seen_us.saturating_sub(self.at_us))
+            )),
             (Some((node, _)), _) => Some(format!("n{node} leads")),
             (None, Some((node, _))) if effect.is_final() && leader != self.old_leader => {
                 Some(format!("n{node} leads"))

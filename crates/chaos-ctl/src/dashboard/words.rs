@@ -3,7 +3,7 @@
 use chaos_run::fault::FaultKind;
 use chaos_run::states::Role;
 
-use crate::events::{Event, Shown, counted, leads};
+use crate::events::{Event, HumanMicros, counted, leads};
 
 /// The nodes in words: `n1`, `n1 and n2`, `n1, n2 and n3`.
 pub(super) fn nodes(ids: &[u64]) -> String {
@@ -38,10 +38,10 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("cluster {cluster} with {} starts", counted(*nodes, "node"))
         }
         Event::Ready { took_us, node: 0, .. } => {
-            format!("the cluster is ready after {}", Shown(*took_us))
+            format!("the cluster is ready after {}", HumanMicros(*took_us))
         }
         Event::Ready { took_us, node, term } => {
-            format!("the cluster is ready after {}; {}", Shown(*took_us), leads(*node, *term))
+            format!("the cluster is ready after {}; {}", HumanMicros(*took_us), leads(*node, *term))
         }
         Event::Order { what } => format!("command: {what}"),
         Event::Refused { what, why } => format!("the supervisor refused `{what}`: {why}"),
@@ -51,22 +51,22 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Terminate { node, role, .. } => format!("{} told to stop", who(*node, *role)),
         Event::Pause { node, role, .. } => format!("{} paused", who(*node, *role)),
         Event::Resume { node, paused_us } => {
-            format!("n{node} resumed after {}", Shown(*paused_us))
+            format!("n{node} resumed after {}", HumanMicros(*paused_us))
         }
         Event::Fault { fault: kind, what, .. } => fault(*kind, what),
         Event::Leader { node, term, after_us: Some(after_us), cause: Some(cause) } => {
-            format!("{}, {} after the {cause}", leads(*node, *term), Shown(*after_us))
+            format!("{}, {} after the {cause}", leads(*node, *term), HumanMicros(*after_us))
         }
         Event::Leader { node, term, .. } => leads(*node, *term),
         Event::Step { step } => step.sentence(),
         Event::Start { node, down_us, .. } => {
-            format!("n{node} started; it was down for {}", Shown(*down_us))
+            format!("n{node} started; it was down for {}", HumanMicros(*down_us))
         }
         Event::Healthy { node, entries: 0, took_us, .. } => {
-            format!("n{node} is back after {}", Shown(*took_us))
+            format!("n{node} is back after {}", HumanMicros(*took_us))
         }
         Event::Healthy { node, entries, took_us, .. } => {
-            let (entries, took) = (counted(*entries, "entry"), Shown(*took_us));
+            let (entries, took) = (counted(*entries, "entry"), HumanMicros(*took_us));
             format!("n{node} has caught up: {entries} in {took}")
         }
         // The kill is an event of its own.
@@ -74,7 +74,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Ended { node, cause, .. } => format!("n{node} exited because of the fault: {cause}"),
         Event::Crash { node, cause, .. } => format!("n{node} crashed: {cause}"),
         Event::Hung { node, after_us, .. } => {
-            format!("n{node} did not stop within {}, and was killed", Shown(*after_us))
+            format!("n{node} did not stop within {}, and was killed", HumanMicros(*after_us))
         }
         Event::Join { node, .. } => format!("n{node} started, and waits to be added"),
         Event::Change { before, after, .. } => {

@@ -7,7 +7,7 @@ use chaos_run::events::Event;
 use chaos_run::fault::FaultKind;
 use chaos_run::states::Role;
 
-use super::{Shown, counted};
+use super::{HumanMicros, counted};
 
 /// Counts and durations of a run, computed from its events.
 #[derive(Clone, Debug, Default)]
@@ -76,7 +76,7 @@ impl fmt::Display for Summary {
             write!(f, ", {}", counted(self.failovers, "failover"))?;
         }
         if let Some((median, longest)) = self.election_times() {
-            let (median, longest) = (Shown(median), Shown(longest));
+            let (median, longest) = (HumanMicros(median), HumanMicros(longest));
             write!(f, "; new leader seen after {median} (median), {longest} at most")?;
         }
         write!(f, "\n{}", counted(self.crashes, "unexpected exit"))?;

@@ -7,7 +7,7 @@ use chaos_run::events::Event;
 use chaos_run::fault::{FaultKind, FaultOutcome};
 use chaos_run::states::Role;
 
-use super::{Shown, counted};
+use super::{HumanMicros, counted};
 use crate::output::TextWidth;
 
 /// The column of the remark.
@@ -63,7 +63,7 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
             ("STOP", Magenta, format!("{}, pid {pid}, SIGSTOP", with_role(*node, *role)), none())
         }
         Event::Resume { node, paused_us } => {
-            ("CONT", Cyan, format!("n{node} continues after {}", Shown(*paused_us)), none())
+            ("CONT", Cyan, format!("n{node} continues after {}", HumanMicros(*paused_us)), none())
         }
         Event::Ended { node, pid, cause, .. } => {
             ("ENDED", Magenta, format!("n{node}, pid {pid}, exited: {cause}"), none())
@@ -73,38 +73,39 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
         }
         Event::Change { before, after, took_us } => {
             let what = format!("members {}, before {}", id_list(after), id_list(before));
-            ("CHANGE", Green, what, format!("took {}", Shown(*took_us)))
+            ("CHANGE", Green, what, format!("took {}", HumanMicros(*took_us)))
         }
         Event::Told { node, after_us } => {
-            let aside = format!("{} after the change", Shown(*after_us));
+            let aside = format!("{} after the change", HumanMicros(*after_us));
             ("TOLD", White, format!("n{node} knows that it was removed"), aside)
         }
         Event::Leader { node, term, after_us: Some(after), cause: Some(cause) } => {
-            let what = format!("{}, seen {} after the {cause}", leads(*node, *term), Shown(*after));
+            let what =
+                format!("{}, seen {} after the {cause}", leads(*node, *term), HumanMicros(*after));
             ("LEADER", Green, what, none())
         }
         Event::Leader { node, term, .. } => ("LEADER", Green, leads(*node, *term), none()),
         Event::Start { node, pid, down_us } => {
-            let what = format!("n{node}, pid {pid}, after {}", Shown(*down_us));
+            let what = format!("n{node}, pid {pid}, after {}", HumanMicros(*down_us));
             ("START", Cyan, what, none())
         }
         Event::Healthy { node, entries, took_us, next_us } => {
-            let what = match (*entries, Shown(*took_us)) {
+            let what = match (*entries, HumanMicros(*took_us)) {
                 (0, took) => format!("n{node} is back ({took})"),
                 (entries, took) => {
                     format!("n{node} caught up ({}, {took})", counted(entries, "entry"))
                 }
             };
-            let next = next_us.map(|next| format!("next fault in {}", Shown(next)));
+            let next = next_us.map(|next| format!("next fault in {}", HumanMicros(next)));
             ("HEALTHY", Green, what, next.unwrap_or_default())
         }
         Event::Crash { node, pid, cause, uptime_us, restart_us, .. } => {
             let what = format!("n{node}, pid {pid}, exited by itself: {cause}");
             let again = restart_us.map_or_else(
                 || "not started again".to_owned(),
-                |wait| format!("starts again in {}", Shown(wait)),
+                |wait| format!("starts again in {}", HumanMicros(wait)),
             );
-            ("CRASH", Red, what, format!("after {}, {again}", Shown(*uptime_us)))
+            ("CRASH", Red, what, format!("after {}, {again}", HumanMicros(*uptime_us)))
         }
         Event::Diverged { node, other, index, hash, other_hash } => {
             let what = format!("n{node} {hash} and n{other} {other_hash} at index {index}");
@@ -138,7 +139,7 @@ fn describe_order(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
         }
         Event::Hung { node, pid, after_us } => {
             let what = format!("n{node}, pid {pid}, did not exit after SIGTERM");
-            Some(("HUNG", AnsiColor::Red, what, format!("killed after {}", Shown(*after_us))))
+            Some(("HUNG", AnsiColor::Red, what, format!("killed after {}", HumanMicros(*after_us))))
         }
         _ => None,
     }

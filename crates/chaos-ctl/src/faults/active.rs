@@ -14,7 +14,7 @@ use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_MAX};
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{Shown, monotonic_us};
+use crate::events::{HumanMicros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::plan::{Condition, Draw, Fault, Requirement};
@@ -282,7 +282,7 @@ impl FaultInjector {
         }
         let lines = undone.map(|lines| {
             if lines.is_empty() {
-                let took = Shown(record.until_us.unwrap_or(0).saturating_sub(record.at_us));
+                let took = HumanMicros(record.until_us.unwrap_or(0).saturating_sub(record.at_us));
                 vec![format!("{} ended after {took}: {}", record.name(), record.shown())]
             } else {
                 lines

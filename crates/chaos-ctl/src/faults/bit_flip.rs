@@ -12,7 +12,7 @@ use super::FaultInjector;
 use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::View;
 use crate::plan::MembershipChange;
 use crate::process::exit_report::ExitKind;
@@ -37,7 +37,7 @@ impl FaultInjector {
         self.announce(record);
         let killed = self.supervisor.end_nodes(&record.nodes, Shutdown::kill(None), view).await?;
         if killed.first().is_none_or(|node| node.cause == ExitCause::Crash) {
-            return Err(Failure::new(Verdict::Crashed, format!("{id} had exited by itself")));
+            return Err(Failure::new(ProgramExit::Crashed, format!("{id} had exited by itself")));
         }
         let dir = node_of(self.supervisor.cluster().config(), id)?.data_dir;
         match flip_in(&dir, random_bits) {
@@ -65,7 +65,7 @@ impl FaultInjector {
         self.supervisor.wait_until(FOUND_MAX, either).await?;
         self.supervisor.withdraw_expected_exit(id);
         if self.supervisor.take_signal() {
-            return Err(Failure::new(Verdict::Interrupted, "interrupted"));
+            return Err(Failure::new(ProgramExit::Interrupted, "interrupted"));
         }
         if !exited(&self.supervisor) {
             record.evidence.clear();

@@ -16,7 +16,7 @@ use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{Shown, micros};
+use crate::events::{HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::plan::Clock;
@@ -32,7 +32,7 @@ impl FaultInjector {
         clock: &Clock,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = Shown(micros(clock.lasts.max()));
+        let time = HumanMicros(micros(clock.lasts.max()));
         let jump = clock.jump_s.map(|jump| format!("jumps by {jump:+} s"));
         let rate = clock.rate_percent;
         let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));

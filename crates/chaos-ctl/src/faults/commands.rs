@@ -18,7 +18,7 @@ use super::cost::MeasuredFault;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{Answer, CommandSocket, ControlCommand, PendingCommand};
-use crate::events::{Event, Shown, micros};
+use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::status::{View, recorded_role};
 use crate::plan::{Choice, Target};
@@ -245,7 +245,7 @@ impl FaultInjector {
             }
             let late =
                 if *cause == ExitCause::Timeout { " without effect, then SIGKILL" } else { "" };
-            let (signal, took) = (shutdown.signal, Shown(micros(*took)));
+            let (signal, took) = (shutdown.signal, HumanMicros(micros(*took)));
             lines.push(format!(
                 "{id} {role}, pid {pid}, {signal}{late}; ended after {took}: {exit}"
             ));
@@ -256,7 +256,7 @@ impl FaultInjector {
         let down: Vec<String> = ended.iter().map(|node| node.id.to_string()).collect();
         let back = shutdown.restart_after.map_or_else(
             || format!("down until `chaos-ctl start {}`", down.join(" ")),
-            |after| format!("starts again {} after the signal", Shown(micros(after))),
+            |after| format!("starts again {} after the signal", HumanMicros(micros(after))),
         );
         lines.push(format!("{quorum} of {nodes} nodes up; {back}"));
         lines
@@ -345,7 +345,7 @@ impl FaultInjector {
 /// How long a fault lasts, in words. `command` ends a fault without a time.
 pub(super) fn until(lasts: Option<Duration>, command: &str) -> String {
     match lasts {
-        Some(time) => format!("for {}", Shown(micros(time))),
+        Some(time) => format!("for {}", HumanMicros(micros(time))),
         None => format!("until `chaos-ctl {command}`"),
     }
 }

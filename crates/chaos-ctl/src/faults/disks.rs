@@ -13,7 +13,7 @@ use super::record::FaultRecord;
 use super::simulated_disks::{HANG_MAX, SimulatedDisks};
 use crate::NodeId;
 use crate::control::DiskEffect;
-use crate::events::{Shown, micros};
+use crate::events::{HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::plan::Fault;
@@ -128,7 +128,7 @@ impl FaultInjector {
         };
         let time = lasts(fault);
         let what = describe(&effect, &with_roles(&record.nodes, view));
-        let (is_full, lasts) = (effect == DiskEffect::Full, Shown(micros(time)));
+        let (is_full, lasts) = (effect == DiskEffect::Full, HumanMicros(micros(time)));
         record.what = match effect {
             DiskEffect::IoError => what,
             DiskEffect::Full => format!("{what}, for {lasts} from the first refused write"),

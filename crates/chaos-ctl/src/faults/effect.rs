@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::FaultInjector;
 use super::active::lasts;
 use crate::NodeId;
-use crate::events::{Shown, micros};
+use crate::events::{HumanMicros, micros};
 use crate::plan::{Draw, Fault, Shape, down_max};
 
 /// How much longer than planned a fault may last.
@@ -89,8 +89,8 @@ impl FaultInjector {
             active.record.doubt = Some(format!("{what} in time"));
         }
         // The description of the fault has its planned length.
-        let planned = format!("for {}", Shown(micros(effect.planned)));
-        let real = format!("for {}", Shown(micros(effect.planned + (now - ends))));
+        let planned = format!("for {}", HumanMicros(micros(effect.planned)));
+        let real = format!("for {}", HumanMicros(micros(effect.planned + (now - ends))));
         active.record.what = active.record.what.replacen(&planned, &real, 1);
         active.effect = None;
         self.supervisor.end_downtime(&active.record.nodes);

@@ -12,7 +12,7 @@ use super::active::{Undo, lasts};
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{Shown, id_list, micros};
+use crate::events::{HumanMicros, id_list, micros};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::plan::{self, Draw, Fault, Links, LinksOf, Mode, Partition, down_max};
@@ -40,7 +40,7 @@ impl FaultInjector {
         draw: &Draw,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = Shown(micros(lasts(&draw.fault)));
+        let time = HumanMicros(micros(lasts(&draw.fault)));
         let nodes = self.member_numbers();
         let (shapes, steps, what) = match &draw.fault {
             Fault::Partition(partition) => {

@@ -17,7 +17,7 @@ use super::processes::with_roles;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{ControlCommand, Direction, DiskEffect, LinkEffect, Scope};
-use crate::events::{Event, Shown, counted, grouped, monotonic_us};
+use crate::events::{Event, HumanMicros, counted, grouped, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::plan::{self, Links, LinksOf, Target};
@@ -194,7 +194,7 @@ impl FaultInjector {
             _ => (),
         }
         so_far.conclude("no evidence of an effect");
-        let after = Shown(monotonic_us().saturating_sub(so_far.at_us));
+        let after = HumanMicros(monotonic_us().saturating_sub(so_far.at_us));
         Ok(vec![
             format!("{}: {}", so_far.name(), so_far.what),
             reach,

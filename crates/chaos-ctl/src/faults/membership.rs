@@ -14,7 +14,7 @@ use super::active::Undo;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::events::micros;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::View;
 use crate::plan::MembershipChange;
 use crate::system::node_of;
@@ -88,7 +88,7 @@ impl FaultInjector {
                 let new = self.add_node().await?;
                 let old = record.nodes.first().filter(|id| before.contains(id));
                 let Some(&old) = old.or_else(|| before.first()) else {
-                    return Err(Failure::new(Verdict::Internal, "a cluster without members"));
+                    return Err(Failure::new(ProgramExit::Internal, "a cluster without members"));
                 };
                 members.remove(&old);
                 members.insert(new);
@@ -117,7 +117,10 @@ impl FaultInjector {
         view: &View,
     ) -> Result<Undo, Failure> {
         let (Some(&to), Some((leader, _))) = (record.nodes.first(), view.leader()) else {
-            return Err(Failure::new(Verdict::Internal, "a leadership transfer without a leader"));
+            return Err(Failure::new(
+                ProgramExit::Internal,
+                "a leadership transfer without a leader",
+            ));
         };
         record.what = format!("{leader} transfers leadership to {to}");
         self.announce(record);
@@ -161,7 +164,7 @@ impl FaultInjector {
         members: &BTreeSet<NodeId>,
     ) -> Result<(), Failure> {
         let took = change.outcome().map_err(|why| {
-            Failure::new(Verdict::NotRecovered, format!("{}: {why}", record.what))
+            Failure::new(ProgramExit::NotRecovered, format!("{}: {why}", record.what))
         })?;
         let mut removed = self.supervisor.members();
         removed.retain(|id| !members.contains(id));

@@ -9,7 +9,7 @@ use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{Shown, micros};
+use crate::events::{HumanMicros, micros};
 use crate::observe::status::View;
 use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
@@ -34,7 +34,7 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Undo {
-        let (who, time) = (with_roles(&record.nodes, view), Shown(micros(time)));
+        let (who, time) = (with_roles(&record.nodes, view), HumanMicros(micros(time)));
         record.what = format!("{who} cannot open files or sockets, for {time}");
         self.announce(record);
         let mut before = BTreeMap::new();
@@ -86,7 +86,7 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Undo {
-        let (who, time) = (with_roles(&record.nodes, view), Shown(micros(time)));
+        let (who, time) = (with_roles(&record.nodes, view), HumanMicros(micros(time)));
         record.what = format!("the log output of {who} is not read, for {time}");
         self.announce(record);
         for &id in &record.nodes {

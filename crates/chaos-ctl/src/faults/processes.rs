@@ -13,8 +13,8 @@ use super::active::Undo;
 use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord};
 use super::simulated_disks::HANG_MAX;
 use crate::NodeId;
-use crate::events::{Shown, micros, monotonic_us};
-use crate::exit::{Failure, Verdict};
+use crate::events::{HumanMicros, micros, monotonic_us};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::View;
 use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
 
@@ -75,7 +75,7 @@ impl FaultInjector {
                     // The files are in a state that no power loss leaves, so the node must not read them.
                     self.supervisor.keep_down(id);
                     let what = format!("could not drop the unsynced data of {id}: {error}");
-                    return Err(Failure::new(Verdict::Internal, what));
+                    return Err(Failure::new(ProgramExit::Internal, what));
                 }
             }
         }
@@ -111,7 +111,7 @@ impl FaultInjector {
             let ended = self.supervisor.end_nodes(&[id].into(), shutdown, view).await?;
             let Some(ended) = ended.first().filter(|it| it.cause == ExitCause::Signal) else {
                 let what = format!("{id} did not exit cleanly after SIGTERM");
-                return Err(Failure::new(Verdict::Crashed, what));
+                return Err(Failure::new(ProgramExit::Crashed, what));
             };
             record.count("clean ends after SIGTERM", 1);
             record.took_us = record.took_us.max(Some(micros(ended.took)));
@@ -128,7 +128,7 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = Shown(micros(time));
+        let time = HumanMicros(micros(time));
         record.what = format!("SIGSTOP {} for {time}", with_roles(&record.nodes, view));
         self.suspend(&record.nodes, view).await?;
         let seen = record.nodes.iter().filter(|id| self.supervisor.is_seen_paused(**id)).count();
@@ -153,7 +153,7 @@ impl FaultInjector {
     /// Resumes suspended nodes, and describes this for the user.
     pub(super) fn resume(&mut self, nodes: &BTreeSet<NodeId>) -> Vec<String> {
         let line = |id: &NodeId| {
-            let paused = Shown(micros(self.supervisor.resume(*id)?));
+            let paused = HumanMicros(micros(self.supervisor.resume(*id)?));
             let pid = self.supervisor.cluster().pid(*id)?;
             Some(format!("{id}, pid {pid}, SIGCONT; was paused for {paused}"))
         };
@@ -166,7 +166,7 @@ fn count_kills(record: &mut FaultRecord, ended: &[EndedNode]) -> Result<(), Fail
     for id in record.nodes.clone() {
         let killed = ended.iter().find(|node| node.id == id && node.cause != ExitCause::Crash);
         let Some(killed) = killed else {
-            return Err(Failure::new(Verdict::Crashed, format!("{id} had exited by itself")));
+            return Err(Failure::new(ProgramExit::Crashed, format!("{id} had exited by itself")));
         };
         record.count("killed by SIGKILL", 1);
         record.took_us = record.took_us.max(Some(micros(killed.took)));

@@ -8,7 +8,7 @@ use raft_api::pb::{GetConfigurationRequest, StatusResponse};
 use super::FaultInjector;
 use crate::NodeId;
 use crate::events::{Event, micros};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 
 /// A node that was removed and still runs.
 #[derive(Clone, Debug)]
@@ -90,13 +90,13 @@ impl FaultInjector {
                         "{} did not know after {TOLD_MAX:?} that it was removed",
                         removed.node
                     );
-                    return Err(Failure::new(Verdict::NotRecovered, what));
+                    return Err(Failure::new(ProgramExit::NotRecovered, what));
                 }
                 (Some(informed), Some(status)) if informed.is_refuted_by(status) => {
                     if removed.since.elapsed() > TOLD_MAX {
                         let what =
                             format!("{id} still starts elections {TOLD_MAX:?} after its removal");
-                        return Err(Failure::new(Verdict::NotRecovered, what));
+                        return Err(Failure::new(ProgramExit::NotRecovered, what));
                     }
                     self.removed[place].informed = Some(Informed::by(status));
                 }
@@ -107,7 +107,7 @@ impl FaultInjector {
                 }
                 (Some(informed), None) if informed.since.elapsed() > TOLD_MAX => {
                     let what = format!("{} does not answer after it was removed", removed.node);
-                    return Err(Failure::new(Verdict::Inconclusive, what));
+                    return Err(Failure::new(ProgramExit::Inconclusive, what));
                 }
                 _ => (),
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use chaos_run::states;
-use chaos_system::{BuiltinClient, channel};
+use chaos_system::{EtcdClient, channel};
 use futures_util::future::join_all;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -35,7 +35,7 @@ pub(crate) struct StatusPoller {
 #[derive(Clone, Debug)]
 enum NodeClient {
     Management(Channel),
-    Builtin(BuiltinClient, NodeId),
+    Builtin(EtcdClient, NodeId),
     /// A client script is asked all the time, and this gives its latest answer.
     Script(Probes, NodeId),
 }

@@ -16,7 +16,7 @@ use tokio::process::Child;
 
 use super::node_process::exit_cause;
 use super::spawner::{Launch, Spawner};
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 
 /// The options of a load.
 #[derive(Clone, Debug)]
@@ -128,11 +128,11 @@ impl Bench {
         let (status, LogLine { message, hint }) = (self.status?, last_message(files));
         let message = message.unwrap_or_default();
         // This exit code says that the bench has refused its client script.
-        let is_refusal = status.code() == Some(Verdict::Usage.exit_code().into());
+        let is_refusal = status.code() == Some(ProgramExit::Usage.exit_code().into());
         Some(if self.has_script && is_refusal && !message.is_empty() {
             Failure::usage(message).maybe_hint(hint)
         } else {
-            Failure::new(Verdict::Inconclusive, exit_text(status, &message))
+            Failure::new(ProgramExit::Inconclusive, exit_text(status, &message))
         })
     }
 
@@ -158,12 +158,12 @@ impl Bench {
         let report = fs::read_to_string(files.with_extension("json")).unwrap_or_default();
         LoadReport::parse(&report).map_err(|error| {
             let ended = match self.failure(files) {
-                Some(failure) if failure.code == Verdict::Usage => return failure,
+                Some(failure) if failure.code == ProgramExit::Usage => return failure,
                 Some(failure) => failure.error,
                 None => "the load client did not exit".to_owned(),
             };
             let what = format!("there is no report of the load ({error}): {ended}");
-            Failure::new(Verdict::Inconclusive, what)
+            Failure::new(ProgramExit::Inconclusive, what)
         })
     }
 }

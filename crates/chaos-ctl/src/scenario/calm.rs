@@ -10,8 +10,8 @@ use chaos_report::CALM_DIR;
 use chaos_run::results::Results;
 
 use super::{EndedRun, MARK, Run};
-use crate::events::{Event, Format, Shown, micros};
-use crate::exit::{Failure, Verdict};
+use crate::events::{Event, Format, HumanMicros, micros};
+use crate::exit::{Failure, ProgramExit};
 use crate::process::run_dir::RunDir;
 use crate::process::signals::Signals;
 use crate::verdict::calm::add_calm;
@@ -22,11 +22,11 @@ impl Run {
     pub(super) async fn compare_with_calm(&self, chaos: &mut EndedRun, mut signals: Signals) {
         let calm = match chaos.lasted {
             _ if signals.has_arrived() => {
-                Err(Failure::new(Verdict::Interrupted, "interrupted before its start"))
+                Err(Failure::new(ProgramExit::Interrupted, "interrupted before its start"))
             }
             None => {
                 let what = "not started, because the run with faults ended early";
-                Err(Failure::new(Verdict::Inconclusive, what))
+                Err(Failure::new(ProgramExit::Inconclusive, what))
             }
             Some(lasted) => self.run_calm(chaos, lasted).await,
         };
@@ -36,12 +36,12 @@ impl Run {
     async fn run_calm(&self, chaos: &mut EndedRun, lasted: Duration) -> Result<Results, Failure> {
         // If this program is killed during the calm run, the findings so far stay, and are no pass.
         let mut so_far = chaos.results.clone();
-        add_calm(&mut so_far, Err(Failure::new(Verdict::Inconclusive, "it has not ended")));
-        let not_written = |failure| Failure { code: Verdict::Internal, ..failure };
+        add_calm(&mut so_far, Err(Failure::new(ProgramExit::Inconclusive, "it has not ended")));
+        let not_written = |failure| Failure { code: ProgramExit::Internal, ..failure };
         write_results(&so_far, &chaos.dir).map_err(not_written)?;
 
         let duration = Duration::from_millis(micros(lasted).div_ceil(1000).max(1));
-        let time = Shown(micros(self.scenario.warmup.0 + duration)).rounded();
+        let time = HumanMicros(micros(self.scenario.warmup.0 + duration)).rounded();
         let text = format!("calm run: the same load without faults, for about {time}");
         let journal = chaos.supervisor.journal();
         journal.say(&format!("\n{text}"));

@@ -11,8 +11,8 @@ use tokio::time::sleep;
 use super::Run;
 use super::start::StartedRun;
 use crate::NodeId;
-use crate::events::{Shown, counted, micros};
-use crate::exit::{Failure, Verdict};
+use crate::events::{HumanMicros, counted, micros};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::FaultRecord;
 use crate::output::{Output, TextWidth};
@@ -41,19 +41,19 @@ pub(crate) fn scenario(nodes: u16) -> Scenario {
 
 impl Run {
     /// Runs the check, and prints a line for each step.
-    pub(crate) async fn check_system(self) -> Result<Verdict, Failure> {
+    pub(crate) async fn check_system(self) -> Result<ProgramExit, Failure> {
         let mut started = Box::pin(self.start(&self.scenario)).await?;
         let checked = self.check_steps(&mut started).await;
         let faults = &mut started.faults;
         let healed = faults.end_all_faults().await;
         faults.supervisor.stop("the check is over").await?;
         faults.stop_proxies().await;
-        checked.and(healed).map(|()| Verdict::Done)
+        checked.and(healed).map(|()| ProgramExit::Done)
     }
 
     async fn check_steps(&self, started: &mut StartedRun) -> Result<(), Failure> {
         let StartedRun { faults, took, .. } = started;
-        let (nodes, took) = (counted(self.scenario.nodes, "node"), Shown(micros(*took)));
+        let (nodes, took) = (counted(self.scenario.nodes, "node"), HumanMicros(micros(*took)));
         say("ok", &format!("{nodes} ready in {took}"));
         say("ok", &operations(faults));
         for draw in Plan::new(self.scenario.clone(), self.seed).schedule() {

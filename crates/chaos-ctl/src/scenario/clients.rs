@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chaos_system::store_load::StoreLoad;
-use chaos_system::{BuiltinClient, ClientKind, Operation};
+use chaos_system::{ClientKind, EtcdClient, Operation};
 
 use crate::NodeId;
 use crate::events::counted;
@@ -91,7 +91,7 @@ impl ClientSetup {
             ClientKind::Script(_) | ClientKind::Templates(_) => None,
         };
         let mut target: Vec<OsString> = Vec::new();
-        target.extend(system.builtin.iter().flat_map(BuiltinClient::bench_args).map(Into::into));
+        target.extend(system.builtin.iter().flat_map(EtcdClient::bench_args).map(Into::into));
         for command in system.client_commands()?.into_values() {
             target.extend(["--client".into(), command.into()]);
         }

@@ -9,7 +9,7 @@ use tokio::time::{sleep, sleep_until};
 use super::clients::Clients;
 use super::elections::ElectionCounts;
 use crate::events::monotonic_us;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_recovery};
 use crate::output::TextWidth;
@@ -147,7 +147,7 @@ impl Engine {
     fn not_whole(&self) -> Failure {
         let what = format!("the cluster did not become healthy within {:?}", self.recovery_max());
         let problems = self.faults.supervisor.probe_problems();
-        Failure::new(Verdict::NotRecovered, [vec![what], problems].concat().join("; "))
+        Failure::new(ProgramExit::NotRecovered, [vec![what], problems].concat().join("; "))
     }
 
     /// The highest commit index that a node reports.
@@ -165,7 +165,7 @@ impl Engine {
     fn go_on(&mut self, ending: EndReason) -> Result<(), Failure> {
         match ending {
             EndReason::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
-            EndReason::GaveUp => Err(Failure::new(Verdict::Crashed, "a node exits repeatedly")),
+            EndReason::GaveUp => Err(Failure::new(ProgramExit::Crashed, "a node exits repeatedly")),
             EndReason::Done => self.clients.failure().map_or(Ok(()), Err),
         }
     }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::NodeId;
-use crate::events::{Shown, counted};
+use crate::events::{HumanMicros, counted};
 use crate::output::TextWidth;
 use crate::plan::Scenario;
 
@@ -26,7 +26,7 @@ impl Opening<'_> {
         let Self { scenario, seed, nodes, program, took_us, leader, load } = self;
         let Scenario { name, shows, .. } = scenario;
         let (nodes, program) = (counted(*nodes, "node"), program.display());
-        let took = Shown(*took_us);
+        let took = HumanMicros(*took_us);
         let leader = match leader {
             None => String::new(),
             Some((leader, 0)) => format!("{leader} leads; "),

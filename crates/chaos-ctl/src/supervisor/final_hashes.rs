@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use chaos_system::BuiltinClient;
+use chaos_system::EtcdClient;
 use tokio::time::{sleep, timeout};
 
 use super::shutdown::ComparisonResult;
@@ -65,7 +65,7 @@ impl Supervisor {
         if self.journal.summary().diverged > 0 {
             return HashComparison::Different;
         }
-        let unit = builtin.map_or("index", |_| BuiltinClient::POSITION);
+        let unit = builtin.map_or("index", |_| EtcdClient::POSITION);
         HashComparison::Equal { nodes: hashes.into_keys().collect(), unit, position: index }
     }
 
@@ -78,7 +78,7 @@ impl Supervisor {
     }
 
     /// The hashes that the nodes compute on request, if all nodes are at the same position.
-    async fn computed_hashes(&self, client: &BuiltinClient) -> Option<Hashes> {
+    async fn computed_hashes(&self, client: &EtcdClient) -> Option<Hashes> {
         let mut positions = Vec::new();
         for id in self.members() {
             positions.push(timeout(TIME_LIMIT, client.position(id.0)).await.ok()?.ok()?);

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use super::{Election, ExpectedExit, MemberStatus, Node, Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
-use crate::events::{Event, Shown, micros};
+use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::status::View;
 use crate::process::node_process::Exit;
@@ -176,7 +176,7 @@ impl Supervisor {
         self.set_phase(id, Phase::Down { since, restart: Some(now) });
         self.restart_due(now).await?;
         let pid = self.cluster.pid(id).unwrap_or_default();
-        Ok(format!("{id} started, pid {pid}; was down for {}", Shown(micros(now - since))))
+        Ok(format!("{id} started, pid {pid}; was down for {}", HumanMicros(micros(now - since))))
     }
 
     /// Ends the downtime of these nodes. Nodes that are to stay down are not started.

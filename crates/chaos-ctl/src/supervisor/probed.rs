@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use super::{Supervisor, TIME_LIMIT};
 use crate::NodeId;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::probes::{self, ProbePhase, Probes, wrong_client};
 use crate::system::{System, TRIAL_PREFIX};
 
@@ -73,7 +73,7 @@ impl Supervisor {
             biased;
             signal = self.signals.next() => {
                 let what = format!("{signal} before it was ready");
-                return Err(Failure::new(Verdict::Interrupted, what));
+                return Err(Failure::new(ProgramExit::Interrupted, what));
             }
             exit = self.cluster.next_exit() => exit?,
             done = future => return Ok(done),

@@ -11,8 +11,8 @@ use tokio::time::sleep_until;
 use super::{Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::Summary;
-use crate::events::{Event, Shown, grouped, micros};
-use crate::exit::{Failure, Verdict};
+use crate::events::{Event, HumanMicros, grouped, micros};
+use crate::exit::{Failure, ProgramExit};
 use crate::observe::probes::ProbePhase;
 use crate::observe::status::View;
 use crate::process::node_process::Exit;
@@ -194,12 +194,12 @@ impl Supervisor {
     }
 
     /// Explains a verdict that is neither a success nor a failure.
-    fn explain_verdict(&mut self, code: Verdict) {
+    fn explain_verdict(&mut self, code: ProgramExit) {
         let text = match code {
-            Verdict::Inconclusive => {
+            ProgramExit::Inconclusive => {
                 "INCONCLUSIVE  the nodes never reported the same index after the last fault"
             }
-            Verdict::Degraded => "at the end, some nodes were down or had not caught up",
+            ProgramExit::Degraded => "at the end, some nodes were down or had not caught up",
             _ => return,
         };
         self.journal.record(&Event::note(text.to_owned()));
@@ -235,7 +235,7 @@ impl Supervisor {
                 }
                 (killed, self.skip_grace) = (true, false);
                 let left = self.nodes_with_process();
-                let text = format!("{left} killed after {}", Shown(micros(begun.elapsed())));
+                let text = format!("{left} killed after {}", HumanMicros(micros(begun.elapsed())));
                 self.journal.record(&Event::note(text));
                 self.cluster.signal_all(Signal::SIGKILL);
             }
@@ -244,7 +244,7 @@ impl Supervisor {
         self.cluster.run_dir().clear_state().map_err(anyhow::Error::from)?;
         let took_us = micros(begun.elapsed());
         self.journal.record(&Event::Stopped { took_us, leftovers });
-        let took = Shown(took_us);
+        let took = HumanMicros(took_us);
         let left = left_over(leftovers);
         if !names.is_empty() || leftovers > 0 {
             self.journal.say(&format!("stopped {names} in {took}; {left}"));
@@ -280,7 +280,7 @@ impl Supervisor {
 
     /// The verdict of a run. If the run was not interrupted, all nodes must have been seen with the
     /// same state. If it was interrupted, all nodes must at least have caught up.
-    pub(crate) fn verdict(&mut self, recovery: Recovery, leftovers: usize) -> Verdict {
+    pub(crate) fn verdict(&mut self, recovery: Recovery, leftovers: usize) -> ProgramExit {
         let code = judge(self.journal.summary(), leftovers, recovery, self.compared);
         self.explain_verdict(code);
         code
@@ -302,18 +302,18 @@ fn judge(
     leftovers: usize,
     recovery: Recovery,
     compared: ComparisonResult,
-) -> Verdict {
+) -> ProgramExit {
     let lacks_hashes = compared.index.is_none() && !compared.is_without_hashes;
     let seen = [
-        (summary.diverged > 0, Verdict::Unsafe),
-        (summary.crashes + summary.hung > 0, Verdict::Crashed),
-        (leftovers > 0, Verdict::Internal),
-        (recovery == Recovery::Late, Verdict::NotRecovered),
-        (recovery == Recovery::Healthy && lacks_hashes, Verdict::Inconclusive),
-        (!compared.caught_up, Verdict::Degraded),
+        (summary.diverged > 0, ProgramExit::Unsafe),
+        (summary.crashes + summary.hung > 0, ProgramExit::Crashed),
+        (leftovers > 0, ProgramExit::Internal),
+        (recovery == Recovery::Late, ProgramExit::NotRecovered),
+        (recovery == Recovery::Healthy && lacks_hashes, ProgramExit::Inconclusive),
+        (!compared.caught_up, ProgramExit::Degraded),
     ];
     let seen = seen.into_iter().filter_map(|(is_so, verdict)| is_so.then_some(verdict));
-    seen.max().unwrap_or(Verdict::Done)
+    seen.max().unwrap_or(ProgramExit::Done)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use chaos_report::in_short;
 use chaos_run::check::{Check, CheckId, CheckResult};
 use chaos_run::results::Results;
 
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 
 /// Adds the results of the calm run, or the reason why there are none. The more serious of both
 /// verdicts counts.
@@ -19,8 +19,8 @@ pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
         results.is_speed_open = false;
     }
     let verdict = match code {
-        Verdict::Done => CheckResult::Pass,
-        Verdict::Unsafe | Verdict::Crashed | Verdict::NotRecovered => CheckResult::Fail,
+        ProgramExit::Done => CheckResult::Pass,
+        ProgramExit::Unsafe | ProgramExit::Crashed | ProgramExit::NotRecovered => CheckResult::Fail,
         _ => CheckResult::Unknown,
     };
     let how = "runs the same load for the same time on a new cluster without faults, with the \
@@ -38,7 +38,7 @@ mod tests {
     use super::super::text::tests::results;
     use super::*;
 
-    fn ended(exit: Verdict, why: &str) -> Results {
+    fn ended(exit: ProgramExit, why: &str) -> Results {
         let mut results = Results { is_speed_open: why == SPEED_OPEN, ..results() };
         results.set_verdict(exit, why.to_owned());
         results
@@ -46,7 +46,7 @@ mod tests {
 
     #[test]
     fn the_more_serious_verdict_of_both_runs_counts() {
-        use Verdict::{Done, Inconclusive, Interrupted, TooSlow, Unsafe};
+        use ProgramExit::{Done, Inconclusive, Interrupted, TooSlow, Unsafe};
         let table = [
             ((Done, "fine"), Done, 0, "fine"),
             ((Done, "fine"), Unsafe, 5, "calm run: seen"),
@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn a_calm_run_that_cannot_begin_is_no_pass() {
-        let mut both = ended(Verdict::Done, "fine");
+        let mut both = ended(ProgramExit::Done, "fine");
         add_calm(&mut both, Err(Failure::usage("no free ports")));
         assert_eq!((both.code.unwrap(), both.why.as_str()), (2, "calm run: no free ports"));
         assert!(both.calm.is_none());

@@ -14,8 +14,8 @@ use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
 use super::{coverage, foreign, load};
-use crate::events::{Shown, counted, grouped, micros};
-use crate::exit::Verdict;
+use crate::events::{HumanMicros, counted, grouped, micros};
+use crate::exit::ProgramExit;
 
 /// All checks, the most important first.
 pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<Check> {
@@ -214,10 +214,10 @@ enum ContentComparison {
 
 /// Whether the states are equal. Nodes without a common index may still be applying entries, so a
 /// difference between them proves nothing.
-fn alike(cluster: Verdict, compared: bool, read: ContentComparison) -> CheckResult {
+fn alike(cluster: ProgramExit, compared: bool, read: ContentComparison) -> CheckResult {
     match (cluster, compared, read) {
-        (Verdict::Unsafe, ..) | (_, true, ContentComparison::Differ) => CheckResult::Fail,
-        (Verdict::Inconclusive | Verdict::Degraded | Verdict::Interrupted, ..)
+        (ProgramExit::Unsafe, ..) | (_, true, ContentComparison::Differ) => CheckResult::Fail,
+        (ProgramExit::Inconclusive | ProgramExit::Degraded | ProgramExit::Interrupted, ..)
         | (_, false, _)
         | (_, true, ContentComparison::NotAll) => CheckResult::Unknown,
         (_, true, ContentComparison::Alike) => CheckResult::Pass,
@@ -272,12 +272,13 @@ pub(super) fn no_crash_of(crashes: u64, hung: u64) -> Check {
 
 fn recovered(evidence: &Evidence<'_>) -> Check {
     let halted = |code| evidence.findings.halts.iter().any(|halt| halt.code == code);
-    let late = evidence.findings.cluster == Verdict::NotRecovered || halted(Verdict::NotRecovered);
+    let late =
+        evidence.findings.cluster == ProgramExit::NotRecovered || halted(ProgramExit::NotRecovered);
     let times: Vec<u64> = evidence.lines.iter().filter_map(|line| line.whole_us).collect();
     let run = &evidence.findings.run;
     let bound = run.scenario.expect.recovered_within.filter(|_| run.system.is_managed());
     let check = recovered_of(late, &times, bound);
-    if halted(Verdict::Crashed) && check.verdict == CheckResult::Pass {
+    if halted(ProgramExit::Crashed) && check.verdict == CheckResult::Pass {
         let evidence = "the run ended early, because a node exited by itself".to_owned();
         return Check { verdict: CheckResult::Unknown, evidence, ..check };
     }
@@ -301,26 +302,26 @@ fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Chec
         (true, _) => (
             CheckResult::Fail,
             "the cluster did not become healthy in time".to_owned(),
-            Verdict::NotRecovered,
+            ProgramExit::NotRecovered,
         ),
         (false, Some(longest)) => {
             let words = format!(
                 "{}, at most {} after the fault",
                 counted(times.len(), "time"),
-                Shown(longest)
+                HumanMicros(longest)
             );
             let over = bound.is_some_and(|bound| micros(bound.0) < longest);
             let expected = bound.map(|bound| format!("; expected: {bound}")).unwrap_or_default();
             (
                 if over { CheckResult::Fail } else { CheckResult::Pass },
                 words + &expected,
-                Verdict::TooSlow,
+                ProgramExit::TooSlow,
             )
         }
         (false, None) => (
             CheckResult::Unknown,
             "the cluster was never healthy after a fault".to_owned(),
-            Verdict::NotRecovered,
+            ProgramExit::NotRecovered,
         ),
     };
     Check { code, ..Check::new(id, verdict, how, evidence) }
@@ -334,19 +335,19 @@ mod tests {
 
     #[test]
     fn equal_states_needs_a_common_index() {
-        assert_eq!(alike(Verdict::Done, true, ContentComparison::Differ), CheckResult::Fail);
-        assert_eq!(alike(Verdict::Done, true, ContentComparison::Alike), CheckResult::Pass);
+        assert_eq!(alike(ProgramExit::Done, true, ContentComparison::Differ), CheckResult::Fail);
+        assert_eq!(alike(ProgramExit::Done, true, ContentComparison::Alike), CheckResult::Pass);
         assert_eq!(
-            alike(Verdict::Unsafe, false, ContentComparison::NotAll),
+            alike(ProgramExit::Unsafe, false, ContentComparison::NotAll),
             CheckResult::Fail,
             "the hashes differ"
         );
         for (cluster, compared, read) in [
-            (Verdict::Done, false, ContentComparison::Differ),
-            (Verdict::Degraded, false, ContentComparison::Differ),
-            (Verdict::Done, false, ContentComparison::Alike),
-            (Verdict::Done, true, ContentComparison::NotAll),
-            (Verdict::Inconclusive, true, ContentComparison::Alike),
+            (ProgramExit::Done, false, ContentComparison::Differ),
+            (ProgramExit::Degraded, false, ContentComparison::Differ),
+            (ProgramExit::Done, false, ContentComparison::Alike),
+            (ProgramExit::Done, true, ContentComparison::NotAll),
+            (ProgramExit::Inconclusive, true, ContentComparison::Alike),
         ] {
             assert_eq!(
                 alike(cluster, compared, read),
@@ -365,20 +366,20 @@ mod tests {
             (check.exit(), check.evidence)
         };
         let (code, evidence) = excused(false);
-        assert_eq!(code, Verdict::Inconclusive);
+        assert_eq!(code, ProgramExit::Inconclusive);
         let expected = "but other programs used 63 % of the processor time";
         assert!(evidence.ends_with(expected), "{evidence}");
-        assert_eq!(excused(true).0, Verdict::NotRecovered);
+        assert_eq!(excused(true).0, ProgramExit::NotRecovered);
     }
 
     #[test]
     fn recovery_late_or_missing() {
         let bound = "2s".parse().ok();
         let judged = |late, times: &[u64], bound| recovered_of(late, times, bound).exit();
-        assert_eq!(judged(false, &[900_000, 1_900_000], bound), Verdict::Done);
-        assert_eq!(judged(false, &[2_100_000, 900_000], bound), Verdict::TooSlow, "any fault");
-        assert_eq!(judged(false, &[2_100_000], None), Verdict::Done);
-        assert_eq!(judged(true, &[900_000], None), Verdict::NotRecovered);
-        assert_eq!(judged(false, &[], bound), Verdict::Inconclusive);
+        assert_eq!(judged(false, &[900_000, 1_900_000], bound), ProgramExit::Done);
+        assert_eq!(judged(false, &[2_100_000, 900_000], bound), ProgramExit::TooSlow, "any fault");
+        assert_eq!(judged(false, &[2_100_000], None), ProgramExit::Done);
+        assert_eq!(judged(true, &[900_000], None), ProgramExit::NotRecovered);
+        assert_eq!(judged(false, &[], bound), ProgramExit::Inconclusive);
     }
 }

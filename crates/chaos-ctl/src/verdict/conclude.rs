@@ -16,7 +16,7 @@ use super::history::{self, CheckedHistory};
 use super::store::StoreVerdict;
 use super::{checks, coverage, fault_results, foreign, lists};
 use crate::events::counted;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 
 impl Findings {
     /// Computes the results.
@@ -50,7 +50,8 @@ impl Findings {
         let hint = self.apply_system(&mut checks);
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
-        let (exit, why) = found.unwrap_or_else(|| (Verdict::Done, self.passed(&lines, &checks)));
+        let (exit, why) =
+            found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&lines, &checks)));
         let (code, why) = interfered(exit, why, self.summary.orders);
         let coverage = coverage::of(&self);
         let logs = self.until.map(|until| self.logs.summary(until));
@@ -121,7 +122,7 @@ impl Findings {
     fn apply_system(&self, checks: &mut [Check]) -> Option<String> {
         let system = &self.run.system;
         foreign::apply_promises(system, checks);
-        let mut wrong = self.halts.iter().filter(|halt| halt.code == Verdict::Usage);
+        let mut wrong = self.halts.iter().filter(|halt| halt.code == ProgramExit::Usage);
         let wrong = wrong.next().filter(|_| system.has_client_script())?;
         foreign::distrust_client(checks);
         wrong.hint.clone()
@@ -137,7 +138,7 @@ impl Findings {
         let is_kept = checks.iter().all(|check| check.verdict != CheckResult::NotPromised);
         is_kept
             && self.halts.is_empty()
-            && self.cluster == Verdict::Done
+            && self.cluster == ProgramExit::Done
             && lacks_only_speed(checks)
     }
 
@@ -148,7 +149,7 @@ impl Findings {
 
     /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy machine
     /// it is inconclusive. `None` if there is no problem.
-    fn decide(&self, checks: &mut [Check]) -> Option<(Verdict, String)> {
+    fn decide(&self, checks: &mut [Check]) -> Option<(ProgramExit, String)> {
         let busy = self.busy();
         for check in checks.iter_mut() {
             check.excuse(busy);
@@ -222,14 +223,18 @@ pub(super) const SPEED_OPEN: &str =
 
 /// Whether some checks did not pass, and all of them are about speed.
 fn lacks_only_speed(checks: &[Check]) -> bool {
-    let mut open = checks.iter().filter(|it| it.exit() != Verdict::Done).peekable();
-    open.peek().is_some() && open.all(|check| check.code == Verdict::TooSlow)
+    let mut open = checks.iter().filter(|it| it.exit() != ProgramExit::Done).peekable();
+    open.peek().is_some() && open.all(|check| check.code == ProgramExit::TooSlow)
 }
 
 /// Computes the verdict, which is the most serious of all findings. So a run that proves nothing
 /// does not pass, and a lost write is a failure even if the run did little else. `cluster` is the
 /// verdict that follows from the nodes alone. `None` if there is no problem.
-fn verdict(halts: &[Failure], checks: &[Check], cluster: Verdict) -> Option<(Verdict, String)> {
+fn verdict(
+    halts: &[Failure],
+    checks: &[Check],
+    cluster: ProgramExit,
+) -> Option<(ProgramExit, String)> {
     let halts = halts.iter().map(|halt| (halt.code, format!("{:#}", halt.error)));
     let described = |it: &Check| match it.id {
         // The evidence says that writes are lost, and the title would say the opposite.
@@ -241,23 +246,23 @@ fn verdict(halts: &[Failure], checks: &[Check], cluster: Verdict) -> Option<(Ver
         checks.iter().partition(|it| it.id == CheckId::NoWriteLost && it.has_failed());
     let checks = lost.into_iter().chain(others).map(|it| (it.exit(), described(it)));
     let why = match cluster {
-        Verdict::Crashed => "a node exited by itself",
-        Verdict::Internal => "a process could not be stopped",
+        ProgramExit::Crashed => "a node exited by itself",
+        ProgramExit::Internal => "a process could not be stopped",
         _ => "at the end, the cluster was not healthy, or the nodes had different states",
     };
     // If several findings are equally serious, the first is reported. The reason why a run ended
     // early explains more than the evidence that is missing because of it.
-    Verdict::gravest(halts.chain(checks).chain([(cluster, why.to_owned())]))
+    ProgramExit::gravest(halts.chain(checks).chain([(cluster, why.to_owned())]))
 }
 
 /// Adjusts the verdict if the user injected faults manually. Damage is still a failure. But if the
 /// cluster was slow or did not recover, this proves nothing.
-fn interfered(code: Verdict, why: String, orders: u64) -> (Verdict, String) {
+fn interfered(code: ProgramExit, why: String, orders: u64) -> (ProgramExit, String) {
     if orders == 0 {
         return (code, why);
     }
-    let slow = matches!(code, Verdict::TooSlow | Verdict::NotRecovered);
-    let code = if slow { Verdict::Inconclusive } else { code };
+    let slow = matches!(code, ProgramExit::TooSlow | ProgramExit::NotRecovered);
+    let code = if slow { ProgramExit::Inconclusive } else { code };
     let were = if orders == 1 { "was" } else { "were" };
     (code, format!("{why}; {} {were} given by hand", counted(orders, "command")))
 }
@@ -268,7 +273,7 @@ mod tests {
 
     use super::*;
 
-    fn check(verdict: CheckResult, code: Verdict) -> Check {
+    fn check(verdict: CheckResult, code: ProgramExit) -> Check {
         Check { code, ..Check::new(CheckId::NoWriteLost, verdict, "", String::new()) }
     }
 
@@ -277,43 +282,64 @@ mod tests {
     fn a_failed_check_is_named_once() {
         let evidence = "linearizable: 9 operations, but an index is wrong".to_owned();
         let check = Check::new(CheckId::Linearizable, CheckResult::Fail, "", evidence);
-        let (_, why) = verdict(&[], &[check], Verdict::Done).unwrap();
+        let (_, why) = verdict(&[], &[check], ProgramExit::Done).unwrap();
         assert_eq!(why, "linearizable: 9 operations, but an index is wrong");
     }
 
     /// Each row has a description, the findings, and the exit code of `run`.
     #[test]
     fn exit_code_for_each_finding() {
-        let kept = || check(CheckResult::Pass, Verdict::Unsafe);
-        let stale = || check(CheckResult::Fail, Verdict::Unsafe);
-        let unread = || check(CheckResult::Unknown, Verdict::Unsafe);
-        let slow = || check(CheckResult::Fail, Verdict::TooSlow);
-        let unmeasured = || check(CheckResult::NotExercised, Verdict::TooSlow);
-        let away = || check(CheckResult::Fail, Verdict::NotRecovered);
+        let kept = || check(CheckResult::Pass, ProgramExit::Unsafe);
+        let stale = || check(CheckResult::Fail, ProgramExit::Unsafe);
+        let unread = || check(CheckResult::Unknown, ProgramExit::Unsafe);
+        let slow = || check(CheckResult::Fail, ProgramExit::TooSlow);
+        let unmeasured = || check(CheckResult::NotExercised, ProgramExit::TooSlow);
+        let away = || check(CheckResult::Fail, ProgramExit::NotRecovered);
         let halt = |code| vec![Failure::new(code, "it was halted")];
-        let well = Verdict::Done;
+        let well = ProgramExit::Done;
         let table = [
             ("every promise was kept", vec![], vec![kept()], well, 0, 0),
             ("the servers are debug builds", vec![], vec![kept(), unmeasured()], well, 0, 0),
             ("a read was stale", vec![], vec![kept(), stale()], well, 0, 5),
-            ("and a client gave no report", halt(Verdict::Inconclusive), vec![stale()], well, 0, 5),
-            ("and somebody pressed Ctrl-C", halt(Verdict::Interrupted), vec![stale()], well, 0, 5),
-            ("somebody pressed Ctrl-C", halt(Verdict::Interrupted), vec![unread()], well, 0, 130),
+            (
+                "and a client gave no report",
+                halt(ProgramExit::Inconclusive),
+                vec![stale()],
+                well,
+                0,
+                5,
+            ),
+            (
+                "and somebody pressed Ctrl-C",
+                halt(ProgramExit::Interrupted),
+                vec![stale()],
+                well,
+                0,
+                5,
+            ),
+            (
+                "somebody pressed Ctrl-C",
+                halt(ProgramExit::Interrupted),
+                vec![unread()],
+                well,
+                0,
+                130,
+            ),
             ("the lists could not be read back", vec![], vec![unread()], well, 0, 10),
             ("writes stopped for too long", vec![], vec![slow()], well, 0, 6),
             ("and no fault left a trace", vec![], vec![slow(), unread()], well, 0, 10),
             ("and somebody gave orders by hand", vec![], vec![slow()], well, 1, 10),
             (
                 "a client gave up, because the cluster never recovered",
-                halt(Verdict::Inconclusive),
+                halt(ProgramExit::Inconclusive),
                 vec![away(), unread()],
-                Verdict::NotRecovered,
+                ProgramExit::NotRecovered,
                 0,
                 6,
             ),
-            ("a node ended by itself", vec![], vec![slow()], Verdict::Crashed, 0, 9),
-            ("a process is left", vec![], vec![kept()], Verdict::Internal, 0, 1),
-            ("a disk was full", halt(Verdict::Internal), vec![unread()], well, 0, 1),
+            ("a node ended by itself", vec![], vec![slow()], ProgramExit::Crashed, 0, 9),
+            ("a process is left", vec![], vec![kept()], ProgramExit::Internal, 0, 1),
+            ("a disk was full", halt(ProgramExit::Internal), vec![unread()], well, 0, 1),
         ];
         for (what, halts, checks, cluster, orders, code) in table {
             let (exit, why) = verdict(&halts, &checks, cluster).unwrap_or_default();
@@ -326,7 +352,10 @@ mod tests {
     fn only_checks_about_speed_may_be_open_on_a_busy_machine() {
         use CheckResult::{Fail, Pass, Unknown};
         let only_speed = |lost, speed| {
-            lacks_only_speed(&[check(lost, Verdict::Unsafe), check(speed, Verdict::TooSlow)])
+            lacks_only_speed(&[
+                check(lost, ProgramExit::Unsafe),
+                check(speed, ProgramExit::TooSlow),
+            ])
         };
         assert!(only_speed(Pass, Fail) && only_speed(Pass, Unknown));
         assert!(!only_speed(Pass, Pass) && !only_speed(Unknown, Fail) && !only_speed(Fail, Fail));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use chaos_run::fault::{FaultKind, FaultOutcome, FaultResult};
 use chaos_run::outage::WriteEffect;
 
-use crate::events::{Shown, id_list};
+use crate::events::{HumanMicros, id_list};
 use crate::output::TextWidth;
 
 /// The line that the terminal shows for the fault while the run goes on.
@@ -47,10 +47,10 @@ fn outage_text(fault: &FaultResult) -> String {
     let first = WriteEffect::of(fault.first_gap_us);
     let late = fault.outage.filter(|_| fault.gap_us != fault.first_gap_us);
     let Some(late) = late else { return WriteEffect::of(fault.gap_us).to_string() };
-    let after = Shown(late.from_us.saturating_sub(fault.at_mono_us));
+    let after = HumanMicros(late.from_us.saturating_sub(fault.at_mono_us));
     match fault.first_gap_us {
         None => format!("{after} later, {}", WriteEffect::Stopped(late.length_us())),
-        Some(_) => format!("{first}, and {after} later for {}", Shown(late.length_us())),
+        Some(_) => format!("{first}, and {after} later for {}", HumanMicros(late.length_us())),
     }
 }
 

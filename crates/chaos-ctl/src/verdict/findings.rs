@@ -13,7 +13,7 @@ use super::history::CheckedHistory;
 use super::logs::{LogEntries, Logs};
 use crate::NodeId;
 use crate::events::Summary;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::FaultRecord;
 use crate::plan::Scenario;
 use crate::supervisor::HashComparison;
@@ -76,7 +76,7 @@ pub(crate) struct RunDescription {
 pub(crate) struct Findings {
     pub(crate) run: RunDescription,
     /// The verdict that follows from the nodes alone.
-    pub(crate) cluster: Verdict,
+    pub(crate) cluster: ProgramExit,
     /// Errors that ended the run early or made its evidence incomplete.
     pub(crate) halts: Vec<Failure>,
     pub(crate) hashes: HashComparison,

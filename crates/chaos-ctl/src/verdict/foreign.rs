@@ -3,12 +3,12 @@
 
 use chaos_run::check::{Check, CheckId, CheckResult};
 use chaos_run::outage::Spread;
-use chaos_system::{BuiltinClient, Promise};
+use chaos_system::{EtcdClient, Promise};
 
 use super::checks;
 use super::findings::Evidence;
-use crate::events::{Shown, counted};
-use crate::exit::Verdict;
+use crate::events::{HumanMicros, counted};
+use crate::exit::ProgramExit;
 use crate::supervisor::HashComparison;
 use crate::system::{System, logs_of};
 
@@ -58,7 +58,7 @@ pub(super) fn one_leader(evidence: &Evidence<'_>) -> Check {
         let [renamed, log] = logs_of(&run.config, node.id);
         renamed.is_file().then_some(renamed).into_iter().chain([log]).map(|log| (node.id.0, log))
     });
-    let (verdict, evidence) = match BuiltinClient::leaders(&logs.collect::<Vec<_>>()) {
+    let (verdict, evidence) = match EtcdClient::leaders(&logs.collect::<Vec<_>>()) {
         Err(why) => (CheckResult::Unknown, why),
         Ok(leaders) if leaders.is_empty() => {
             (CheckResult::Unknown, "the logs contain no won election".to_owned())
@@ -76,7 +76,7 @@ pub(super) fn one_leader(evidence: &Evidence<'_>) -> Check {
 pub(super) fn equal_states(evidence: &Evidence<'_>) -> Check {
     let (findings, id) = (evidence.findings, CheckId::EqualStates);
     let verdict = match findings.hashes {
-        _ if findings.cluster == Verdict::Unsafe => CheckResult::Fail,
+        _ if findings.cluster == ProgramExit::Unsafe => CheckResult::Fail,
         HashComparison::NotReported => {
             return not_exercised(id, "the client reports no `applied` and `hash`");
         }
@@ -94,7 +94,7 @@ pub(super) fn logs_agree() -> Check {
 /// The times that a scenario expects apply to `raft-server` only. Here they are only measured.
 pub(super) fn not_expected(id: CheckId, gaps: Option<Spread>) -> Check {
     let words = gaps.map_or_else(String::new, |gaps| {
-        format!("; median {}, longest {}", Shown(gaps.median_us), Shown(gaps.max_us))
+        format!("; median {}, longest {}", HumanMicros(gaps.median_us), HumanMicros(gaps.max_us))
     });
     not_exercised(id, &format!("the limits for these times apply only to raft-server{words}"))
 }
@@ -115,7 +115,7 @@ pub(super) fn apply_promises(system: &System, checks: &mut [Check]) {
 
 /// Withdraws the failed checks that rest on the answers of a wrong client.
 pub(super) fn distrust_client(checks: &mut [Check]) {
-    for check in checks.iter_mut().filter(|it| it.code == Verdict::Unsafe && it.has_failed()) {
+    for check in checks.iter_mut().filter(|it| it.code == ProgramExit::Unsafe && it.has_failed()) {
         check.verdict = CheckResult::Unknown;
         check.evidence = format!("{}; but the client is wrong", check.evidence);
     }

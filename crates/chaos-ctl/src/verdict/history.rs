@@ -14,7 +14,7 @@ use lin_check::{Budget, Certificate, History, Judgement};
 use self::second_check::SecondCheck;
 use super::{lists, partial_history};
 use crate::events::grouped;
-use crate::exit::{Failure, Verdict};
+use crate::exit::{Failure, ProgramExit};
 
 /// The result of checking a history.
 #[derive(Debug)]
@@ -131,13 +131,13 @@ pub(super) fn save_proof(certificate: Option<&Certificate>, path: Option<&Path>)
 #[derive(Debug, Default)]
 pub(crate) struct RecheckedHistory {
     /// The verdict on the history alone.
-    pub(crate) history: Verdict,
+    pub(crate) history: ProgramExit,
     /// The result as a sentence.
     pub(crate) words: String,
     /// How the history differs from the history that the run checked. `None` if it does not.
     pub(crate) damage: Option<String>,
     /// The result of verifying the saved proof. `None` if there was nothing to verify.
-    pub(crate) proof: Option<(Verdict, String)>,
+    pub(crate) proof: Option<(ProgramExit, String)>,
     /// The error of the client that may explain the violation in a single file.
     pub(crate) doubt: Option<Failure>,
     /// The other checks that the history decides. Only a history of lists has some.
@@ -209,11 +209,11 @@ pub(super) fn other_length(operations: u64, recorded: &HistoryResult) -> String 
 pub(super) fn check_proof(
     path: &Path,
     verify: impl FnOnce(&Certificate) -> Result<(), String>,
-) -> (Verdict, String) {
+) -> (ProgramExit, String) {
     match Certificate::load(path).map_err(|error| error.to_string()).and_then(|it| verify(&it)) {
-        Ok(()) => (Verdict::Done, "the proof file explains the history".to_owned()),
+        Ok(()) => (ProgramExit::Done, "the proof file explains the history".to_owned()),
         Err(why) => {
-            (Verdict::Damaged, format!("the proof file does not explain the history: {why}"))
+            (ProgramExit::Damaged, format!("the proof file does not explain the history: {why}"))
         }
     }
 }
@@ -221,12 +221,12 @@ pub(super) fn check_proof(
 impl RecheckedHistory {
     pub(super) fn of(judged: &CheckedHistory) -> Self {
         let (history, words) = match judged {
-            CheckedHistory::Missing(words) => (Verdict::Inconclusive, words.clone()),
+            CheckedHistory::Missing(words) => (ProgramExit::Inconclusive, words.clone()),
             CheckedHistory::Checked(judgement, _) => {
                 let verdict = match judgement.result() {
-                    CheckResult::Fail => Verdict::Unsafe,
-                    CheckResult::Pass => Verdict::Done,
-                    _ => Verdict::Inconclusive,
+                    CheckResult::Fail => ProgramExit::Unsafe,
+                    CheckResult::Pass => ProgramExit::Done,
+                    _ => ProgramExit::Inconclusive,
                 };
                 (verdict, judgement.sentence())
             }
@@ -263,7 +263,7 @@ mod tests {
     }
 
     /// Changes one file of a run, and checks the run again.
-    fn changed(name: &str, change: impl Fn(&mut Vec<u8>)) -> [Option<Verdict>; 3] {
+    fn changed(name: &str, change: impl Fn(&mut Vec<u8>)) -> [Option<ProgramExit>; 3] {
         let (dir, recorded) = run("b");
         assert_eq!(result(&judge(dir.path(), None, false)), CheckResult::Pass);
         let path = dir.path().join(name);
@@ -271,13 +271,13 @@ mod tests {
         change(&mut bytes);
         fs::write(&path, bytes).unwrap();
         let judged = recheck_run_history(dir.path(), &recorded);
-        let damage = judged.damage.map(|_| Verdict::Damaged);
+        let damage = judged.damage.map(|_| ProgramExit::Damaged);
         [Some(judged.history), damage, judged.proof.map(|(verdict, _)| verdict)]
     }
 
     #[test]
     fn damaged_history_is_no_violation() {
-        use Verdict::{Damaged, Done, Inconclusive, Unsafe};
+        use ProgramExit::{Damaged, Done, Inconclusive, Unsafe};
         let half = |bytes: &mut Vec<u8>| bytes.truncate(bytes.len() / 2);
         let line = |bytes: &mut Vec<u8>, place: usize| {
             let text = String::from_utf8(std::mem::take(bytes)).unwrap();
@@ -344,13 +344,13 @@ mod tests {
         assert_eq!(result(&judged), CheckResult::Unknown);
         let wrong = judged.wrong_client().unwrap();
         let hint = "the client said \"timed out\"; after a timeout, answer `unknown`";
-        assert_eq!((wrong.code, wrong.hint.as_deref()), (Verdict::Usage, Some(hint)));
+        assert_eq!((wrong.code, wrong.hint.as_deref()), (ProgramExit::Usage, Some(hint)));
         assert!(!dir.path().join("certificate.json").exists());
         let again = recheck_run_history(dir.path(), &judged.shown().unwrap());
-        assert_eq!((again.history, &again.words), (Verdict::Inconclusive, &wrong.error));
+        assert_eq!((again.history, &again.words), (ProgramExit::Inconclusive, &wrong.error));
 
         let alone = recheck_history(&dir.path().join("history.jsonl"), None);
-        assert_eq!((alone.history, alone.doubt.unwrap().error), (Verdict::Unsafe, wrong.error));
+        assert_eq!((alone.history, alone.doubt.unwrap().error), (ProgramExit::Unsafe, wrong.error));
         let builtin = judge(run_with_false_fail("\"b\"").path(), None, false);
         assert_eq!(result(&builtin), CheckResult::Fail);
         assert!(builtin.wrong_client().is_none());
@@ -374,7 +374,7 @@ mod tests {
         let history = dir.path().join("history.jsonl");
         fs::write(&history, "\n").unwrap();
         let judged = recheck_history(&history, None);
-        assert_eq!(judged.history, Verdict::Inconclusive);
+        assert_eq!(judged.history, ProgramExit::Inconclusive);
         assert_eq!(judged.words, "the history contains no operations");
     }
 

@@ -13,7 +13,7 @@ use super::findings::WRITES_MIN;
 use super::history::second_check::{FAIL_TOOK_EFFECT, hint};
 use super::history::{self, CheckedHistory, RecheckedHistory};
 use crate::events::{counted, grouped};
-use crate::exit::Verdict;
+use crate::exit::ProgramExit;
 
 /// The results of checking the appends and the final lists.
 #[derive(Debug)]
@@ -51,7 +51,12 @@ pub(super) fn recheck_file(path: &Path, proof: Option<&Path>) -> RecheckedHistor
     let verdict = ListVerdict::of_file(path, proof, None);
     let Some(wrong) = verdict.judged.wrong_client() else { return verdict.rechecked() };
     let words = "a list has a value whose append failed".to_owned();
-    RecheckedHistory { history: Verdict::Unsafe, words, doubt: Some(wrong), ..verdict.rechecked() }
+    RecheckedHistory {
+        history: ProgramExit::Unsafe,
+        words,
+        doubt: Some(wrong),
+        ..verdict.rechecked()
+    }
 }
 
 /// Checks the history of a saved run again, and its proof file.
@@ -309,7 +314,7 @@ mod tests {
         let wrong = verdict.judged.wrong_client().unwrap();
         assert!(wrong.hint.unwrap().contains("\"timed out\""));
         let alone = history::recheck_history(&dir.path().join("history.jsonl"), None);
-        assert_eq!((alone.history, alone.doubt.is_some()), (Verdict::Unsafe, true));
+        assert_eq!((alone.history, alone.doubt.is_some()), (ProgramExit::Unsafe, true));
 
         let also_lost = judge(run(120, &[listed(|it| it[3] = "f".to_owned())]).path(), None);
         assert_eq!(results(&also_lost.checks), [Fail, Fail, Unknown, Unknown]);
@@ -321,15 +326,15 @@ mod tests {
         let dir = run(120, &[listed(|_| ())]);
         let recorded = judge(dir.path(), None).judged.shown().unwrap();
         let proof = || recheck_run(dir.path(), &recorded).proof.unwrap().0;
-        assert_eq!(proof(), Verdict::Done);
+        assert_eq!(proof(), ProgramExit::Done);
         fs::write(dir.path().join("certificate.json"), r#"{"order":[1]}"#).unwrap();
-        assert_eq!(proof(), Verdict::Damaged);
+        assert_eq!(proof(), ProgramExit::Damaged);
         let path = dir.path().join("history.jsonl");
         let text = fs::read_to_string(&path).unwrap();
         for rest in [text.splitn(3, '\n').last().unwrap(), &text[..text.len() - 9]] {
             fs::write(&path, rest).unwrap();
             let again = recheck_run(dir.path(), &recorded);
-            assert_eq!((again.history, again.damage.is_some()), (Verdict::Inconclusive, true));
+            assert_eq!((again.history, again.damage.is_some()), (ProgramExit::Inconclusive, true));
         }
     }
 }

@@ -9,7 +9,7 @@ use lin_check::{Operation, Outcome as Ending};
 use super::findings::{Evidence, NO_FAULTS};
 use super::foreign;
 use super::history::CheckedHistory;
-use crate::events::{Shown, counted, micros};
+use crate::events::{HumanMicros, counted, micros};
 use crate::plan::Expect;
 
 /// The minimum number of answered operations before the first fault.
@@ -145,8 +145,9 @@ struct Seen {
 impl Seen {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
         let Self { median, longest, reads, blind } = self;
-        let first = median.map(|it| format!("median {}, ", Shown(it))).unwrap_or_default();
-        let words = format!("{first}longest {}, for reads {}", Shown(longest), Shown(reads));
+        let first = median.map(|it| format!("median {}, ", HumanMicros(it))).unwrap_or_default();
+        let words =
+            format!("{first}longest {}, for reads {}", HumanMicros(longest), HumanMicros(reads));
         if debug_build {
             let words = format!("{words}; not checked, because these are debug builds");
             return (CheckResult::NotExercised, words);
@@ -162,7 +163,11 @@ impl Seen {
         ];
         let missed = measured.into_iter().filter_map(|(name, time, most)| {
             let (time, most) = time.zip(most).filter(|(time, most)| most < time)?;
-            Some(format!("{name} is {} instead of at most {}", Shown(time), Shown(most)))
+            Some(format!(
+                "{name} is {} instead of at most {}",
+                HumanMicros(time),
+                HumanMicros(most)
+            ))
         });
         let missed: Vec<String> = missed.collect();
         if !missed.is_empty() {
@@ -171,7 +176,7 @@ impl Seen {
         // If a client did not run for too long, the cluster is not to blame, but its times are not
         // known either.
         if median_max.max(longest_max).is_some_and(|most| most < blind) {
-            let blind = Shown(blind);
+            let blind = HumanMicros(blind);
             return (
                 CheckResult::Unknown,
                 format!("{words}; but a client itself did not run for {blind}"),

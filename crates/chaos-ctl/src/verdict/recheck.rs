@@ -93,7 +93,7 @@ mod tests {
     use chaos_run::results::{HistoryResult, SystemKind};
 
     use super::*;
-    use crate::exit::Verdict;
+    use crate::exit::ProgramExit;
 
     fn files(lists: &str, states: &str, events: &str) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
@@ -104,7 +104,7 @@ mod tests {
         dir
     }
 
-    fn verdicts(dir: &Path) -> Vec<(CheckResult, Verdict)> {
+    fn verdicts(dir: &Path) -> Vec<(CheckResult, ProgramExit)> {
         let checks = recheck(dir, &Results::default(), &[]);
         checks.iter().map(|check| (check.verdict, check.exit())).collect()
     }
@@ -124,15 +124,15 @@ mod tests {
     #[test]
     fn recheck_finds_violations_and_crashes() {
         let fine = files(&lists(0, 0), STATES, EVENTS);
-        assert_eq!(verdicts(fine.path()), [(CheckResult::Pass, Verdict::Done); 4]);
+        assert_eq!(verdicts(fine.path()), [(CheckResult::Pass, ProgramExit::Done); 4]);
         let two = format!("{STATES}{}", STATES.replace("\"node\":1", "\"node\":2"));
         let crash = EVENTS.replace("begin\"}", "begin\"}\n{\"kind\":\"crash\"}");
         let earlier = files(&lists(0, 0), STATES, &format!("{crash}{EVENTS}"));
-        assert_eq!(verdicts(earlier.path())[3], (CheckResult::Pass, Verdict::Done));
+        assert_eq!(verdicts(earlier.path())[3], (CheckResult::Pass, ProgramExit::Done));
         let damaged = files(&lists(7, 1), &two, &crash);
-        let unsafe_ones = [(CheckResult::Fail, Verdict::Unsafe); 3];
+        let unsafe_ones = [(CheckResult::Fail, ProgramExit::Unsafe); 3];
         assert_eq!(verdicts(damaged.path())[..3], unsafe_ones);
-        assert_eq!(verdicts(damaged.path())[3], (CheckResult::Fail, Verdict::Crashed));
+        assert_eq!(verdicts(damaged.path())[3], (CheckResult::Fail, ProgramExit::Crashed));
     }
 
     #[test]
@@ -158,9 +158,9 @@ mod tests {
     #[test]
     fn recheck_of_missing_files_is_unknown() {
         let empty = tempfile::tempdir().unwrap();
-        assert_eq!(verdicts(empty.path()), [(CheckResult::Unknown, Verdict::Inconclusive); 4]);
+        assert_eq!(verdicts(empty.path()), [(CheckResult::Unknown, ProgramExit::Inconclusive); 4]);
         let (events, _) = EVENTS.split_once('\n').unwrap();
         let cut = files("{\"ok\":", "", events);
-        assert_eq!(verdicts(cut.path()), [(CheckResult::Unknown, Verdict::Inconclusive); 4]);
+        assert_eq!(verdicts(cut.path()), [(CheckResult::Unknown, ProgramExit::Inconclusive); 4]);
     }
 }

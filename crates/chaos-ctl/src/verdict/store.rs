@@ -86,10 +86,10 @@ impl StoreVerdict {
             let (result, evidence) = judge(subject, &audit, is_finished);
             Check::new(id, result, how, evidence)
         });
-        let violations = audit.breaches.into_iter().map(|breach| StoreViolation {
-            rule: json!(breach.rule).as_str().unwrap_or_default().to_owned(),
-            text: breach.text,
-            calls: breach.calls,
+        let violations = audit.violations.into_iter().map(|violation| StoreViolation {
+            rule: json!(violation.rule).as_str().unwrap_or_default().to_owned(),
+            text: violation.text,
+            calls: violation.calls,
         });
         let checked = serde_json::from_value(json!(audit.checked)).expect("all fields are counts");
         let result = StoreResult { checked, violations: violations.collect() };
@@ -113,8 +113,8 @@ fn read(path: &Path) -> Result<Vec<Record>, String> {
 }
 
 fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, String) {
-    if let Some(breach) = audit.breaches.iter().find(|it| it.rule.subject() == subject) {
-        return (CheckResult::Fail, breach.text.clone());
+    if let Some(violation) = audit.violations.iter().find(|it| it.rule.subject() == subject) {
+        return (CheckResult::Fail, violation.text.clone());
     }
     let Checked { transactions, events, resumed, renewals, expiries, locks, undecided, .. } =
         audit.checked;
@@ -150,7 +150,7 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
         ),
         Subject::Locks => (locks > 1, counted(locks, "acquisition")),
     };
-    let doubt = if !audit.breaches.is_empty() {
+    let doubt = if !audit.violations.is_empty() {
         "the check stopped at another violation"
     } else if !is_finished {
         "the load did not finish"
@@ -165,7 +165,7 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
 
 #[cfg(test)]
 mod tests {
-    use lin_check::store::{Breach, Rule};
+    use lin_check::store::{Rule, StoreViolation};
 
     use super::*;
 
@@ -184,8 +184,12 @@ mod tests {
         undecided: 2,
     };
 
-    fn results(checked: Checked, breaches: &[Breach], is_finished: bool) -> [CheckResult; 4] {
-        let audit = Audit { breaches: breaches.to_vec(), checked };
+    fn results(
+        checked: Checked,
+        violations: &[StoreViolation],
+        is_finished: bool,
+    ) -> [CheckResult; 4] {
+        let audit = Audit { violations: violations.to_vec(), checked };
         CHECKS.map(|(subject, ..)| judge(subject, &audit, is_finished).0)
     }
 
@@ -202,8 +206,9 @@ mod tests {
     #[test]
     fn violation_fails_its_check_even_if_the_load_did_not_finish() {
         use CheckResult::{Fail, Unknown};
-        let breach = Breach { rule: Rule::MissedEvent, text: String::new(), calls: Vec::new() };
-        assert_eq!(results(ENOUGH, &[breach], false), [Unknown, Fail, Unknown, Unknown]);
+        let violation =
+            StoreViolation { rule: Rule::MissedEvent, text: String::new(), calls: Vec::new() };
+        assert_eq!(results(ENOUGH, &[violation], false), [Unknown, Fail, Unknown, Unknown]);
     }
 
     #[test]

@@ -15,8 +15,8 @@ use chaos_run::results::{HistoryVerdict, Results, StoreResult};
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
 use super::figure_table::figure_lines;
 use super::{fault_text, store};
-use crate::events::{Shown, counted};
-use crate::exit::{Verdict, headline};
+use crate::events::{HumanMicros, counted};
+use crate::exit::{ProgramExit, headline};
 use crate::output::TextWidth;
 
 /// The maximum number of faults that are listed. The report has all of them.
@@ -45,7 +45,7 @@ pub(crate) fn results_text(
     detail: ResultDetail,
     width: TextWidth,
 ) -> String {
-    if results.is_foreign() && results.exit == Verdict::Usage {
+    if results.is_foreign() && results.exit == ProgramExit::Usage {
         return format!("\n{}\n\n{}", files(results, dir, width), usage_error(results, width));
     }
     let verdict =
@@ -123,7 +123,7 @@ fn fault_lines(results: &Results, width: TextWidth) -> String {
 /// The number of the fault, its time, the time until the cluster was healthy again, and the
 /// effect.
 fn fault_line(results: &Results, fault: &FaultResult) -> String {
-    let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |it| Shown(it).to_string());
+    let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |it| HumanMicros(it).to_string());
     format!(
         "{} {healthy:>9}  {}",
         fault_text::number_and_time(fault, results.begun_mono_us),
@@ -181,7 +181,7 @@ fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> Str
         },
         title: check.id.title(),
         evidence: found(check.id.name(), &check.evidence),
-        is_problem: check.exit() != Verdict::Done,
+        is_problem: check.exit() != ProgramExit::Done,
     });
     check_lines(&checks.collect::<Vec<_>>(), detail, width)
 }
@@ -239,7 +239,7 @@ fn files(results: &Results, dir: &Path, width: TextWidth) -> String {
 
 /// The number of outages and their lengths: `3 during faults: median 37 ms, longest 48 ms`.
 fn spread_text(spread: Spread, when: &str) -> String {
-    let [median, max] = [spread.median_us, spread.max_us].map(Shown);
+    let [median, max] = [spread.median_us, spread.max_us].map(HumanMicros);
     match spread.count {
         1 => format!("1 {when}: {max}"),
         count => format!("{count} {when}: median {median}, longest {max}"),
@@ -247,7 +247,7 @@ fn spread_text(spread: Spread, when: &str) -> String {
 }
 
 fn load_text(load: &LoadReport) -> String {
-    let [p50, p99] = [load.latency_us.p50, load.latency_us.p99].map(Shown);
+    let [p50, p99] = [load.latency_us.p50, load.latency_us.p99].map(HumanMicros);
     let operations = counted(load.ok, "operation");
     let missing = [(load.failed, "failed"), (load.unknown, "with unknown outcome")];
     let missing = missing.iter().filter(|(count, _)| 0 < *count);
@@ -259,11 +259,11 @@ fn load_text(load: &LoadReport) -> String {
     };
     let most = load.ops.iter().max_by_key(|kind| kind.ok).and_then(|kind| kind.service_us.as_ref());
     let sent =
-        most.map(|it| format!(", and then took about {}", Shown(it.p50))).unwrap_or_default();
+        most.map(|it| format!(", and then took about {}", HumanMicros(it.p50))).unwrap_or_default();
     format!(
         "{text}; the clients could not keep the rate: half of the operations waited {} or longer to \
          be sent{sent}",
-        Shown(lag.p50)
+        HumanMicros(lag.p50)
     )
 }
 
@@ -305,7 +305,7 @@ pub(super) mod tests {
     }
 
     fn check(id: CheckId, verdict: CheckResult, evidence: &str) -> Check {
-        Check { code: Verdict::Unsafe, ..Check::new(id, verdict, "", evidence.to_owned()) }
+        Check { code: ProgramExit::Unsafe, ..Check::new(id, verdict, "", evidence.to_owned()) }
     }
 
     fn checks() -> Vec<Check> {
@@ -421,7 +421,7 @@ pub(super) mod tests {
                     the processor time";
         both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
         both.coverage.not_exercised.clear();
-        both.set_verdict(Verdict::Inconclusive, SPEED_OPEN.to_owned());
+        both.set_verdict(ProgramExit::Inconclusive, SPEED_OPEN.to_owned());
         add_calm(&mut both, Ok(calm));
         expect_view("run-against-calm.txt", |width| {
             let text = results_text(&both, Path::new("run"), ResultDetail::Answer, width);
@@ -445,7 +445,7 @@ pub(super) mod tests {
             faults: vec![fault(0, FaultKind::Kill, 1, 37)],
             judgement: Some(judgement),
             why: format!("linearizable: {words}"),
-            exit: Verdict::Unsafe,
+            exit: ProgramExit::Unsafe,
             ..results()
         };
         expect_view("run-unsafe.txt", |width| {
@@ -489,7 +489,7 @@ pub(super) mod tests {
     #[test]
     fn wrong_client_gets_an_error_and_no_accusation() {
         let mut results = Results { hint: Some("flush".to_owned()), ..lossy(CheckResult::Fail) };
-        results.set_verdict(Verdict::Usage, "the client hangs".to_owned());
+        results.set_verdict(ProgramExit::Usage, "the client hangs".to_owned());
         let text =
             results_text(&results, Path::new("run"), ResultDetail::Full, TextWidth::default());
         assert!(text.ends_with("\nerror: the client hangs\nhint: flush"), "{text}");
@@ -498,7 +498,7 @@ pub(super) mod tests {
 
     #[test]
     fn a_slow_cluster_is_not_called_unsafe() {
-        let slow = Results { exit: Verdict::TooSlow, verdict: VerdictWord::Fail, ..results() };
+        let slow = Results { exit: ProgramExit::TooSlow, verdict: VerdictWord::Fail, ..results() };
         let text = results_text(&slow, Path::new("run"), ResultDetail::Short, TextWidth::default());
         let last = anstream::adapter::strip_str(text.lines().last().unwrap()).to_string();
         assert!(last.starts_with("TOO SLOW  kill-leader  "), "{last}");

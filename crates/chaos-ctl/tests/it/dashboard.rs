@@ -6,7 +6,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
-use raft_console::numbers::Shown;
+use raft_console::numbers::HumanMicros;
 use serde_json::Value;
 use test_support::{built, chromium, installed};
 
@@ -307,7 +307,7 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
     let report = finish(bench).stdout;
     signal(&supervisor, Signal::SIGINT);
     finish(supervisor);
-    let expected = format!("writes stopped for {}", Shown(failover_us(&report)));
+    let expected = format!("writes stopped for {}", HumanMicros(failover_us(&report)));
     assert_eq!(cost_in(answer.lines().last().unwrap()).as_ref(), Some(&expected), "{answer}");
     assert_eq!(on_page, expected);
 }
@@ -322,12 +322,12 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
         let on_page = cost_on_page(&mut page.events());
         finish(child);
         let cost_us = failover_us(&std::fs::read(stage.path("run/load/lists.json")).unwrap());
-        assert_eq!(on_page, format!("writes stopped for {}", Shown(cost_us)), "{system}");
+        assert_eq!(on_page, format!("writes stopped for {}", HumanMicros(cost_us)), "{system}");
         assert_eq!(results(&stage)["faults"][0]["first_gap_us"], cost_us, "{system}");
         let report = std::fs::read_to_string(stage.path("run/report.html")).unwrap();
         let (_, cell) = report.split_once("number gap").unwrap();
         let (_, content) = cell.split_once('>').unwrap();
-        assert!(content.starts_with(&Shown(cost_us).precise()), "{cost_us}: {content:.80}");
+        assert!(content.starts_with(&HumanMicros(cost_us).precise()), "{cost_us}: {content:.80}");
     }
 }
 

@@ -3,7 +3,7 @@
 use chaos_run::check::CheckResult;
 use chaos_run::load_report::LoadReport;
 use chaos_run::results::{Results, VerdictWord};
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 
 use super::{cell, close, open};
 use crate::run::Run;
@@ -24,10 +24,10 @@ impl Headline {
     pub(super) fn of(results: &Results) -> Self {
         let word = results.verdict.name();
         let (word, class, sign) = match results.verdict {
-            VerdictWord::Fail if results.code == Some(Verdict::Unsafe.exit_code()) => {
+            VerdictWord::Fail if results.code == Some(ProgramExit::Unsafe.exit_code()) => {
                 ("UNSAFE", "fail", "✗")
             }
-            VerdictWord::Fail if results.exit == Verdict::TooSlow => ("TOO SLOW", "slow", "…"),
+            VerdictWord::Fail if results.exit == ProgramExit::TooSlow => ("TOO SLOW", "slow", "…"),
             VerdictWord::Pass => (word, "pass", "✓"),
             VerdictWord::Fail => (word, "fail", "✗"),
             VerdictWord::Inconclusive => (word, "open", "?"),
@@ -129,7 +129,7 @@ pub(super) fn claims(out: &mut String, results: &Results) {
     for check in &results.checks {
         let (class, sign) = match check.verdict {
             CheckResult::Pass => ("pass", "✓ passed"),
-            CheckResult::Fail if results.exit == Verdict::TooSlow => ("slow", "✗ failed"),
+            CheckResult::Fail if results.exit == ProgramExit::TooSlow => ("slow", "✗ failed"),
             CheckResult::Fail => ("fail", "✗ failed"),
             CheckResult::NotPromised => ("slow", "✗ failed, not promised"),
             CheckResult::NotExercised => ("open", "– not exercised"),

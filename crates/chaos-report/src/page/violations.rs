@@ -4,7 +4,7 @@
 use chaos_run::check::{Check, CheckId, CheckResult};
 use chaos_run::fault::{FaultResult, ordinal};
 use chaos_run::results::Results;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 
 use super::verdict::Headline;
 use crate::run::clients::{client_findings, clock_note, lost_mono_us};
@@ -19,7 +19,8 @@ pub(super) fn section(out: &mut String, results: &Results) {
     let broken = judgement.filter(|it| it.result() == CheckResult::Fail);
     let failed: Vec<&Check> = results.checks.iter().filter(|it| it.has_failed()).collect();
     // The answers of a wrong client say nothing about the system.
-    let has_wrong_client = results.is_foreign() && results.code == Some(Verdict::Usage.exit_code());
+    let has_wrong_client =
+        results.is_foreign() && results.code == Some(ProgramExit::Usage.exit_code());
     if has_wrong_client || broken.is_none() && failed.is_empty() {
         return;
     }
@@ -29,8 +30,8 @@ pub(super) fn section(out: &mut String, results: &Results) {
         _ if !failed.is_empty() && !failed.iter().copied().any(is_promised) => {
             ("Failed, but not promised", "slow")
         }
-        Verdict::TooSlow => ("Slower than expected", class),
-        Verdict::Unsafe => ("Violations", class),
+        ProgramExit::TooSlow => ("Slower than expected", class),
+        ProgramExit::Unsafe => ("Violations", class),
         _ => ("Failed checks", class),
     };
     put!(

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 
-use raft_console::numbers::Shown;
+use raft_console::numbers::HumanMicros;
 
 use super::{EFFECT_MAX_US, FaultSpan, Pauses, Window, outage_min_us, recurring_us};
 use crate::progress::BenchProgress;
@@ -57,11 +57,11 @@ impl fmt::Display for WriteEffect {
             Self::Unknown => f.write_str("no load ran, so the cost is unknown"),
             Self::Pending => f.write_str("the cost is not known yet"),
             Self::None => f.write_str("writes had no outage"),
-            Self::Stopped(us) => write!(f, "writes stopped for {}", Shown(us)),
+            Self::Stopped(us) => write!(f, "writes stopped for {}", HumanMicros(us)),
             Self::StillStopped(us) => {
-                write!(f, "writes have been stopped for {}", Shown(us).rounded())
+                write!(f, "writes have been stopped for {}", HumanMicros(us).rounded())
             }
-            Self::StoppedAtEnd(us) => write!(f, "writes stopped for {} or longer", Shown(us)),
+            Self::StoppedAtEnd(us) => write!(f, "writes stopped for {} or longer", HumanMicros(us)),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Good files give the right variables, and each mistake gets an error with its line.
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 
 use super::*;
 use crate::{Builtin, Place};
@@ -222,7 +222,10 @@ fn wrong_template_is_refused_with_its_line() {
 #[test]
 fn unknown_setting_is_refused_with_the_known_ones() {
     let Failure { code, error, hint } = SystemFile::load("etcd", &change("flags", "")).unwrap_err();
-    assert_eq!((code, error.as_str()), (Verdict::Usage, "the system etcd has no setting `flags`"));
+    assert_eq!(
+        (code, error.as_str()),
+        (ProgramExit::Usage, "the system etcd has no setting `flags`")
+    );
     assert_eq!(hint.unwrap(), "its settings are FLAGS, PROGRAM");
 }
 
@@ -231,7 +234,7 @@ fn unknown_name_is_refused_with_the_alternatives() {
     let dir = tempfile::tempdir().unwrap();
     let name = dir.path().join("mine").display().to_string();
     let Failure { code, error, hint } = SystemFile::load(&name, &[]).unwrap_err();
-    assert_eq!(code, Verdict::Usage);
+    assert_eq!(code, ProgramExit::Usage);
     assert!(error.ends_with("mine` is neither a built-in system nor a file"), "{error}");
     assert!(hint.unwrap().starts_with("the built-in systems are raft and etcd"));
     std::fs::write(format!("{name}.yaml"), FILE).unwrap();

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Action, Breach, Checked, Record, Reply, Rule, Step, Tolerance};
+use super::{Action, Checked, Record, Reply, Rule, Step, StoreViolation, Tolerance};
 
 const NANOS_PER_MILLI: u64 = 1_000_000;
 
@@ -41,7 +41,7 @@ pub(super) fn check<'a>(
     ends: &[LeaseEnd<'a>],
     tolerance: Tolerance,
     checked: &mut Checked,
-) -> Result<(), Breach> {
+) -> Result<(), StoreViolation> {
     let mut lives = lives(records);
     for end in ends {
         lives.entry(end.lease).or_default().ends.push((end.at_ns, end.witness));
@@ -139,7 +139,7 @@ impl Life<'_> {
         lease: i64,
         terms: &BTreeMap<u64, u64>,
         tolerance: Tolerance,
-    ) -> Result<bool, Breach> {
+    ) -> Result<bool, StoreViolation> {
         let Some(&(ended_ns, witness)) = self.ends.iter().min_by_key(|(at_ns, _)| at_ns) else {
             return Ok(false);
         };
@@ -179,7 +179,7 @@ impl Life<'_> {
         lease: i64,
         period: &Record,
         tolerance: Tolerance,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), StoreViolation> {
         let last = self.confirmed.iter().max_by_key(|&&(call, ttl_ms)| (ttl_ms, call.called_ns));
         let Some(&(confirmed, ttl_ms)) = last else { return Ok(()) };
         let longest_ms = (ttl_ms.saturating_mul(100 + tolerance.drift_percent) / 100)

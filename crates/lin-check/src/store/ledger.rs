@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    Action, Breach, Event, KeyValue, Keys, Notice, Record, Reply, Rule, Step, Txn, TxnResult,
-    Unfit, Watch, lock_key,
+    Action, Event, KeyValue, Keys, Notice, Record, Reply, Rule, Step, StoreViolation, Txn,
+    TxnResult, Unfit, Watch, lock_key,
 };
 
 /// A transaction with one of its branches, or a call for a lock.
@@ -178,7 +178,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Fills `authors`.
-    pub(super) fn place_writes(&mut self) -> Result<(), Breach> {
+    pub(super) fn place_writes(&mut self) -> Result<(), StoreViolation> {
         let mut placed = BTreeMap::new();
         for (position, record) in self.records.iter().enumerate() {
             if let Some((txn, result)) = record.answered() {
@@ -220,7 +220,7 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    fn author_of(&self, kv: &KeyValue, witness: &Record) -> Result<Author, Breach> {
+    fn author_of(&self, kv: &KeyValue, witness: &Record) -> Result<Author, StoreViolation> {
         let put = self.puts.get(&(kv.key.as_str(), kv.value.as_str())).copied();
         let Some(author) =
             put.or_else(|| self.lock_author(&kv.key).filter(|_| kv.value.is_empty()))
@@ -243,7 +243,7 @@ impl<'a> Ledger<'a> {
         Some(Author { record, succeeded: true })
     }
 
-    pub(super) fn place(&mut self, revision: i64, author: Author) -> Result<(), Breach> {
+    pub(super) fn place(&mut self, revision: i64, author: Author) -> Result<(), StoreViolation> {
         self.unplaced.remove(&author.record);
         let first = *self.authors.entry(revision).or_insert(author);
         if first == author {
@@ -266,7 +266,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Checks that the order of the revisions agrees with the times of the calls.
-    pub(super) fn check_real_time(&self) -> Result<(), Breach> {
+    pub(super) fn check_real_time(&self) -> Result<(), StoreViolation> {
         let writes = self.authors.iter().map(|(&at, it)| (&self.records[it.record], at, true));
         let reads =
             self.records.iter().filter_map(|it| Some((it, it.answered()?.1.revision, false)));

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Action, Breach, Checked, Keys, Record, Reply, Rule, Step, leases, lock_key};
+use super::{Action, Checked, Keys, Record, Reply, Rule, Step, StoreViolation, leases, lock_key};
 
 /// A call that got a lock.
 struct Holder<'a> {
@@ -15,7 +15,7 @@ struct Holder<'a> {
     token: i64,
 }
 
-pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
+pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
     let mut locks: BTreeMap<&str, Vec<Holder<'_>>> = BTreeMap::new();
     for call in records {
         if let Action::Lock { ref name, lease, reply: Reply::Done(token @ 1..) } = call.action {
@@ -46,7 +46,7 @@ fn deletions(call: &Record) -> Vec<(&Keys, u64)> {
 
 /// Checks that each read finds the key of a holder, unless a client may have released the lock or the
 /// lease may have ended.
-fn check_keys_stay(records: &[Record]) -> Result<(), Breach> {
+fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
     let last_alive = leases::last_alive(records);
     let deletions: Vec<_> = records.iter().flat_map(deletions).collect();
     let mut reads: Vec<&Record> = records.iter().filter(|it| it.answered().is_some()).collect();
@@ -78,7 +78,11 @@ fn check_keys_stay(records: &[Record]) -> Result<(), Breach> {
     Ok(())
 }
 
-fn check_exclusion(records: &[Record], name: &str, holders: &[Holder<'_>]) -> Result<(), Breach> {
+fn check_exclusion(
+    records: &[Record],
+    name: &str,
+    holders: &[Holder<'_>],
+) -> Result<(), StoreViolation> {
     let prefix = format!("{name}/");
     // For each position, the highest token among the holders up to it.
     let mut highest: Vec<&Holder<'_>> = Vec::new();
@@ -104,7 +108,7 @@ fn check_exclusion(records: &[Record], name: &str, holders: &[Holder<'_>]) -> Re
     Ok(())
 }
 
-fn check_tokens(name: &str, holders: &[Holder<'_>]) -> Result<(), Breach> {
+fn check_tokens(name: &str, holders: &[Holder<'_>]) -> Result<(), StoreViolation> {
     let mut by_call: Vec<&Holder<'_>> = holders.iter().collect();
     by_call.sort_by_key(|holder| holder.call.called_ns);
     let mut returned = holders.iter().peekable();

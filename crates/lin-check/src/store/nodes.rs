@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Action, Breach, Checked, Notice, Record, Rule};
+use super::{Action, Checked, Notice, Record, Rule, StoreViolation};
 
 /// An answer that names the revision of its node.
 #[derive(Clone, Copy)]
@@ -29,7 +29,7 @@ impl<'a> ShownRevision<'a> {
     }
 }
 
-pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
+pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
     let mut answers: Vec<ShownRevision<'_>> =
         records.iter().filter_map(ShownRevision::of).collect();
     answers.sort_by_key(|it| it.at_ns);

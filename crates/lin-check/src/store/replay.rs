@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::leases::LeaseEnd;
 use super::ledger::{Author, Ledger};
-use super::{Action, Breach, Checked, Event, KeyValue, Keys, Record, Rule, Step, Txn, lock_key};
+use super::{
+    Action, Checked, Event, KeyValue, Keys, Record, Rule, Step, StoreViolation, Txn, lock_key,
+};
 
 /// A change of a key in the model.
 pub(super) struct Change<'a> {
@@ -80,7 +82,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         (self.changes, self.ends.into_values().collect())
     }
 
-    pub(super) fn run(&mut self) -> Result<(), Breach> {
+    pub(super) fn run(&mut self) -> Result<(), StoreViolation> {
         for (revision, seen) in self.sightings() {
             for &(witness, event, _) in seen.events.iter().filter(|(.., prev_kv)| *prev_kv) {
                 let before = revision.saturating_sub(1);
@@ -174,7 +176,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         (key, value, lease): (&str, &str, i64),
         revision: i64,
         call: &'a Record,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), StoreViolation> {
         if let Some(end) = self.ends.get(&lease) {
             let text = format!("revision {revision} attached {key} to the ended lease {lease:x}");
             return Err(Rule::OutlivedLease.broken(text, [end.witness, call]));
@@ -206,7 +208,12 @@ impl<'a, 'b> Replay<'a, 'b> {
     }
 
     /// Runs a transaction, or the put of a lock, and compares its answer if it has one.
-    fn execute(&mut self, call: &'a Record, succeeded: bool, revision: i64) -> Result<(), Breach> {
+    fn execute(
+        &mut self,
+        call: &'a Record,
+        succeeded: bool,
+        revision: i64,
+    ) -> Result<(), StoreViolation> {
         let txn = match &call.action {
             Action::Txn { txn, .. } => txn,
             Action::Lock { name, lease, .. } => {
@@ -264,7 +271,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         found: &[KeyValue],
         revision: i64,
         call: &'a Record,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), StoreViolation> {
         if !found.is_sorted_by(|a, b| a.key < b.key)
             || found.iter().any(|it| !keys.contains(&it.key))
         {
@@ -288,7 +295,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         seen: Option<&KeyValue>,
         revision: i64,
         witness: Witness<'a>,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), StoreViolation> {
         let state = self.state(key);
         let is_same_put = |a: &KeyValue, b: &KeyValue| {
             (&a.key, a.mod_revision, &a.value, a.lease)
@@ -322,7 +329,13 @@ impl<'a, 'b> Replay<'a, 'b> {
         Ok(())
     }
 
-    fn difference(&self, key: &str, seen: Option<&KeyValue>, at: i64, call: &Record) -> Breach {
+    fn difference(
+        &self,
+        key: &str,
+        seen: Option<&KeyValue>,
+        at: i64,
+        call: &Record,
+    ) -> StoreViolation {
         let state = self.state(key);
         let show = |kv: Option<&KeyValue>| kv.map_or(format!("no key {key}"), KeyValue::to_string);
         let has_ended = seen.is_some_and(|kv| self.ends.contains_key(&kv.lease));
@@ -353,7 +366,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         event: &Event,
         revision: i64,
         witness: Witness<'a>,
-    ) -> Result<(), Breach> {
+    ) -> Result<(), StoreViolation> {
         let (key, undecided) = (&event.kv.key, self.checked.undecided);
         let changes = self.changes.get(&revision).map_or(&[][..], Vec::as_slice);
         if !changes.iter().any(|change| change.key == *key) {
@@ -410,7 +423,11 @@ impl<'a, 'b> Replay<'a, 'b> {
 
     /// Finds the cause of the events at a revision without a known writer. They are all deletions,
     /// because a put places its write.
-    fn explain_deletions(&mut self, revision: i64, seen: &Sightings<'a>) -> Result<(), Breach> {
+    fn explain_deletions(
+        &mut self,
+        revision: i64,
+        seen: &Sightings<'a>,
+    ) -> Result<(), StoreViolation> {
         let witnesses = seen.events.iter().map(|&(witness, ..)| witness);
         let Some(witness) = witnesses.min_by_key(|it| it.at_ns) else { return Ok(()) };
         let (before, by_ns) = (revision.saturating_sub(1), witness.at_ns);

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::ledger::Ledger;
 use super::replay::Changes;
-use super::{Action, Breach, Checked, Notice, Record, Reply, Rule, Watch};
+use super::{Action, Checked, Notice, Record, Reply, Rule, StoreViolation, Watch};
 
 fn watches(records: &[Record]) -> impl Iterator<Item = (&Record, &Watch)> {
     records.iter().filter_map(|call| match &call.action {
@@ -17,7 +17,7 @@ fn watches(records: &[Record]) -> impl Iterator<Item = (&Record, &Watch)> {
 }
 
 /// Checks the rules that each watch shows by itself.
-pub(super) fn check_order(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
+pub(super) fn check_order(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
     let last = |watch: &Watch| watch.responses.iter().filter_map(|(_, it)| it.revision()).max();
     let ends: BTreeSet<_> =
         watches(records).filter_map(|(call, watch)| Some((call.client, last(watch)?))).collect();
@@ -74,7 +74,10 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
 ///
 /// A watch that still reads old revisions may lose them to a compaction, and so may any watch whose
 /// node skips revisions with a snapshot. A progress notification shows that a watch is up to date.
-pub(super) fn check_endings(records: &[Record], checked: &mut Checked) -> Result<(), Breach> {
+pub(super) fn check_endings(
+    records: &[Record],
+    checked: &mut Checked,
+) -> Result<(), StoreViolation> {
     let is_done =
         |it: &&Record| matches!(it.action, Action::Compact { reply: Reply::Done(()), .. });
     checked.compactions = records.iter().filter(is_done).count() as u64;
@@ -112,7 +115,7 @@ pub(super) fn check_completeness(
     ledger: &Ledger<'_>,
     changes: &Changes<'_>,
     checked: &mut Checked,
-) -> Result<(), Breach> {
+) -> Result<(), StoreViolation> {
     for (call, watch) in watches(ledger.records) {
         let events = watch.events().map(|(_, event)| event);
         let received: BTreeSet<_> = events.map(|it| (it.kv.mod_revision, &it.kv.key)).collect();

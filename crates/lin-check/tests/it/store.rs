@@ -19,14 +19,14 @@ fn judge(world: &World) -> Audit {
 #[track_caller]
 fn passes(world: &World) -> Audit {
     let audit = judge(world);
-    assert_eq!(audit.breaches, []);
+    assert_eq!(audit.violations, []);
     audit
 }
 
 #[track_caller]
 fn breaks(world: &World, rule: Rule) {
-    let breaches = judge(world).breaches;
-    assert_eq!(breaches.first().map(|breach| breach.rule), Some(rule), "{breaches:#?}");
+    let violations = judge(world).violations;
+    assert_eq!(violations.first().map(|violation| violation.rule), Some(rule), "{violations:#?}");
 }
 
 /// Three transactions that each write `a` and `b` (revisions 2 to 4), and a read.
@@ -64,7 +64,7 @@ fn transaction_applied_in_part_is_reported_with_its_calls() {
     world.result(3).found[0][1] = world.result(2).found[1][0].clone();
     breaks(&world, Rule::WrongAnswer);
     assert_eq!(
-        judge(&world).breaches[0].to_string(),
+        judge(&world).violations[0].to_string(),
         "a client saw b=v4 (revision 3, version 2, created at 2) at revision 4, but the known \
          writes and events leave b=v6 (revision 4, version 3, created at 2)\n  \
          client 1 at node 1: [put a=v5, put b=v6] -> revision 4, from 1.002s to 1.002s\n  \
@@ -468,11 +468,11 @@ fn random_valid_histories_pass() {
     for seed in 0..SEEDS {
         let mut world = random(&mut Dice::new(seed));
         let partly_watched = judge(&world);
-        assert_eq!(partly_watched.breaches, [], "seed {seed}");
+        assert_eq!(partly_watched.violations, [], "seed {seed}");
         undecided += partly_watched.checked.undecided;
         world.watch_all();
-        let Audit { breaches, checked } = judge(&world);
-        assert_eq!((breaches, checked.undecided), (vec![], 0), "seed {seed}");
+        let Audit { violations, checked } = judge(&world);
+        assert_eq!((violations, checked.undecided), (vec![], 0), "seed {seed}");
         (expiries, locks) = (expiries + checked.expiries, locks + checked.locks);
     }
     assert!(undecided > 0 && expiries > 0 && locks > 0);
@@ -520,6 +520,6 @@ fn random_histories_with_one_mutation_fail() {
         world.watch_all();
         let watch = world.watch_all();
         while mutate(&mut world, watch, &mut dice, seed % 10).is_none() {}
-        assert_ne!(judge(&world).breaches, [], "seed {seed}");
+        assert_ne!(judge(&world).violations, [], "seed {seed}");
     }
 }

@@ -1,7 +1,7 @@
 //! The verdict on a run of the bench, in the order of severity that all programs share.
 
 use chaos_run::load_report::Verification;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 
 use super::summary::Summary;
 
@@ -13,7 +13,7 @@ const SESSION_GONE_BEFORE: &str = "it did not know the session any more that thi
 
 impl Summary {
     /// The most serious result of the run, without its expectations.
-    pub fn verdict(&self) -> Verdict {
+    pub fn verdict(&self) -> ProgramExit {
         let (is_wrong, is_read_back, checked) = match &self.verify {
             Some(Verification::Done(found)) => {
                 (!found.is_clean(), true, found.checked + found.reads)
@@ -28,10 +28,10 @@ impl Summary {
             || !self.forgotten.is_empty()
             || self.history_error.is_some();
         let found = [
-            (Verdict::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
-            (Verdict::Interrupted, self.interrupted),
-            (Verdict::Inconclusive, shows_nothing),
-            (Verdict::NotAllDone, self.failed + self.unknown + self.dropped > 0),
+            (ProgramExit::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
+            (ProgramExit::Interrupted, self.interrupted),
+            (ProgramExit::Inconclusive, shows_nothing),
+            (ProgramExit::NotAllDone, self.failed + self.unknown + self.dropped > 0),
         ];
         let found = found.into_iter().filter(|(_, happened)| *happened);
         found.map(|(verdict, _)| verdict).max().unwrap_or_default()

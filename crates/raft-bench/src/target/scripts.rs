@@ -13,7 +13,7 @@ use chaos_client::{Answer, Client, ClientError, Reply, Request};
 use chaos_run::load_report::Cluster;
 use futures_util::stream::{self, StreamExt as _};
 use lin_check::list::PROBE_PREFIX;
-use raft_console::exit::{Failure, Verdict};
+use raft_console::exit::{Failure, ProgramExit};
 use raft_console::units::HumanDuration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, timeout};
@@ -84,7 +84,7 @@ impl Scripts {
             if *ends.get_or_insert(Instant::now() + within) <= Instant::now() {
                 let error = format!("no client answered `ok` in {}: {why}", HumanDuration(within));
                 let hint = "check that the system runs, or allow more time with --wait";
-                return Err(Failure::new(Verdict::NotReady, error).hint(hint));
+                return Err(Failure::new(ProgramExit::NotReady, error).hint(hint));
             }
             sleep(PAUSE).await;
         }

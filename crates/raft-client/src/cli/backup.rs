@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::{BackupStream, ClientError, Failed, FailedKind, Fault, FaultKind};
 use serde_json::json;
 use tokio::time::timeout;
@@ -94,7 +94,7 @@ impl Backup {
             Some(within) => timeout(within, working).await.unwrap_or_else(|_elapsed| {
                 let message = "the backup was not complete in time, so there is none".to_owned();
                 Err(Failure::new(
-                    Verdict::TimedOut,
+                    ProgramExit::TimedOut,
                     message,
                     Some("use a longer --timeout, or none"),
                 ))
@@ -191,7 +191,7 @@ impl TransferFault {
             Self::Node(fault) => {
                 let message = format!("n{node} did not send the whole backup: {fault}");
                 let hint = "`raft-client status` shows the nodes. Then repeat the command";
-                Failure::new(Verdict::Refused, message, Some(hint))
+                Failure::new(ProgramExit::Refused, message, Some(hint))
             }
             Self::File(path, error) => unwritten(&path, &error),
         }
@@ -216,7 +216,7 @@ fn unserved(error: ClientError) -> Failure {
         {
             let message = "the nodes run an older program, which cannot make backups".to_owned();
             let hint = "restart every node with the new program first, one after the other";
-            Failure::new(Verdict::Refused, message, Some(hint))
+            Failure::new(ProgramExit::Refused, message, Some(hint))
         }
         _ => error.into(),
     }

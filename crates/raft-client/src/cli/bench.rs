@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary};
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
 use raft_sdk::Options;
 use serde::Serialize;
@@ -64,9 +64,9 @@ impl BenchArguments {
                     say(format, "note", &format!("deleted the keys of this run: {count}"));
                     return done;
                 }
-                Err(why) => (why, Verdict::NotAllDone),
+                Err(why) => (why, ProgramExit::NotAllDone),
             },
-            () = signals.next() => ("interrupted".to_owned(), Verdict::Interrupted),
+            () = signals.next() => ("interrupted".to_owned(), ProgramExit::Interrupted),
         };
         say(format, "warning", &format!("*** keys of this run remain below bench/: {why} ***"));
         done.map(|done| Done { code: done.code.max(code), ..done })
@@ -93,7 +93,7 @@ impl BenchArguments {
             bench = self.prepare(target, options, plan.clone(), extras) => bench?,
             () = signals.next() => {
                 let note = Some("interrupted before the measurement began".to_owned());
-                return Ok(Done { note, code: Verdict::Interrupted, ..Done::default() });
+                return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
             }
         };
         bench.open_history().map_err(|error| {
@@ -135,7 +135,7 @@ impl BenchArguments {
             (report(&summary, &(after.text.clone() + &missed.unwrap_or_default())), None)
         };
         let verdict = summary.verdict().max(after.verdict);
-        if format == Format::Json && verdict != Verdict::Done {
+        if format == Format::Json && verdict != ProgramExit::Done {
             complain(&failure(verdict, &summary, &after).to_string());
         }
         let verdict = verdict.max(print(data, signals).await?);
@@ -182,35 +182,35 @@ fn json_report(
     if let Some(missed) = missed {
         say(Format::Json, "note", missed.trim_end());
     }
-    let is_well = after.verdict == Verdict::Done && after.saved;
+    let is_well = after.verdict == ProgramExit::Done && after.saved;
     Ok((as_json(summary)?, (!is_well).then(|| after.text.clone())))
 }
 
 /// Prints the report. Its reader may stall, so a signal ends this wait too.
-async fn print(report: String, signals: &mut Signals) -> Result<Verdict, Failure> {
+async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Failure> {
     let printed = tokio::task::spawn_blocking(move || emit(report.as_bytes()));
     tokio::select! {
         printed = printed => {
             printed.map_err(|error| Failure::internal(error.to_string()))??;
-            Ok(Verdict::Done)
+            Ok(ProgramExit::Done)
         }
-        () = signals.next() => Ok(Verdict::Interrupted),
+        () = signals.next() => Ok(ProgramExit::Interrupted),
     }
 }
 
 /// The error object for programs if the run does not end well.
-fn failure(verdict: Verdict, summary: &Summary, after: &Afterwards) -> Value {
+fn failure(verdict: ProgramExit, summary: &Summary, after: &Afterwards) -> Value {
     let undone = summary.failed + summary.unknown + summary.dropped;
     let (kind, message) = match verdict {
-        Verdict::Unsafe => {
+        ProgramExit::Unsafe => {
             ("unsafe", "acknowledged writes are lost, or reads returned wrong values".to_owned())
         }
-        Verdict::Interrupted => ("interrupted", "the run was interrupted".to_owned()),
-        Verdict::TooSlow => {
+        ProgramExit::Interrupted => ("interrupted", "the run was interrupted".to_owned()),
+        ProgramExit::TooSlow => {
             ("not_kept", "the run missed an expectation, or is worse than its baseline".to_owned())
         }
-        Verdict::Inconclusive => ("inconclusive", "the run is inconclusive".to_owned()),
-        Verdict::NotAllDone => ("not_all_done", format!("{undone} operations did not succeed")),
+        ProgramExit::Inconclusive => ("inconclusive", "the run is inconclusive".to_owned()),
+        ProgramExit::NotAllDone => ("not_all_done", format!("{undone} operations did not succeed")),
         _ => ("not_saved", "the files could not be written".to_owned()),
     };
     let unkept = summary.expectations.iter().filter(|it| !it.kept);
@@ -240,10 +240,10 @@ fn run_command(
                 Comparison::of(&baselines.find(before)?, &baselines.find(after)?, *noise);
             let comparison = comparison.map_err(baselines::unusable)?;
             let verdict = match comparison.ending() {
-                Ending::NoWorse => Verdict::Done,
-                Ending::Worse => Verdict::TooSlow,
-                Ending::Unsafe => Verdict::Unsafe,
-                Ending::Inconclusive => Verdict::Inconclusive,
+                Ending::NoWorse => ProgramExit::Done,
+                Ending::Worse => ProgramExit::TooSlow,
+                Ending::Unsafe => ProgramExit::Unsafe,
+                Ending::Inconclusive => ProgramExit::Inconclusive,
             };
             let data =
                 if format == Format::Json { as_json(&comparison)? } else { comparison.text() };

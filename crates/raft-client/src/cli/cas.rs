@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::CasOutcome;
 use serde_json::json;
 
@@ -54,7 +54,7 @@ impl Cas {
         Ok(Done {
             data,
             note,
-            code: if swapped { Verdict::Done } else { Verdict::NotFound },
+            code: if swapped { ProgramExit::Done } else { ProgramExit::NotFound },
             ..Done::default()
         })
     }

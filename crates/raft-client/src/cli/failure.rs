@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
 use raft_api::ConfigError;
-use raft_console::exit::{self, Verdict};
+use raft_console::exit::{self, ProgramExit};
 use raft_sdk::{
     ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, Reasons, StoreError, Unknown,
 };
@@ -65,15 +65,15 @@ fn assumed_in(dir: &Path) -> String {
 
 impl Failure {
     pub(crate) fn internal(message: String) -> Self {
-        Self::new(Verdict::Internal, message, None)
+        Self::new(ProgramExit::Internal, message, None)
     }
 
-    pub(crate) fn new(code: Verdict, message: String, hint: Option<&str>) -> Self {
+    pub(crate) fn new(code: ProgramExit, message: String, hint: Option<&str>) -> Self {
         exit::Failure::new(code, message).maybe_hint(hint).into()
     }
 
     pub(crate) fn usage(message: String, hint: Option<&str>) -> Self {
-        Self::new(Verdict::Usage, message, hint.or(Some(MORE)))
+        Self::new(ProgramExit::Usage, message, hint.or(Some(MORE)))
     }
 
     /// The parser's message for people. Its advice becomes the hint in the last line.
@@ -126,7 +126,7 @@ impl Failure {
         match (kind, refusal) {
             (FailedKind::Invalid, Some((_, fault))) => {
                 let message = format!("the state machine refused it: {}", fault.detail);
-                Self { base: exit::Failure::new(Verdict::Refused, message), ..error.into() }
+                Self { base: exit::Failure::new(ProgramExit::Refused, message), ..error.into() }
             }
             (FailedKind::TooLarge, _) => Self::from(error).advising(COMMAND_LIMIT.to_owned()),
             _ => error.into(),
@@ -166,7 +166,7 @@ impl Failure {
 
     /// Replaces the hint, because the user named no cluster.
     pub(crate) fn without_a_target(self) -> Self {
-        if self.base.code != Verdict::NotReady || self.keeps_hint {
+        if self.base.code != ProgramExit::NotReady || self.keeps_hint {
             return self;
         }
         self.advising(assumed())
@@ -200,10 +200,10 @@ impl Failure {
 impl From<exit::Failure> for Failure {
     fn from(base: exit::Failure) -> Self {
         let kind = match base.code {
-            Verdict::Usage => "usage",
-            Verdict::NotReady => "no_cluster",
-            Verdict::Refused => "refused",
-            Verdict::TimedOut => "deadline",
+            ProgramExit::Usage => "usage",
+            ProgramExit::NotReady => "no_cluster",
+            ProgramExit::Refused => "refused",
+            ProgramExit::TimedOut => "deadline",
             _ => "internal",
         };
         Self { base, kind, is_unknown: false, keeps_hint: false, reasons: Reasons::default() }
@@ -220,16 +220,16 @@ impl From<ClientError> for Failure {
         }
         let (code, hint) = match &error {
             ClientError::Failed(Failed { reasons, .. }) if reasons.conflict().is_some() => {
-                (Verdict::NotReady, SEVERAL_CLUSTERS)
+                (ProgramExit::NotReady, SEVERAL_CLUSTERS)
             }
             ClientError::Failed(Failed { kind, after, reasons }) => match kind {
-                FailedKind::OutOfBounds => (Verdict::Usage, LIMITS),
-                FailedKind::TooLarge => (Verdict::Refused, LIMITS),
+                FailedKind::OutOfBounds => (ProgramExit::Usage, LIMITS),
+                FailedKind::TooLarge => (ProgramExit::Refused, LIMITS),
                 // The client has checked the limits. So the node has another version, or does not name its
                 // state machine.
-                FailedKind::Invalid => (Verdict::Refused, NOT_UNDERSTOOD),
+                FailedKind::Invalid => (ProgramExit::Refused, NOT_UNDERSTOOD),
                 _ if meets_other_services(reasons) => (
-                    Verdict::NotReady,
+                    ProgramExit::NotReady,
                     "use the client port of the node. In a local cluster, node 1 has the peer port \
                      7001 and the client port 7101",
                 ),
@@ -237,43 +237,43 @@ impl From<ClientError> for Failure {
                     if is_timeout_too_short(*after, reasons) =>
                 {
                     (
-                        Verdict::NotReady,
+                        ProgramExit::NotReady,
                         "the time was too short for an answer: use a longer --timeout",
                     )
                 }
                 FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
-                    Verdict::NotReady,
+                    ProgramExit::NotReady,
                     "the nodes serve a cluster with another name. If it is the right cluster, use its cluster \
                      file, or correct `cluster.name` in your file. Otherwise correct the addresses",
                 ),
                 FailedKind::NoCluster => (
-                    Verdict::NotReady,
+                    ProgramExit::NotReady,
                     "start the cluster, for example with `scripts/local-cluster.sh start` or `chaos-ctl up`, or \
                      give its addresses with --endpoints or --config. If all these nodes were replaced by others, name one of those with --endpoints",
                 ),
                 FailedKind::NoLeader if have_cause(reasons, FaultCause::FailedLeader) => (
-                    Verdict::NotReady,
+                    ProgramExit::NotReady,
                     "the nodes name a leader that does not answer this client. Either it has just failed, or this \
                      machine cannot reach it: other nodes forward only reads and writes. `raft-client status` shows the nodes",
                 ),
                 FailedKind::NoLeader => (
-                    Verdict::NotReady,
+                    ProgramExit::NotReady,
                     "a majority of the nodes must run, have their data, and reach each other. `raft-client status` \
                      shows what is missing",
                 ),
                 FailedKind::Unserved => (
-                    Verdict::TimedOut,
+                    ProgramExit::TimedOut,
                     "nothing was done. `raft-client status` shows the nodes, and whether a disk or the quota is full",
                 ),
-                FailedKind::Rejected => (Verdict::Refused, hint_for_refusal(reasons)),
+                FailedKind::Rejected => (ProgramExit::Refused, hint_for_refusal(reasons)),
             },
             ClientError::Unknown(Unknown { session_lost: true, .. }) => (
-                Verdict::TimedOut,
+                ProgramExit::TimedOut,
                 "read the current value before you repeat the write: a repetition is a second write. A session \
                  expires after an hour without a write. If this one was in use, a node's clock may be wrong",
             ),
             ClientError::Unknown(_) => (
-                Verdict::TimedOut,
+                ProgramExit::TimedOut,
                 "read the current value before you repeat the write: a repetition is a second write. \
                  `raft-client status` shows the nodes, and whether a disk or the quota is full",
             ),
@@ -292,28 +292,28 @@ impl From<StoreError> for Failure {
         let (code, kind, hint) = match error {
             StoreError::Failed(failed) => return ClientError::Failed(failed).into(),
             StoreError::Unknown(unknown) => return ClientError::Unknown(unknown).into(),
-            StoreError::NotUpgraded => (Verdict::Refused, "not_upgraded", None),
+            StoreError::NotUpgraded => (ProgramExit::Refused, "not_upgraded", None),
             StoreError::Compacted { .. } => (
-                Verdict::Refused,
+                ProgramExit::Refused,
                 "compacted",
                 Some(
                     "read the current keys instead, as `watch --initial` does. `storage.history` limits the history of a node",
                 ),
             ),
-            StoreError::FutureRevision => (Verdict::Refused, "future_revision", None),
+            StoreError::FutureRevision => (ProgramExit::Refused, "future_revision", None),
             StoreError::LeaseNotFound => (
-                Verdict::NotFound,
+                ProgramExit::NotFound,
                 "lease_not_found",
                 Some("it may have expired. `lease grant` creates a new lease"),
             ),
             StoreError::LeaseLost => (
-                Verdict::Refused,
+                ProgramExit::Refused,
                 "lease_lost",
                 Some(
                     "`raft-client status` shows the nodes. A longer time to live survives longer outages",
                 ),
             ),
-            _ => (Verdict::Usage, "invalid", Some(MORE)),
+            _ => (ProgramExit::Usage, "invalid", Some(MORE)),
         };
         Self { kind, ..Self::new(code, error.to_string(), hint) }
     }
@@ -324,7 +324,8 @@ fn other_state_machine(error: &ClientError) -> Option<Failure> {
     let ClientError::Failed(Failed { reasons, .. }) = error else { return None };
     let is_other = |addr| reasons.cause(addr) == Some(FaultCause::OtherStateMachine);
     let (_, fault) = reasons.iter().find(|(addr, _)| is_other(addr))?;
-    let failure = Failure::new(Verdict::Refused, fault.detail.clone(), Some(OTHER_STATE_MACHINE));
+    let failure =
+        Failure::new(ProgramExit::Refused, fault.detail.clone(), Some(OTHER_STATE_MACHINE));
     Some(Failure { kind: "other_state_machine", ..failure.because(reasons.clone()) })
 }
 

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use bytes::Bytes;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::table::table;
 use raft_sdk::Read;
 use serde_json::{Value, json};
@@ -38,7 +38,7 @@ impl Get {
         let outcome = context.client.get(key.clone(), consistency).await;
         let found = outcome.map_err(|error| Failure::from(error).during(&what))?;
         let at = found.receipt;
-        let code = if found.value.is_some() { Verdict::Done } else { Verdict::NotFound };
+        let code = if found.value.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
         if context.format == Format::Json {
             let value = found.value.as_deref().map_or(Value::Null, bytes_json);
             let fields =
@@ -66,7 +66,7 @@ async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done,
     let found =
         context.client.read(read).await.map_err(|error| Failure::from(error).during(&what))?;
     let (revision, pair) = (found.revision, found.pairs.first());
-    let code = if pair.is_some() { Verdict::Done } else { Verdict::NotFound };
+    let code = if pair.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
     let done = match (pair, context.format) {
         (_, Format::Json) => {
             let fields = json!({ "key": bytes_json(key), "found": pair.is_some(), "value": null, "revision": revision });

@@ -1,6 +1,6 @@
 //! The command `get-config`.
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::table::table;
 use raft_sdk::health::names;
 use raft_sdk::{Configuration, Member, MemberRole};
@@ -45,7 +45,7 @@ impl GetConfig {
             };
             data.extend_from_slice(more.as_bytes());
         }
-        let code = if removed { Verdict::Degraded } else { Verdict::Done };
+        let code = if removed { ProgramExit::Degraded } else { ProgramExit::Done };
         Ok(Done { code, ..Done::with(data) })
     }
 }
@@ -53,13 +53,17 @@ impl GetConfig {
 /// The voters as the nodes of a cluster file.
 fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done, Failure> {
     if let Some(by) = outdated_by {
-        return Err(Failure::new(Verdict::Degraded, outdated_note(by).trim_end().to_owned(), None));
+        return Err(Failure::new(
+            ProgramExit::Degraded,
+            outdated_note(by).trim_end().to_owned(),
+            None,
+        ));
     }
     if configuration.is_joint {
         let message =
             "a change of the members is in progress, which a cluster file cannot describe";
         let hint = Some("repeat the command when the change is finished");
-        return Err(Failure::new(Verdict::Refused, message.to_owned(), hint));
+        return Err(Failure::new(ProgramExit::Refused, message.to_owned(), hint));
     }
     let (voters, others): (Vec<&Member>, Vec<&Member>) =
         configuration.members.iter().partition(|member| member.role == MemberRole::Voter);

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_api::pb::StatusResponse;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::table::table;
 use raft_sdk::NodeStatus;
 use raft_sdk::health::StateHashes;
@@ -127,28 +127,28 @@ impl HashCommand {
     }
 }
 
-fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Verdict) {
+fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, ProgramExit) {
     let answered = seen.nodes.len();
-    let if_all = |code| if answered == all { code } else { Verdict::Degraded };
+    let if_all = |code| if answered == all { code } else { ProgramExit::Degraded };
     match finding {
-        HashComparison::Nobody => (format!("0/{all} up"), Verdict::NotReady),
-        HashComparison::Alone if all == 1 => ("the cluster has only one node".to_owned(), Verdict::Done),
-        HashComparison::Alone => (format!("not compared: only one of {all} nodes answers"), Verdict::Degraded),
+        HashComparison::Nobody => (format!("0/{all} up"), ProgramExit::NotReady),
+        HashComparison::Alone if all == 1 => ("the cluster has only one node".to_owned(), ProgramExit::Done),
+        HashComparison::Alone => (format!("not compared: only one of {all} nodes answers"), ProgramExit::Degraded),
         HashComparison::Nothing => {
-            ("not compared: no node has applied an entry yet".to_owned(), if_all(Verdict::Inconclusive))
+            ("not compared: no node has applied an entry yet".to_owned(), if_all(ProgramExit::Inconclusive))
         }
         HashComparison::Equal { index } if answered == all => {
-            (format!("all {all} nodes applied the same entries with the same results up to index {index}"), Verdict::Done)
+            (format!("all {all} nodes applied the same entries with the same results up to index {index}"), ProgramExit::Done)
         }
         HashComparison::Equal { index } => {
-            (format!("the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"), Verdict::Degraded)
+            (format!("the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"), ProgramExit::Degraded)
         }
-        HashComparison::Differ { index } => (format!("STATES DIFFER at index {index}"), Verdict::Unsafe),
+        HashComparison::Differ { index } => (format!("STATES DIFFER at index {index}"), ProgramExit::Unsafe),
         HashComparison::Apart => (
             "not compared: the nodes were never at the same index when they answered. Try again with less load, \
              or with a longer --timeout"
                 .to_owned(),
-            Verdict::Inconclusive,
+            ProgramExit::Inconclusive,
         ),
     }
 }

@@ -8,7 +8,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::units::HumanDuration;
 use raft_sdk::{Lock, StoreError};
 use serde_json::json;
@@ -71,7 +71,7 @@ impl LockCommand {
         context.client.finish_releases().await;
         let Some(lock) = acquired? else {
             let note = Some("interrupted before the command began".to_owned());
-            return Ok(Done { note, code: Verdict::Interrupted, ..Done::default() });
+            return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
         };
         let ended = self.supervise(&name, &lock, &mut signals).await;
         if let Err(error) = lock.unlock().await
@@ -104,7 +104,7 @@ impl LockCommand {
             lock = acquiring => lock.map_err(|error| Failure::from(error).during(&what)),
             () = sleep(self.wait.map_or(Duration::MAX, |wait| wait.0)) => {
                 let hint = "the command has not run. `lock NAME --holder --json` shows the holder";
-                Err(Failure::new(Verdict::TimedOut, format!("{what} in time"), Some(hint)))
+                Err(Failure::new(ProgramExit::TimedOut, format!("{what} in time"), Some(hint)))
             }
         }
     }
@@ -140,7 +140,7 @@ async fn holder(name: Bytes, context: &Context) -> Result<Done, Failure> {
     let what = format!("could not read the lock {}", quoted(&name));
     let found = context.client.elected(name.clone()).await;
     let found = found.map_err(|error| Failure::from(error).during(&what))?;
-    let code = if found.is_some() { Verdict::Done } else { Verdict::NotFound };
+    let code = if found.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
     let done = match (found, context.format) {
         (found, Format::Json) => {
             let fields = json!({ "found": found.is_some() });

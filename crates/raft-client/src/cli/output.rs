@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::queued_writer::QueuedWriter;
 use serde_json::json;
 
@@ -19,7 +19,7 @@ pub(crate) struct Done {
     pub(crate) data: Vec<u8>,
     /// A message for standard error.
     pub(crate) note: Option<String>,
-    pub(crate) code: Verdict,
+    pub(crate) code: ProgramExit,
     /// The exit code of another program, which replaces that of `code`.
     pub(crate) exit_code: Option<u8>,
     /// Whether the command may have changed data, members or the leader.

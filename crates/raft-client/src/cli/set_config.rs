@@ -13,7 +13,7 @@ use std::time::Duration;
 use clap::ArgGroup;
 use raft_api::cluster::NodeConfig;
 use raft_api::{ClusterSpec, ConfigError, NodeId};
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::{
     ChangeError, Client, ClientError, Configuration, Difference, Edit, Failed, FaultKind, Member,
     MemberRole, MembershipChange, Refused, Safeguards, edited,
@@ -301,7 +301,7 @@ async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<
     client.wait_until_applied(members, left).await.map_err(|lagging| {
         let message = format!("the members are changed, but {lagging}");
         let hint = "`raft-client status` shows their progress";
-        Failure::new(Verdict::TimedOut, message, Some(hint)).because(lagging.reasons)
+        Failure::new(ProgramExit::TimedOut, message, Some(hint)).because(lagging.reasons)
     })
 }
 

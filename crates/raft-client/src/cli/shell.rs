@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser};
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use rustyline::completion::Completer;
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
@@ -183,7 +183,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         _ = interrupts.recv() => {
             let doubt = if writes { ": the change may have been done" } else { "" };
             let note = Some(format!("interrupted{doubt}"));
-            Ok(finish(Ok(Done { note, code: Verdict::Interrupted, ..Done::default() }), format))
+            Ok(finish(Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() }), format))
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The command `transfer-leader`.
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::numbers::{micros, tenths_of_millis};
 use raft_sdk::{Client, LeaderInfo, TransferError};
 use serde_json::json;
@@ -70,7 +70,11 @@ impl TransferLeader {
             && configuration.member(to).is_none()
         {
             let hint = "`raft-client get-config` shows the members";
-            return Failure::new(Verdict::Refused, format!("n{to} is not a member"), Some(hint));
+            return Failure::new(
+                ProgramExit::Refused,
+                format!("n{to} is not a member"),
+                Some(hint),
+            );
         }
         failed(error)
     }
@@ -79,12 +83,12 @@ impl TransferLeader {
 fn failed(error: TransferError) -> Failure {
     match error {
         TransferError::Refused { by, message } => Failure::new(
-            Verdict::Refused,
+            ProgramExit::Refused,
             format!("n{} is still the leader: {message}", by.node),
             Some("`raft-client status` shows the state of each node"),
         ),
         TransferError::Elsewhere { leader } => Failure::new(
-            Verdict::Refused,
+            ProgramExit::Refused,
             format!("the leader transferred its leadership, but n{} was elected", leader.node),
             Some("try again"),
         ),

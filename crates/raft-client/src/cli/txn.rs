@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use bytes::Bytes;
 use clap::Parser;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::{Condition, Keys, LeaseId, Op, OpResult, Relation, Txn};
 use serde_json::{Value, json};
 
@@ -122,7 +122,7 @@ impl TxnCommand {
                 .flat_map(|it| format!("{}\t{}\n", cell(&it.key), cell(&it.value)).into_bytes())
                 .collect()
         };
-        let code = if result.succeeded { Verdict::Done } else { Verdict::NotFound };
+        let code = if result.succeeded { ProgramExit::Done } else { ProgramExit::NotFound };
         let may_have_changed = !self.otherwise.is_empty();
         Ok(Done { note, code, may_have_changed, ..Done::with(data) })
     }

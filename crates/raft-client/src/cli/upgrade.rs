@@ -1,7 +1,7 @@
 //! `upgrade`
 
 use futures_util::future::join_all;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::{Client, ClientError, NodeIdentity, UpgradeError, Upgraded};
 use serde_json::json;
 
@@ -68,17 +68,17 @@ async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Resu
 fn failed(error: UpgradeError) -> Failure {
     match error {
         UpgradeError::Refused { message } => Failure::new(
-            Verdict::Refused,
+            ProgramExit::Refused,
             format!("not all members run the new program: {message}"),
             Some("start these nodes with the new program, or remove them, and repeat the command"),
         ),
         UpgradeError::OldLeader { .. } => Failure::new(
-            Verdict::Refused,
+            ProgramExit::Refused,
             error.to_string(),
             Some("restart every node with the new program first, one after the other"),
         ),
         UpgradeError::Client(ClientError::Unknown(unknown)) => Failure::new(
-            Verdict::TimedOut,
+            ProgramExit::TimedOut,
             "the leader did not answer in time, so it is unknown whether the cluster was upgraded"
                 .to_owned(),
             Some("repeat the command. If the cluster is upgraded already, it changes nothing"),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_kv::locks::{self, Claim, Standing};
+use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::messages::RangeResponse;
 use raft_kv::messages::response_op::Response as OpResult;
 use tokio::time::sleep;
@@ -178,7 +178,7 @@ impl Client {
     async fn wait_for_turn(&self, name: &[u8], claim: &Claim) -> Result<(), StoreError> {
         loop {
             let standing = match self.call(&EtcdRequest::Txn(claim.check(name))).await {
-                Ok(EtcdReply::Txn(response)) => Standing::from_response(&response),
+                Ok(EtcdReply::Txn(response)) => LockState::from_response(&response),
                 Ok(other) => return Err(other.into_error()),
                 Err(error) if error.is_transient() => {
                     sleep(self.options().backoff_max).await;
@@ -187,9 +187,9 @@ impl Client {
                 Err(error) => return Err(error),
             };
             match standing.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {
-                Standing::Holds => return Ok(()),
-                Standing::Behind { key, revision } => self.deleted(key, revision).await?,
-                Standing::Lost => return Err(StoreError::LeaseLost),
+                LockState::Holds => return Ok(()),
+                LockState::Behind { key, revision } => self.deleted(key, revision).await?,
+                LockState::Lost => return Err(StoreError::LeaseLost),
             }
         }
     }

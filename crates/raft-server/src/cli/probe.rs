@@ -12,7 +12,7 @@ use raft_console::units::{ByteSize, Count, UnitError};
 use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::{Failure, Verdict};
+use super::{Failure, ProgramExit};
 use crate::admin::probe;
 use crate::admin::probe::{Figures, MESSAGE_BYTES, Placement, ProbeError, Stop};
 
@@ -110,7 +110,7 @@ impl Probe {
         })?;
         let report = match measured {
             Ok(report) => report,
-            Err(ProbeError::Stopped) => return Ok(Verdict::Interrupted.into()),
+            Err(ProbeError::Stopped) => return Ok(ProgramExit::Interrupted.into()),
             Err(error) => return Err(error.into()),
         };
         let shown = if self.json.is_set() {

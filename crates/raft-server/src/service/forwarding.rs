@@ -413,7 +413,7 @@ impl Forwarder {
                 Ok(answer) => prost::Message::decode(answer)
                     .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,
                 Err(Loss::Broken(status)) => return Err(status),
-                Err(Loss::NotTakenUp) => {
+                Err(Loss::NotSent) => {
                     let message = "the leader has ended the stream of writes".to_owned();
                     let refused = self.failure(pb::Refusal::NotLeader, message);
                     ProposeAnswer::refused(refused.header, refused.reason)

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use lin_check::store::{Action, Keys, Reply, Step, Txn, lock_key};
 use raft_core::NodeId;
-use raft_kv::locks::{self, Claim, Standing};
+use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::messages::TxnResponse;
 use raft_kv::request::{Request, Response, StoreError};
 
@@ -125,15 +125,15 @@ impl Holder {
         response: Option<&TxnResponse>,
     ) -> Phase {
         let is_patient = self.contends_since_us.is_some_and(|it| env.now_us < it + WAIT_US);
-        match response.and_then(Standing::from_response) {
-            Some(Standing::Holds) => {
+        match response.and_then(LockState::from_response) {
+            Some(LockState::Holds) => {
                 env.note_store(StoreMark::LockPassed);
                 if before.is_some_and(|key| common.abandoned.contains(&key)) {
                     env.note_store(StoreMark::LockPassedAfterExpiry);
                 }
                 self.acquire(env, common, &claim)
             }
-            Some(Standing::Behind { key, .. }) if is_patient => Phase::Wait(claim, Some(key)),
+            Some(LockState::Behind { key, .. }) if is_patient => Phase::Wait(claim, Some(key)),
             None if is_patient => Phase::Wait(claim, before),
             _ => self.leave(env, common),
         }

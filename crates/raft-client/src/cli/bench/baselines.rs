@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use raft_bench::{CompareError, Comparison, Ending, Expectation, Extras, Kept, Plan, Run, Summary};
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_console::fold::fold;
 
 use super::super::Failure;
@@ -43,13 +43,13 @@ pub(super) struct Afterwards {
     pub(super) text: String,
     /// The worst result: an expectation that was not met or could not be checked, or a file that
     /// could not be written.
-    pub(super) verdict: Verdict,
+    pub(super) verdict: ProgramExit,
     /// Whether all files have been written.
     pub(super) saved: bool,
 }
 
 impl Afterwards {
-    fn find(&mut self, verdict: Verdict) {
+    fn find(&mut self, verdict: ProgramExit) {
         self.verdict = self.verdict.max(verdict);
     }
 
@@ -68,7 +68,7 @@ impl Afterwards {
 
     fn could_not_write(&mut self, path: &Path, error: &std::io::Error) {
         self.saved = false;
-        self.find(Verdict::Internal);
+        self.find(ProgramExit::Internal);
         self.say(format_args!("NOT SAVED: could not write {}: {error}", path.display()));
     }
 }
@@ -183,18 +183,18 @@ impl Baselines<'_> {
         summary: &mut Summary,
         baseline: Option<&Run>,
     ) -> Result<Afterwards, Failure> {
-        let mut after = Afterwards { text: String::new(), verdict: Verdict::Done, saved: true };
+        let mut after = Afterwards { text: String::new(), verdict: ProgramExit::Done, saved: true };
         for expectation in self.expectations {
             let kept = expectation.judge(summary);
             summary.expectations.push(expectation.judged(&kept));
             let (mark, shown) = match kept {
                 Kept::Yes(shown) => ("met", shown),
                 Kept::Untold(why) if expectation.needs_verification() => {
-                    after.find(Verdict::Inconclusive);
+                    after.find(ProgramExit::Inconclusive);
                     ("NOT MET", why)
                 }
                 Kept::No(why) | Kept::Untold(why) => {
-                    after.find(Verdict::TooSlow);
+                    after.find(ProgramExit::TooSlow);
                     ("NOT MET", why)
                 }
             };
@@ -208,16 +208,18 @@ impl Baselines<'_> {
                 Ok(comparison) => {
                     match comparison.ending() {
                         Ending::NoWorse => (),
-                        Ending::Worse => after.find(Verdict::TooSlow),
+                        Ending::Worse => after.find(ProgramExit::TooSlow),
                         // The report of this run shows its own lost writes.
-                        Ending::Inconclusive | Ending::Unsafe => after.find(Verdict::Inconclusive),
+                        Ending::Inconclusive | Ending::Unsafe => {
+                            after.find(ProgramExit::Inconclusive);
+                        }
                     }
                     let shown =
                         if self.has_details { comparison } else { comparison.without_zeros() };
                     after.text.push_str(&shown.text());
                 }
                 Err(why) => {
-                    after.find(Verdict::TooSlow);
+                    after.find(ProgramExit::TooSlow);
                     after.say(format_args!(
                         "against {}  NOT COMPARED: {why}",
                         self.against.unwrap_or("")

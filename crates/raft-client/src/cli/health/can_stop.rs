@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_api::ClusterSpec;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::health::names;
 use raft_sdk::{Client, Fault, FaultKind, Member};
 use serde_json::json;
@@ -60,7 +60,7 @@ impl StopRequest {
         let Ok(reason) = timeout(context.timeout.unwrap_or(TIMEOUT), waiting).await else {
             let message = format!("the cluster cannot spare n{id}: {obstacle}");
             return Err(Failure::new(
-                Verdict::TimedOut,
+                ProgramExit::TimedOut,
                 message,
                 Some("`raft-client status` shows the nodes"),
             ));

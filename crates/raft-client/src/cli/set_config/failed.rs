@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::{
     ChangeError, Client, Configuration, Difference, Member, MemberRole, PlanError, Reasons, Refused,
 };
@@ -135,15 +135,15 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                     "check that the node runs with --join, and run the same command again to continue"
                 }
             };
-            (Verdict::Refused, format!("the leader refused the change: {error}"), hint)
+            (ProgramExit::Refused, format!("the leader refused the change: {error}"), hint)
         }
         ChangeError::Interfered { found } => (
-            Verdict::Refused,
+            ProgramExit::Refused,
             format!("{error}. The members are now: {}", summary(found)),
             "repeat the command if the members should still change",
         ),
         ChangeError::Unfinished { found, .. } => (
-            Verdict::TimedOut,
+            ProgramExit::TimedOut,
             format!("{error}. The members are now: {}", summary(found)),
             "the cluster may still finish the change: `raft-client get-config` shows the members",
         ),

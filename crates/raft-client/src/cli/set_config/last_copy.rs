@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use raft_api::pb::{Role, StatusResponse};
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::{Client, Difference, Member};
 use tokio::time::sleep;
 
@@ -46,7 +46,7 @@ pub(super) async fn check(
             let hint = format!(
                 "`raft-server recover` makes a new cluster from the data of n{id}. --force removes n{id} anyway"
             );
-            return Err(Failure::new(Verdict::Refused, message, Some(&hint)));
+            return Err(Failure::new(ProgramExit::Refused, message, Some(&hint)));
         }
     }
     Ok(())

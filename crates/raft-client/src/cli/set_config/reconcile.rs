@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_api::ClusterSpec;
 use raft_api::pb::FoundRequest;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::health::names;
 use raft_sdk::{ChangeError, Client, FaultKind, Member, MembershipChange};
 use serde_json::json;
@@ -125,7 +125,9 @@ impl<'a> Reconciler<'a> {
             let message =
                 format!("the members are not those of {}: {}", self.file.display(), self.reason);
             let hint = "`raft-client status` shows the nodes. If a majority is up, repeat the command to continue";
-            return Err(Failure::new(Verdict::TimedOut, message, Some(hint)).of_unknown_outcome());
+            return Err(
+                Failure::new(ProgramExit::TimedOut, message, Some(hint)).of_unknown_outcome()
+            );
         };
         Ok(self.report(&*finished?))
     }
@@ -231,7 +233,7 @@ impl<'a> Reconciler<'a> {
         match client.change_membership(change, STEP_MAX).await {
             Ok(_) => Ok(self.changed(&step.text())),
             Err(ChangeError::Client(error)) => match Failure::from(error) {
-                failure if failure.base.code == Verdict::Refused => Err(failure),
+                failure if failure.base.code == ProgramExit::Refused => Err(failure),
                 failure => Ok(Progress::Waiting(failure.base.error)),
             },
             Err(error) => Ok(Progress::Waiting(error.to_string())),
@@ -287,7 +289,7 @@ impl<'a> Reconciler<'a> {
         let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
         if std::mem::replace(&mut self.was_refused, is_refusal) && is_refusal {
             let hint = "use the cluster file and the version of the nodes, and a certificate with all rights";
-            return Err(Failure::new(Verdict::Refused, message, Some(hint)));
+            return Err(Failure::new(ProgramExit::Refused, message, Some(hint)));
         }
         Ok(Progress::Waiting(message))
     }

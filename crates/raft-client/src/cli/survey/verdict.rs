@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_api::pb::StatusResponse;
 use raft_api::status_warnings;
-use raft_console::exit::Verdict;
+use raft_console::exit::ProgramExit;
 use raft_sdk::NodeStatus;
 use raft_sdk::health::{self, Cause, Problem, StateHashes};
 use raft_sdk::survey::Leadership;
@@ -36,12 +36,12 @@ impl Health {
         }
     }
 
-    pub(in super::super) fn code(self) -> Verdict {
+    pub(in super::super) fn code(self) -> ProgramExit {
         match self {
-            Self::Ready => Verdict::Done,
-            Self::Degraded => Verdict::Degraded,
-            Self::Unreachable => Verdict::NotReady,
-            Self::Unsafe => Verdict::Unsafe,
+            Self::Ready => ProgramExit::Done,
+            Self::Degraded => ProgramExit::Degraded,
+            Self::Unreachable => ProgramExit::NotReady,
+            Self::Unsafe => ProgramExit::Unsafe,
         }
     }
 }

@@ -98,16 +98,16 @@ impl Rule {
         self,
         text: String,
         calls: impl IntoIterator<Item = &'a Record>,
-    ) -> Breach {
+    ) -> StoreViolation {
         let mut calls: Vec<String> = calls.into_iter().map(Record::to_string).collect();
         calls.dedup();
-        Breach { rule: self, text, calls }
+        StoreViolation { rule: self, text, calls }
     }
 }
 
 /// A violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Breach {
+pub struct StoreViolation {
     /// The broken rule.
     pub rule: Rule,
     /// What is wrong, for people.
@@ -116,7 +116,7 @@ pub struct Breach {
     pub calls: Vec<String>,
 }
 
-impl fmt::Display for Breach {
+impl fmt::Display for StoreViolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)?;
         self.calls.iter().try_for_each(|call| write!(f, "\n  {call}"))
