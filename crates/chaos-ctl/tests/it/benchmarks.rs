@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use test_support::{built, installed};
 
 use super::readme::root;
-use super::stage::{finish, text};
+use super::test_dir::{finish, text};
 
 fn script(name: &str, args: &[&str]) -> Output {
     let server = built("raft-server");

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 
 use serde_json::{Value, json};
 
-use super::stage::{TIME_LIMIT, wait_for};
+use super::test_dir::{TIME_LIMIT, wait_for};
 
 /// A running browser.
 pub(crate) struct Browser {

@@ -7,26 +7,30 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use test_support::built;
 
-use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for};
+use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for};
 
 const CALM: &str =
     "version: 1\nname: short\nshows: Little.\nwarmup: 200ms\nload: {concurrency: 4}\n";
 const KILL: &str = "schedule: [{at: 0s, kill: {target: leader, downtime: 100ms}}]\n";
 
 /// Starts `chaos-ctl` in the directory of the test.
-fn start(stage: &Stage, args: &[&str]) -> Child {
+fn start(test_dir: &TestDir, args: &[&str]) -> Child {
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.args(args).current_dir(stage.path("")).env_remove("COLUMNS").env_remove("RAFT_CONFIG");
+    command
+        .args(args)
+        .current_dir(test_dir.path(""))
+        .env_remove("COLUMNS")
+        .env_remove("RAFT_CONFIG");
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
 }
 
 /// Starts a scenario with these additional lines, and with a server under a path of its own.
-fn start_run(stage: &Stage, yaml: &str, args: &[&str]) -> Child {
+fn start_run(test_dir: &TestDir, yaml: &str, args: &[&str]) -> Child {
     built("raft-client");
-    stage.script("my-server", &format!("exec '{}' \"$@\"", built("raft-server").display()));
-    std::fs::write(stage.path("short.yaml"), format!("{CALM}{yaml}")).unwrap();
+    test_dir.script("my-server", &format!("exec '{}' \"$@\"", built("raft-server").display()));
+    std::fs::write(test_dir.path("short.yaml"), format!("{CALM}{yaml}")).unwrap();
     let run = ["run", "short.yaml", "--dir", "run", "--bin", "./my-server", "--seed", "7"];
-    start(stage, &[&run, args].concat())
+    start(test_dir, &[&run, args].concat())
 }
 
 /// Waits for the expected exit code, and returns the output.
@@ -37,14 +41,15 @@ fn expect(code: i32, child: Child) -> String {
     said
 }
 
-fn results(stage: &Stage, dir: &str) -> Value {
-    serde_json::from_slice(&std::fs::read(stage.path(dir).join("results.json")).unwrap()).unwrap()
+fn results(test_dir: &TestDir, dir: &str) -> Value {
+    serde_json::from_slice(&std::fs::read(test_dir.path(dir).join("results.json")).unwrap())
+        .unwrap()
 }
 
 #[test]
 fn the_same_load_runs_with_faults_and_without() {
-    let stage = Stage::new();
-    let said = expect(0, start_run(&stage, KILL, &["--against-calm"]));
+    let test_dir = TestDir::new();
+    let said = expect(0, start_run(&test_dir, KILL, &["--against-calm"]));
     assert_eq!(said.matches(" killed; writes ").count(), 1, "{said}");
     assert!(said.contains("\n   1 ") && !said.contains("SIGKILL"), "no events: {said}");
     assert!(said.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{said}");
@@ -60,87 +65,92 @@ fn the_same_load_runs_with_faults_and_without() {
     assert!(figures.iter().all(|line| !line.contains(" - ")), "all is measured: {said}");
     assert!(verdict.starts_with("PASS  short  1 fault took effect"), "{said}");
 
-    let chaos = results(&stage, "run");
+    let chaos = results(&test_dir, "run");
     let calm = &chaos["calm"];
-    assert_eq!(*calm, results(&stage, "run/calm"));
+    assert_eq!(*calm, results(&test_dir, "run/calm"));
     assert_eq!((&calm["verdict"], &calm["seed"]), (&"PASS".into(), &7.into()));
     assert_eq!([&chaos, calm].map(|it| it["faults"].as_array().unwrap().len()), [1, 0]);
     let time =
         |it: &Value| it["ended_mono_us"].as_u64().unwrap() - it["begun_mono_us"].as_u64().unwrap();
     assert!(chaos["faults"][0]["whole_us"].as_u64().unwrap() < time(calm), "{chaos:#}");
 
-    std::fs::remove_file(stage.path("run/report.html")).unwrap();
-    expect(0, start(&stage, &["report", "run"]));
-    let page = std::fs::read_to_string(stage.path("run/report.html")).unwrap();
+    std::fs::remove_file(test_dir.path("run/report.html")).unwrap();
+    expect(0, start(&test_dir, &["report", "run"]));
+    let page = std::fs::read_to_string(test_dir.path("run/report.html")).unwrap();
     assert!(page.contains("Timeline of calm: ") && page.contains("Timeline of chaos: "));
-    let compared = expect(0, start(&stage, &["compare", "run/calm", "run"]));
+    let compared = expect(0, start(&test_dir, &["compare", "run/calm", "run"]));
     assert!(words(&compared).contains(&words(figures[1])), "{compared}");
 
     // The files of the calm run are checked again, too.
-    expect(0, start(&stage, &["verify", "run"]));
-    std::fs::rename(stage.path("run/calm"), stage.path("own")).unwrap();
-    std::os::unix::fs::symlink(".", stage.path("run/calm")).unwrap();
-    let said = expect(10, start(&stage, &["verify", "run"]));
+    expect(0, start(&test_dir, &["verify", "run"]));
+    std::fs::rename(test_dir.path("run/calm"), test_dir.path("own")).unwrap();
+    std::os::unix::fs::symlink(".", test_dir.path("run/calm")).unwrap();
+    let said = expect(10, start(&test_dir, &["verify", "run"]));
     assert!(said.ends_with("  calm run: run/calm belongs to another run\n"), "{said}");
-    std::fs::remove_file(stage.path("run/calm")).unwrap();
-    std::fs::rename(stage.path("own"), stage.path("run/calm")).unwrap();
-    let path = stage.path("run/calm/load/lists.json");
+    std::fs::remove_file(test_dir.path("run/calm")).unwrap();
+    std::fs::rename(test_dir.path("own"), test_dir.path("run/calm")).unwrap();
+    let path = test_dir.path("run/calm/load/lists.json");
     let lists = std::fs::read_to_string(&path).unwrap();
     std::fs::write(&path, lists.replace("\"lost\":0", "\"lost\":7")).unwrap();
-    let said = expect(5, start(&stage, &["verify", "run"]));
+    let said = expect(5, start(&test_dir, &["verify", "run"]));
     assert!(said.contains("FAILED   the calm run passed"), "{said}");
-    std::fs::remove_file(stage.path("run/calm/results.json")).unwrap();
-    expect(10, start(&stage, &["verify", "run"]));
+    std::fs::remove_file(test_dir.path("run/calm/results.json")).unwrap();
+    expect(10, start(&test_dir, &["verify", "run"]));
 
-    let said = expect(0, start(&stage, &["replay", "run", "--bin", "./my-server", "--json"]));
+    let said = expect(0, start(&test_dir, &["replay", "run", "--bin", "./my-server", "--json"]));
     let again: Value = serde_json::from_str(&said).unwrap();
-    assert_eq!(again, results(&stage, "run-again"));
+    assert_eq!(again, results(&test_dir, "run-again"));
     assert_eq!(again["calm"]["verdict"], "PASS");
 }
 
 #[test]
 fn an_interrupted_calm_run_is_no_pass() {
-    let stage = Stage::new();
-    let child = start_run(&stage, &KILL.replace("at: 0s", "at: 2s"), &["--against-calm", "-v"]);
-    wait_for("the calm run", || stage.path("run/calm/load/lists.log").exists().then_some(()));
-    assert_eq!(results(&stage, "run")["verdict"], "INCONCLUSIVE", "if the program is killed now");
+    let test_dir = TestDir::new();
+    let child = start_run(&test_dir, &KILL.replace("at: 0s", "at: 2s"), &["--against-calm", "-v"]);
+    wait_for("the calm run", || test_dir.path("run/calm/load/lists.log").exists().then_some(()));
+    assert_eq!(
+        results(&test_dir, "run")["verdict"],
+        "INCONCLUSIVE",
+        "if the program is killed now"
+    );
     signal(&child, Signal::SIGINT);
     let said = expect(130, child);
     assert!(said.contains("SIGKILL"), "the events: {said}");
     assert!(said.ends_with("\nINCONCLUSIVE  short  calm run: interrupted\n"), "{said}");
-    assert_eq!(of_kind(&events(&stage.path("run/calm/events.jsonl")), "stopped").len(), 1);
+    assert_eq!(of_kind(&events(&test_dir.path("run/calm/events.jsonl")), "stopped").len(), 1);
 
     // The next run tells its fault long before its end. If it is interrupted then, no calm run
     // follows, and the earlier calm run is gone.
-    let mut child = start_run(&stage, &format!("{KILL}duration: 1m\n"), &["--against-calm"]);
+    let mut child = start_run(&test_dir, &format!("{KILL}duration: 1m\n"), &["--against-calm"]);
     let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
     assert!(lines.any(|line| line.unwrap().contains(" killed; writes ")));
     signal(&child, Signal::SIGINT);
     expect(130, child);
-    assert_eq!(results(&stage, "run")["why"], "interrupted");
-    assert!(!stage.path("run/calm").exists());
+    assert_eq!(results(&test_dir, "run")["why"], "interrupted");
+    assert!(!test_dir.path("run/calm").exists());
 }
 
 #[test]
 fn a_scenario_without_faults_passes() {
-    let stage = Stage::new();
-    let said = expect(0, start_run(&stage, "duration: 100ms\n", &[]));
+    let test_dir = TestDir::new();
+    let said = expect(0, start_run(&test_dir, "duration: 100ms\n", &[]));
     let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";
     assert!(said.contains(skipped), "{said}");
     assert!(said.ends_with("the load ran without faults, and all checks passed\n"), "{said}");
-    expect(0, start(&stage, &["verify", "run"]));
-    expect(0, start(&stage, &["plan", "run/executed.yaml"]));
+    expect(0, start(&test_dir, &["verify", "run"]));
+    expect(0, start(&test_dir, &["plan", "run/executed.yaml"]));
 }
 
 #[test]
 fn a_comparison_needs_faults_and_new_clusters() {
-    let stage = Stage::new();
-    let said = expect(2, start_run(&stage, "duration: 1s\n", &["--against-calm"]));
+    let test_dir = TestDir::new();
+    let said = expect(2, start_run(&test_dir, "duration: 1s\n", &["--against-calm"]));
     assert!(said.contains("--against-calm needs faults"), "{said}");
-    let said = expect(2, start_run(&stage, KILL, &["--against-calm", "--config", "cluster.yaml"]));
+    let said =
+        expect(2, start_run(&test_dir, KILL, &["--against-calm", "--config", "cluster.yaml"]));
     assert!(said.contains("--against-calm needs a new cluster"), "{said}");
-    assert!(!stage.path("run").exists());
-    std::fs::create_dir_all(stage.path("run/calm/mine")).unwrap();
-    let said = expect(2, start_run(&stage, KILL, &["--against-calm"]));
+    assert!(!test_dir.path("run").exists());
+    std::fs::create_dir_all(test_dir.path("run/calm/mine")).unwrap();
+    let said = expect(2, start_run(&test_dir, KILL, &["--against-calm"]));
     assert!(said.contains("run/calm is not empty"), "{said}");
 }

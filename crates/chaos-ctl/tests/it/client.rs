@@ -9,27 +9,27 @@ use serde_json::Value;
 use test_support::built;
 
 use super::readme::{commands, shell};
-use super::stage::{Stage, finish, text, wait_for};
+use super::test_dir::{TestDir, finish, text, wait_for};
 
-fn client(stage: &Stage, args: &[&str]) -> Output {
+fn client(test_dir: &TestDir, args: &[&str]) -> Output {
     let mut command = Command::new(built("raft-client"));
-    command.arg("--config").arg(stage.path("cluster.yaml")).args(args);
+    command.arg("--config").arg(test_dir.path("cluster.yaml")).args(args);
     for name in ["CONFIG", "ENDPOINTS", "TIMEOUT", "OUTPUT", "TRACE"] {
         command.env_remove(format!("RAFT_{name}"));
     }
     command.output().unwrap()
 }
 
-fn up() -> Stage {
-    let stage = Stage::new();
+fn up() -> TestDir {
+    let test_dir = TestDir::new();
     let server = built("raft-server");
-    let up = stage.run(&["up", "--detach", "--wait", "--bin", server.to_str().unwrap()]);
+    let up = test_dir.run(&["up", "--detach", "--wait", "--bin", server.to_str().unwrap()]);
     assert!(up.status.success(), "{}", text(&up.stderr));
-    stage
+    test_dir
 }
 
-fn json(stage: &Stage, args: &[&str]) -> (Option<i32>, Value) {
-    let output = client(stage, args);
+fn json(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, Value) {
+    let output = client(test_dir, args);
     let value = serde_json::from_slice(&output.stdout);
     (output.status.code(), value.unwrap_or_else(|why| panic!("{why}: {output:?}")))
 }
@@ -38,8 +38,8 @@ fn json(stage: &Stage, args: &[&str]) -> (Option<i32>, Value) {
 struct Stopped(Pid);
 
 impl Stopped {
-    fn node(stage: &Stage, id: u64) -> Self {
-        let (_, status) = json(stage, &["status", "-o", "json"]);
+    fn node(test_dir: &TestDir, id: u64) -> Self {
+        let (_, status) = json(test_dir, &["status", "-o", "json"]);
         let nodes = status["nodes"].as_array().unwrap();
         let node = nodes.iter().find(|node| node["id"] == id).unwrap();
         let pid = Pid::from_raw(i32::try_from(node["pid"].as_i64().unwrap()).unwrap());
@@ -59,12 +59,13 @@ impl Drop for Stopped {
 /// suspended server with the reason.
 #[test]
 fn a_server_that_is_stopped_holds_up_no_command() {
-    let stage = up();
-    let leader = || json(&stage, &["get-leader", "--wait", "30s", "-o", "json"]).1["node"].clone();
+    let test_dir = up();
+    let leader =
+        || json(&test_dir, &["get-leader", "--wait", "30s", "-o", "json"]).1["node"].clone();
     for leads in [false, true] {
         let led = leader().as_u64().unwrap();
         let id = if leads { led } else { led % 3 + 1 };
-        let stopped = Stopped::node(&stage, id);
+        let stopped = Stopped::node(&test_dir, id);
         for command in [
             &["put", "k", "v"][..],
             &["get", "k"],
@@ -78,7 +79,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
             &["transfer-leader"],
             &["set-config", "--demote", "9", "--dry-run"],
         ] {
-            let output = client(&stage, &[&["--timeout", "20s"], command].concat());
+            let output = client(&test_dir, &[&["--timeout", "20s"], command].concat());
             let said = text(&output.stderr);
             // The last command is invalid, and only a leader that answers can report this.
             let expected = if command[0] == "set-config" { 2 } else { 0 };
@@ -86,7 +87,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
         }
         assert_ne!(leader(), id, "a stopped node cannot lead");
         for command in ["status", "health", "hash"] {
-            let (code, told) = json(&stage, &[command, "-o", "json"]);
+            let (code, told) = json(&test_dir, &[command, "-o", "json"]);
             let nodes = told["nodes"].as_array().unwrap();
             let node = nodes.iter().find(|node| node["id"] == id).unwrap();
             assert!(node["error"].to_string().contains("no answer in time"), "{told}");
@@ -95,21 +96,21 @@ fn a_server_that_is_stopped_holds_up_no_command() {
         }
         drop(stopped);
     }
-    assert!(stage.run(&["down"]).status.success());
+    assert!(test_dir.run(&["down"]).status.success());
 }
 
 /// A short bench must not pass for a run with faults. After the last fault, a longer run would not
 /// help.
 #[test]
 fn a_bench_says_that_it_missed_the_faults() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let server = built("raft-server");
     let bench = |faults: &[&str], is_ready: &dyn Fn() -> bool| {
         let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
-        assert!(stage.run(&[&up, faults].concat()).status.success());
+        assert!(test_dir.run(&[&up, faults].concat()).status.success());
         wait_for("the last fault", || is_ready().then_some(()));
-        let output = client(&stage, &["bench", "-n", "20", "--wait", "1m"]);
-        assert!(stage.run(&["down"]).status.success());
+        let output = client(&test_dir, &["bench", "-n", "20", "--wait", "1m"]);
+        assert!(test_dir.run(&["down"]).status.success());
         assert!(output.status.success(), "{output:?}");
         text(&output.stdout)
     };
@@ -118,7 +119,7 @@ fn a_bench_says_that_it_missed_the_faults() {
     assert!(report.contains(" -z 21m and without -n\n"), "{report}");
 
     let is_over = || {
-        let events = std::fs::read_to_string(stage.path(".raft/test/events.jsonl")).unwrap();
+        let events = std::fs::read_to_string(test_dir.path(".raft/test/events.jsonl")).unwrap();
         events.contains("that was the last fault")
     };
     let report =
@@ -129,15 +130,15 @@ fn a_bench_says_that_it_missed_the_faults() {
 /// The commands in docs/client.md must succeed.
 #[test]
 fn the_commands_of_the_page_on_the_client_work() {
-    let stage = up();
+    let test_dir = up();
     let bin = built("raft-client");
     let typed = commands("docs/client.md");
     assert!(typed.len() >= 8, "{typed:?}");
     for command in typed {
-        let child: Child = shell(&stage, bin.parent().unwrap(), &command);
+        let child: Child = shell(&test_dir, bin.parent().unwrap(), &command);
         let output = finish(child);
         let (out, err) = (text(&output.stdout), text(&output.stderr));
         assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
     }
-    assert!(stage.run(&["down"]).status.success());
+    assert!(test_dir.run(&["down"]).status.success());
 }

@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 use serde_json::Value;
 use test_support::{built, server};
 
-use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
+use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
 
 static SERVER: LazyLock<PathBuf> = LazyLock::new(|| built("raft-server"));
 
@@ -30,10 +30,10 @@ fn pids_of(events: &[Value]) -> Vec<i32> {
 
 #[test]
 fn nodes_are_killed_and_come_back_and_nothing_is_left() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let args = ["up", "--kill-interval", "1-2s", "--downtime", "500ms", "--first", "500ms"];
     let rest = ["--target", "leader", "--duration", "8s", "--seed", "7", "--fresh"];
-    let output = stage.run(&with_server(&[&args[..], &rest[..]].concat()));
+    let output = test_dir.run(&with_server(&[&args[..], &rest[..]].concat()));
     let said = text(&output.stdout);
     assert_eq!(code(&output), 0, "{said}{}", text(&output.stderr));
     for part in
@@ -42,7 +42,7 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
         assert!(said.contains(part), "{part} is in:\n{said}");
     }
 
-    let seen = events(&stage.path(".raft/test/events.jsonl"));
+    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     let kills = of_kind(&seen, "kill");
     assert!(!kills.is_empty(), "{said}");
     assert!(kills.iter().all(|kill| kill["role"] == "leader"), "{kills:?}");
@@ -58,16 +58,16 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
 /// The disk with the output is full. The cluster does not need its output.
 #[test]
 fn a_cluster_outlives_the_disk_of_its_output() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
-    let mut command = stage.command(&with_server(&["up", "--duration", "2s"]));
+    let mut command = test_dir.command(&with_server(&["up", "--duration", "2s"]));
     let output = finish(command.stdout(full).spawn().unwrap());
     let said = text(&output.stderr);
     assert_eq!(code(&output), 1, "{said}");
     let what = "could not write to standard output: No space left on device (os error 28)";
     assert!(said.starts_with(&format!("warning: {what}; the cluster keeps running\n")), "{said}");
     assert!(said.ends_with(&format!("error: {what}\n")), "{said}");
-    let seen = events(&stage.path(".raft/test/events.jsonl"));
+    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     let notes = of_kind(&seen, "note");
     assert_eq!(notes[0]["text"], format!("{what}; the cluster keeps running"), "{seen:?}");
     assert_eq!(of_kind(&seen, "stop")[0]["reason"], "time is up", "{seen:?}");
@@ -75,15 +75,15 @@ fn a_cluster_outlives_the_disk_of_its_output() {
 
 #[test]
 fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
-    let stage = Stage::new();
-    let child = stage.command(&with_server(&["up", "--log-format", "json"])).spawn().unwrap();
-    let file = stage.path(".raft/test/events.jsonl");
+    let test_dir = TestDir::new();
+    let child = test_dir.command(&with_server(&["up", "--log-format", "json"])).spawn().unwrap();
+    let file = test_dir.path(".raft/test/events.jsonl");
     let seen = |kind: &'static str| {
         let file = file.clone();
         move || (file.exists() && !of_kind(&events(&file), kind).is_empty()).then_some(())
     };
     wait_for("a cluster that is ready", seen("ready"));
-    let record = std::fs::read_to_string(stage.path(".raft/test/state.json")).unwrap();
+    let record = std::fs::read_to_string(test_dir.path(".raft/test/state.json")).unwrap();
     let record: Value = serde_json::from_str(&record).unwrap();
     let victim = i32::try_from(record["nodes"][1]["process"]["pid"].as_i64().unwrap()).unwrap();
     kill(Pid::from_raw(victim), Signal::SIGABRT).unwrap();
@@ -102,42 +102,42 @@ fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
 
 #[test]
 fn a_cluster_in_the_background_is_seen_and_stopped() {
-    let stage = Stage::new();
-    let output = stage.run(&with_server(&["up", "--detach", "--wait"]));
+    let test_dir = TestDir::new();
+    let output = test_dir.run(&with_server(&["up", "--detach", "--wait"]));
     assert_eq!(code(&output), 0, "{output:?}");
     assert!(text(&output.stdout).contains("ready in"), "{output:?}");
 
-    let status = stage.run(&["status", "-o", "json"]);
+    let status = test_dir.run(&["status", "-o", "json"]);
     assert_eq!(code(&status), 0, "{status:?}");
     let status: Value = serde_json::from_slice(&status.stdout).unwrap();
     let pid = |node: &Value| i32::try_from(node["pid"].as_i64().unwrap()).unwrap();
     let pids: Vec<i32> = status["nodes"].as_array().unwrap().iter().map(pid).collect();
     assert_eq!(pids.len(), 3);
-    let logs = stage.run(&["logs", "n2", "-n", "5"]);
+    let logs = test_dir.run(&["logs", "n2", "-n", "5"]);
     assert_eq!(code(&logs), 0, "{logs:?}");
     assert!(!logs.stdout.is_empty() && text(&logs.stdout).lines().count() <= 5, "{logs:?}");
 
-    let down = stage.run(&["down"]);
+    let down = test_dir.run(&["down"]);
     assert_eq!(code(&down), 0, "{down:?}");
     wait_until_gone(&pids);
-    assert_eq!(code(&stage.run(&["status"])), 3);
+    assert_eq!(code(&test_dir.run(&["status"])), 3);
 }
 
 #[test]
 fn nodes_without_a_supervisor_are_left_alone() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let start = |id| {
-        let mut node = server(&stage.path("cluster.yaml"), id);
+        let mut node = server(&test_dir.path("cluster.yaml"), id);
         node.stderr(Stdio::null()).spawn().unwrap()
     };
     let nodes = [1, 2].map(start);
     wait_for("two nodes that answer", || {
         let status: Value =
-            serde_json::from_slice(&stage.run(&["status", "-o", "json"]).stdout).ok()?;
+            serde_json::from_slice(&test_dir.run(&["status", "-o", "json"]).stdout).ok()?;
         let up = status["nodes"].as_array()?.iter().filter(|node| node["pid"].is_u64());
         (up.count() == 2).then_some(())
     });
-    let down = stage.run(&["down"]);
+    let down = test_dir.run(&["down"]);
     let pids = nodes.each_ref().map(std::process::Child::id);
     for node in nodes {
         signal(&node, Signal::SIGTERM);
@@ -146,20 +146,26 @@ fn nodes_without_a_supervisor_are_left_alone() {
     assert_eq!(code(&down), 8, "{down:?}");
     let expected = format!("(process ids: n1 {}, n2 {})", pids[0], pids[1]);
     assert!(text(&down.stdout).contains(&expected), "{down:?}");
-    assert_eq!(code(&stage.run(&["down"])), 0);
+    assert_eq!(code(&test_dir.run(&["down"])), 0);
 }
 
 /// A run whose planned faults never came must not pass, even if everything else is fine.
 #[test]
 fn run_without_evidence_says_so() {
     built("raft-client");
-    let stage = Stage::new();
-    let scenario = stage.path("calm.yaml");
+    let test_dir = TestDir::new();
+    let scenario = test_dir.path("calm.yaml");
     let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 1s\nwarmup: 0s\n\
                 random: {every: 1m, faults: [{kill: {target: leader}}]}\n";
     std::fs::write(&scenario, calm).unwrap();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.arg("run").arg(scenario).arg("--dir").arg(stage.path("run")).arg("--bin").arg(&*SERVER);
+    command
+        .arg("run")
+        .arg(scenario)
+        .arg("--dir")
+        .arg(test_dir.path("run"))
+        .arg("--bin")
+        .arg(&*SERVER);
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let output = finish(command.spawn().unwrap());
     let said = text(&output.stdout);

@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use test_support::built;
 
-use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
+use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
 
 fn code(output: &Output) -> i32 {
     output.status.code().unwrap_or_else(|| panic!("{output:?}"))
@@ -24,23 +24,23 @@ pub(crate) fn by_name(said: &str) -> String {
 
 /// A cluster in the background. It is stopped on drop.
 struct Served {
-    stage: Stage,
+    test_dir: TestDir,
 }
 
 impl Served {
     fn start(more: &[&str]) -> Self {
-        let stage = Stage::new();
+        let test_dir = TestDir::new();
         let program = built("raft-server");
-        let served = Self { stage };
+        let served = Self { test_dir };
         let args = ["up", "--detach", "--wait", "--bin", program.to_str().unwrap()];
-        let output = served.stage.run(&[&args[..], more].concat());
+        let output = served.test_dir.run(&[&args[..], more].concat());
         assert_eq!(code(&output), 0, "{output:?}");
         served
     }
 
     /// The output of a command that must succeed.
     fn ordered(&self, args: &[&str]) -> String {
-        let output = self.stage.run(args);
+        let output = self.test_dir.run(args);
         let said = text(&output.stdout);
         assert_eq!(code(&output), 0, "{args:?}: {said}{}", text(&output.stderr));
         assert_eq!(text(&output.stderr), "", "{args:?}");
@@ -49,23 +49,23 @@ impl Served {
 
     /// The error of a command that must be refused.
     fn refused(&self, args: &[&str], with: i32) -> String {
-        let output = self.stage.run(args);
+        let output = self.test_dir.run(args);
         assert_eq!(code(&output), with, "{args:?}: {output:?}");
         assert_eq!(text(&output.stdout), "", "{args:?}");
         by_name(&text(&output.stderr))
     }
 
     fn events(&self) -> Vec<Value> {
-        events(&self.stage.path(".raft/test/events.jsonl"))
+        events(&self.test_dir.path(".raft/test/events.jsonl"))
     }
 
     fn status(&self) -> Value {
-        serde_json::from_slice(&self.stage.run(&["status", "-o", "json"]).stdout).unwrap()
+        serde_json::from_slice(&self.test_dir.run(&["status", "-o", "json"]).stdout).unwrap()
     }
 
     fn wait_until_whole(&self) {
         wait_for("a cluster that is whole", || {
-            (code(&self.stage.run(&["status"])) == 0).then_some(())
+            (code(&self.test_dir.run(&["status"])) == 0).then_some(())
         });
     }
 
@@ -80,7 +80,7 @@ impl Served {
 
 impl Drop for Served {
     fn drop(&mut self) {
-        let down = self.stage.run(&["down"]);
+        let down = self.test_dir.run(&["down"]);
         assert!(down.status.success() || std::thread::panicking(), "{down:?}");
     }
 }
@@ -88,7 +88,7 @@ impl Drop for Served {
 #[test]
 fn commands_stop_start_and_pause_nodes() {
     let served = Served::start(&[]);
-    let socket = served.stage.path(".raft/test/control.sock");
+    let socket = served.test_dir.path(".raft/test/control.sock");
     assert_eq!(fs::metadata(&socket).unwrap().permissions().mode() & 0o777, 0o600);
 
     let pid = served.pid(2).unwrap();
@@ -193,7 +193,7 @@ fn commands_break_and_heal_links_and_disks() {
     assert!(said.contains("in force on n1 n2 n3"), "{said}");
     // A write makes the nodes sync. It may fail, because all syncs fail.
     let mut put = std::process::Command::new(built("raft-client"));
-    put.arg("-f").arg(served.stage.path("cluster.yaml")).args(["put", "a", "b"]);
+    put.arg("-f").arg(served.test_dir.path("cluster.yaml")).args(["put", "a", "b"]);
     put.output().unwrap();
     let gone = || (!of_kind(&served.events(), "ended").is_empty()).then_some(());
     wait_for("a node that ended for want of a sync", gone);
@@ -225,9 +225,9 @@ fn commands_break_and_heal_links_and_disks() {
 
 #[test]
 fn invalid_commands_are_refused() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let refused = |args: &[&str], with: i32| {
-        let output = stage.run(args);
+        let output = test_dir.run(args);
         assert_eq!(code(&output), with, "{args:?}: {output:?}");
         by_name(&text(&output.stderr))
     };
@@ -252,8 +252,8 @@ fn invalid_commands_are_refused() {
         assert!(said.starts_with("error: "), "{args:?}: {said}");
     }
     // A supervisor that was killed leaves its socket behind. Other commands must ignore it.
-    fs::create_dir_all(stage.path(".raft/test")).unwrap();
-    drop(std::os::unix::net::UnixListener::bind(stage.path(".raft/test/control.sock")).unwrap());
+    fs::create_dir_all(test_dir.path(".raft/test")).unwrap();
+    drop(std::os::unix::net::UnixListener::bind(test_dir.path(".raft/test/control.sock")).unwrap());
     let said = refused(&["heal"], 3);
     assert!(said.starts_with("error: chaos-ctl does not run cluster test"), "{said}");
 }
@@ -262,7 +262,7 @@ fn invalid_commands_are_refused() {
 /// measure with the commit index.
 fn bench(served: &Served, warmup: &str) -> std::process::Child {
     let mut bench = std::process::Command::new(built("raft-client"));
-    bench.arg("-f").arg(served.stage.path("cluster.yaml"));
+    bench.arg("-f").arg(served.test_dir.path("cluster.yaml"));
     bench.args(["bench", "-c", "8", "-z", "10m", "--warmup", warmup, "--no-files"]);
     bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
@@ -330,13 +330,13 @@ fn the_log_tells_the_length_of_an_outage_after_its_end() {
 fn command_to_a_stopped_supervisor_fails() {
     let served = Served::start(&[]);
     served.wait_until_whole();
-    let state = fs::read_to_string(served.stage.path(".raft/test/state.json")).unwrap();
+    let state = fs::read_to_string(served.test_dir.path(".raft/test/state.json")).unwrap();
     let state: Value = serde_json::from_str(&state).unwrap();
     let supervisor = i32::try_from(state["runner"]["pid"].as_i64().unwrap()).unwrap();
     let send = |signal| nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), signal);
     send(Signal::SIGSTOP).unwrap();
     let orders = [&["kill", "n1"][..], &["restart", "n2"], &["pause", "n3"], &["heal"]];
-    let asked = orders.map(|order| served.stage.command(order).spawn().unwrap());
+    let asked = orders.map(|order| served.test_dir.command(order).spawn().unwrap());
     let outputs = asked.map(finish);
     send(Signal::SIGCONT).unwrap();
     for output in outputs {
@@ -360,22 +360,23 @@ fn command_to_a_stopped_supervisor_fails() {
 /// down, and continue when the node is back.
 #[test]
 fn random_faults_wait_for_manual_faults() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let server = built("raft-server");
     let args = ["up", "--kill-interval", "300ms", "--downtime", "100ms", "--bin"];
-    let child = stage.command(&[&args[..], &[server.to_str().unwrap()]].concat()).spawn().unwrap();
-    let file = stage.path(".raft/test/events.jsonl");
+    let child =
+        test_dir.command(&[&args[..], &[server.to_str().unwrap()]].concat()).spawn().unwrap();
+    let file = test_dir.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
     let kills = || of_kind(&seen(), "kill").len();
     wait_for("a first kill by the schedule", || (kills() > 0).then_some(()));
     // The node must stay down even if a random fault has taken it down at the moment.
-    let output = stage.run(&["stop", "n1"]);
+    let output = test_dir.run(&["stop", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let stopped = kills();
-    let status = |healthy: i32| (code(&stage.run(&["status"])) == healthy).then_some(());
+    let status = |healthy: i32| (code(&test_dir.run(&["status"])) == healthy).then_some(());
     wait_for("the others", || status(8));
     let since = seen().len();
-    let output = stage.run(&["start", "n1"]);
+    let output = test_dir.run(&["start", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let between = &seen()[..since];
     assert_eq!(of_kind(between, "kill").len(), stopped, "nobody was killed meanwhile");
@@ -391,7 +392,7 @@ fn random_faults_wait_for_manual_faults() {
         .filter_map(|event| i32::try_from(event["pid"].as_i64()?).ok())
         .collect();
     wait_until_gone(&pids);
-    assert!(!stage.path(".raft/test/control.sock").exists());
+    assert!(!test_dir.path(".raft/test/control.sock").exists());
 }
 
 /// After a failed sync, the exit of the node is no crash. Later exits are crashes, even if the node
@@ -402,9 +403,9 @@ fn a_crash_after_a_disk_error_counts() {
     served.wait_until_whole();
     served.ordered(&["disk", "n2", "--io-error", "--for", "2s"]);
     // Without load, the node may not have noticed the error yet.
-    served.stage.run(&["kill", "n2"]);
+    served.test_dir.run(&["kill", "n2"]);
     wait_for("syncs that work", || (!of_kind(&served.events(), "over").is_empty()).then_some(()));
-    served.stage.run(&["start", "n2"]);
+    served.test_dir.run(&["start", "n2"]);
     served.wait_until_whole();
     assert_eq!(of_kind(&served.events(), "crash").len(), 0);
     let pid = i32::try_from(served.pid(2).unwrap()).unwrap();

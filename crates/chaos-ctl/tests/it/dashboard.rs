@@ -11,7 +11,7 @@ use serde_json::Value;
 use test_support::{built, chromium, installed};
 
 use super::browser::Browser;
-use super::stage::{Stage, TIME_LIMIT, events, finish, of_kind, signal, text, wait_for};
+use super::test_dir::{TIME_LIMIT, TestDir, events, finish, of_kind, signal, text, wait_for};
 
 /// The address of a dashboard, and its token.
 struct Page {
@@ -85,10 +85,10 @@ fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
 
 #[test]
 fn page_checks_access_shows_events_and_executes_commands() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
-    let mut child = stage.command(&args).spawn().unwrap();
+    let mut child = test_dir.command(&args).spawn().unwrap();
     let page = Page::of(&mut child);
 
     let host = page.address.to_string();
@@ -148,10 +148,10 @@ fn page_checks_access_shows_events_and_executes_commands() {
     let output = finish(child);
     assert!(output.status.code().is_some(), "it ended by itself: {output:?}");
     next(&mut feed, |it| it["kind"] == "stopped");
-    let seen = events(&stage.path(".raft/test/events.jsonl"));
+    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     let orders: Vec<&Value> = of_kind(&seen, "order").iter().map(|it| &it["what"]).collect();
     assert_eq!(orders, ["partition leader", "pause n2", "resume n2", "kill n3"]);
-    let kept = std::fs::read_to_string(stage.path(".raft/test/events.jsonl")).unwrap();
+    let kept = std::fs::read_to_string(test_dir.path(".raft/test/events.jsonl")).unwrap();
     assert!(!kept.contains(&page.token), "the token stands in no file");
 }
 
@@ -159,14 +159,14 @@ fn page_checks_access_shows_events_and_executes_commands() {
 #[test]
 fn the_page_says_what_a_fault_has_cost() {
     let Some(program) = chromium() else { return };
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     built("raft-client");
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
-    let mut child = stage.command(&args).spawn().unwrap();
+    let mut child = test_dir.command(&args).spawn().unwrap();
     let page = Page::of(&mut child);
     let url = format!("http://{}/?token={}", page.address, page.token);
-    let mut browser = Browser::start(&program, &stage.path("browser"));
+    let mut browser = Browser::start(&program, &test_dir.path("browser"));
     // On a laptop with 768 rows of pixels, the browser leaves about 650 of them to the page.
     let tabs = [[1366, 650], [390, 900]].map(|size| browser.open(&url, size));
     let [wide, narrow] = &tabs;
@@ -223,25 +223,25 @@ fn the_page_says_what_a_fault_has_cost() {
         browser.text(tab, "#verdict", |text| text == "STOPPED");
     }
     assert!(browser.console.is_empty(), "{:#?}", browser.console);
-    assert!(!stage.path(".raft/test/load.sock").exists());
+    assert!(!test_dir.path(".raft/test/load.sock").exists());
 }
 
 #[test]
 fn page_listens_only_on_loopback() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     for (flag, why) in
         [("--dashboard=0.0.0.0:0", "not on loopback"), ("--dashboard=x", "not an address")]
     {
-        let output = stage.run(&["up", flag]);
+        let output = test_dir.run(&["up", flag]);
         assert_eq!(output.status.code(), Some(2), "{output:?}");
         assert!(text(&output.stderr).contains(why), "{output:?}");
     }
-    let output = stage.run(&["up", "--detach", "--dashboard"]);
+    let output = test_dir.run(&["up", "--detach", "--dashboard"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
 }
 
 /// Starts a scenario with one round and a dashboard.
-fn scenario(stage: &Stage, args: &[&str]) -> (Child, Page) {
+fn scenario(test_dir: &TestDir, args: &[&str]) -> (Child, Page) {
     built("raft-client");
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     // etcd may need longer for a failover than the load lasts after the last fault.
@@ -255,7 +255,7 @@ fn scenario(stage: &Stage, args: &[&str]) -> (Child, Page) {
         "-c",
         "4",
     ]);
-    command.arg("--dir").arg(stage.path("run"));
+    command.arg("--dir").arg(test_dir.path("run"));
     if !args.contains(&"etcd") {
         command.arg("--bin").arg(built("raft-server"));
     }
@@ -265,8 +265,8 @@ fn scenario(stage: &Stage, args: &[&str]) -> (Child, Page) {
     (child, page)
 }
 
-fn results(stage: &Stage) -> Value {
-    let results = std::fs::read(stage.path("run/results.json")).unwrap();
+fn results(test_dir: &TestDir) -> Value {
+    let results = std::fs::read(test_dir.path("run/results.json")).unwrap();
     serde_json::from_slice(&results).unwrap()
 }
 
@@ -289,19 +289,19 @@ fn failover_us(report: &[u8]) -> u64 {
 
 #[test]
 fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let mut bench = Command::new(built("raft-client"));
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--duration", "2m", "--bin", server.to_str().unwrap()];
-    let mut supervisor = stage.command(&args).spawn().unwrap();
+    let mut supervisor = test_dir.command(&args).spawn().unwrap();
     let mut stream = Page::of(&mut supervisor).events();
     next(&mut stream, |it| it["kind"] == "ready");
-    bench.arg("-f").arg(stage.path("cluster.yaml"));
+    bench.arg("-f").arg(test_dir.path("cluster.yaml"));
     bench.args(["bench", "-c", "4", "-z", "2m", "--no-files", "--json"]);
     let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     next(&mut stream, |it| it["ok"].as_u64() > Some(0));
 
-    let answer = text(&stage.run(&["kill", "leader"]).stdout);
+    let answer = text(&test_dir.run(&["kill", "leader"]).stdout);
     let on_page = cost_on_page(&mut stream);
     signal(&bench, Signal::SIGINT);
     let report = finish(bench).stdout;
@@ -317,14 +317,14 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
     for system in
         ["raft", "etcd"].into_iter().filter(|it| *it == "raft" || installed("etcd").is_some())
     {
-        let stage = Stage::new();
-        let (child, page) = scenario(&stage, &["kill-leader", "--system", system]);
+        let test_dir = TestDir::new();
+        let (child, page) = scenario(&test_dir, &["kill-leader", "--system", system]);
         let on_page = cost_on_page(&mut page.events());
         finish(child);
-        let cost_us = failover_us(&std::fs::read(stage.path("run/load/lists.json")).unwrap());
+        let cost_us = failover_us(&std::fs::read(test_dir.path("run/load/lists.json")).unwrap());
         assert_eq!(on_page, format!("writes stopped for {}", HumanMicros(cost_us)), "{system}");
-        assert_eq!(results(&stage)["faults"][0]["first_gap_us"], cost_us, "{system}");
-        let report = std::fs::read_to_string(stage.path("run/report.html")).unwrap();
+        assert_eq!(results(&test_dir)["faults"][0]["first_gap_us"], cost_us, "{system}");
+        let report = std::fs::read_to_string(test_dir.path("run/report.html")).unwrap();
         let (_, cell) = report.split_once("number gap").unwrap();
         let (_, content) = cell.split_once('>').unwrap();
         assert!(content.starts_with(&HumanMicros(cost_us).precise()), "{cost_us}: {content:.80}");
@@ -334,8 +334,8 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
 /// The results must mention that the user injected faults manually.
 #[test]
 fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
-    let stage = Stage::new();
-    let (child, page) = scenario(&stage, &["kill-random"]);
+    let test_dir = TestDir::new();
+    let (child, page) = scenario(&test_dir, &["kill-random"]);
     let mut feed = page.events();
     next(&mut feed, |it| it["kind"] == "ready");
     wait_for("an order that is taken", || (page.order("heal", "all", "").0 == 200).then_some(()));
@@ -347,7 +347,7 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
     assert_eq!(next(&mut page.events(), has_answers), seen);
     let verdict = next(&mut feed, |it| it["kind"] == "verdict");
     let output = finish(child);
-    let results = results(&stage);
+    let results = results(&test_dir);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     let why = results["why"].as_str().unwrap();
     assert!(why.contains("were given by hand"), "{why}");
@@ -359,8 +359,8 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
 /// healed.
 #[test]
 fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
-    let stage = Stage::new();
-    let (child, page) = scenario(&stage, &["minority-partition"]);
+    let test_dir = TestDir::new();
+    let (child, page) = scenario(&test_dir, &["minority-partition"]);
     let mut feed = page.events();
     let own = next(&mut feed, |it| it["kind"] == "fault");
     assert!(own["number"].as_u64() < Some(1000), "{own}");
@@ -379,7 +379,7 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     next(&mut feed, |it| it["kind"] == "verdict");
     let output = finish(child);
     assert!(output.status.code().is_some(), "{output:?}");
-    let results = results(&stage);
+    let results = results(&test_dir);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     assert_eq!(results["faults"][0]["outcome"], "installed", "{results:#}");
 }
@@ -387,14 +387,14 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
 #[test]
 fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
     let Some(program) = chromium() else { return };
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.args(["up", "--dashboard", "--slow", "--bin"]).arg(built("raft-server"));
-    command.current_dir(stage.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
+    command.current_dir(test_dir.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let page = Page::of(&mut child);
     let url = format!("http://{}/?token={}", page.address, page.token);
-    let mut browser = Browser::start(&program, &stage.path("browser"));
+    let mut browser = Browser::start(&program, &test_dir.path("browser"));
     let tab = browser.open(&url, [1280, 800]);
     let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
         let boxes = format!("[...document.querySelectorAll('{class} b')]");

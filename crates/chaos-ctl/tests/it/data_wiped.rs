@@ -8,37 +8,37 @@ use std::process::Command;
 use nix::sys::signal::Signal;
 use test_support::built;
 
-use super::stage::{Stage, events, finish, of_kind, signal, text, wait_for};
+use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for};
 
 /// Runs a cluster, ends it, and removes the data of one node. The ready timeout is short, because
 /// this node will not become ready.
-pub(crate) fn wiped() -> (Stage, PathBuf) {
-    let (stage, server) = (Stage::new(), built("raft-server"));
-    let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
-    let first = stage.run(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
+pub(crate) fn wiped() -> (TestDir, PathBuf) {
+    let (test_dir, server) = (TestDir::new(), built("raft-server"));
+    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
+    let first = test_dir.run(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
     let said = text(&first.stdout);
     assert_eq!(first.status.code(), Some(0), "{said}{}", text(&first.stderr));
     assert!(said.contains("hash n1=n2=n3 @ index"), "{said}");
-    fs::remove_dir_all(stage.path(".raft/test/n2")).unwrap();
+    fs::remove_dir_all(test_dir.path(".raft/test/n2")).unwrap();
     let yaml = yaml.replace("ready_timeout: 50s", "ready_timeout: 5s");
-    fs::write(stage.path("cluster.yaml"), yaml).unwrap();
-    (stage, server)
+    fs::write(test_dir.path("cluster.yaml"), yaml).unwrap();
+    (test_dir, server)
 }
 
 /// Two of three nodes are enough to serve clients, but not for planned faults.
 #[test]
 fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
-    let (stage, server) = wiped();
+    let (test_dir, server) = wiped();
     let server = server.to_str().unwrap();
-    let output = stage.run(&["up", "--duration", "5s", "--bin", server]);
+    let output = test_dir.run(&["up", "--duration", "5s", "--bin", server]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
     let said = text(&output.stderr);
     assert!(said.contains("n2 answers, but is at index 0 of "), "{said}");
     assert!(said.contains(": its data directory may have been replaced"), "{said}");
 
     // In the foreground, the supervisor reports the node and goes on.
-    let child = stage.command(&["up", "--bin", server]).spawn().unwrap();
-    let file = stage.path(".raft/test/events.jsonl");
+    let child = test_dir.command(&["up", "--bin", server]).spawn().unwrap();
+    let file = test_dir.path(".raft/test/events.jsonl");
     let since = events(&file).len();
     wait_for("a cluster that is ready", || {
         (!of_kind(&events(&file)[since..], "ready").is_empty()).then_some(())
@@ -51,26 +51,26 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     assert!(said.contains(&note), "{said}");
 
     // In the background, the output must explain what to do.
-    let output = stage.run(&["up", "--detach", "--wait", "--bin", server]);
+    let output = test_dir.run(&["up", "--detach", "--wait", "--bin", server]);
     let said = text(&output.stdout);
     assert_eq!(output.status.code(), Some(8), "{output:?}");
     assert!(said.contains("n2 answers, but is at index 0 of "), "{said}");
     assert!(said.contains("--join"), "{said}");
-    let status = stage.run(&["status"]);
+    let status = test_dir.run(&["status"]);
     assert_eq!(status.status.code(), Some(8), "{status:?}");
     assert!(text(&status.stdout).contains(" leads (term "), "{status:?}");
-    assert_eq!(stage.run(&["down"]).status.code(), Some(0));
-    expect_status_while_it_starts(&stage, server);
+    assert_eq!(test_dir.run(&["down"]).status.code(), Some(0));
+    expect_status_while_it_starts(&test_dir, server);
 }
 
 /// The supervisor is still waiting for the cluster to become ready, because the others refuse a node.
-fn expect_status_while_it_starts(stage: &Stage, server: &str) {
-    let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
-    fs::write(stage.path("cluster.yaml"), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();
+fn expect_status_while_it_starts(test_dir: &TestDir, server: &str) {
+    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
+    fs::write(test_dir.path("cluster.yaml"), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();
     let status_with = |part: &str| {
-        let child = stage.command(&["up", "--bin", server]).spawn().unwrap();
+        let child = test_dir.command(&["up", "--bin", server]).spawn().unwrap();
         let line = wait_for("the reason", || {
-            let status = stage.run(&["status"]);
+            let status = test_dir.run(&["status"]);
             let said = text(&status.stdout);
             assert_ne!(status.status.code(), Some(0), "{said}");
             let line = said.lines().find(|line| line.contains(part));
@@ -86,11 +86,12 @@ fn expect_status_while_it_starts(stage: &Stage, server: &str) {
 
     // Two of three nodes have new data directories. The third refuses them, so there is no leader.
     // `raft-client status` explains this, and `chaos-ctl status` must give the same explanation.
-    fs::remove_dir_all(stage.path(".raft/test/n3")).unwrap();
+    fs::remove_dir_all(test_dir.path(".raft/test/n3")).unwrap();
     let (child, line) = status_with("n2, n3 have new data directories");
     assert!(line.contains("only n1 has the earlier log"), "{line}");
     let mut client = Command::new(built("raft-client"));
-    let status = client.arg("-f").arg(stage.path("cluster.yaml")).arg("status").output().unwrap();
+    let status =
+        client.arg("-f").arg(test_dir.path("cluster.yaml")).arg("status").output().unwrap();
     assert!(text(&status.stdout).lines().any(|it| it == line), "{status:?}");
     signal(&child, Signal::SIGINT);
     finish(child);
@@ -99,18 +100,18 @@ fn expect_status_while_it_starts(stage: &Stage, server: &str) {
 /// The data of a node is removed while the cluster runs and the node is down.
 #[test]
 fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
-    let (stage, server) = (Stage::new(), built("raft-server"));
+    let (test_dir, server) = (TestDir::new(), built("raft-server"));
     let args = ["up", "--kill-interval", "30s", "--first", "200ms", "--downtime", "20s"];
     let rest = ["--target", "follower", "--duration", "4s", "--bin", server.to_str().unwrap()];
-    let child = stage.command(&[&args[..], &rest].concat()).spawn().unwrap();
-    let file = stage.path(".raft/test/events.jsonl");
+    let child = test_dir.command(&[&args[..], &rest].concat()).spawn().unwrap();
+    let file = test_dir.path(".raft/test/events.jsonl");
     let victim = wait_for("a kill", || {
         let text = fs::read_to_string(&file).ok()?;
         let line = text.lines().find(|line| line.contains(r#""kind":"kill""#))?;
         serde_json::from_str::<serde_json::Value>(line).ok()?["node"].as_u64()
     });
-    let data = stage.path(&format!(".raft/test/n{victim}"));
-    fs::rename(&data, stage.path("gone")).unwrap();
+    let data = test_dir.path(&format!(".raft/test/n{victim}"));
+    fs::rename(&data, test_dir.path("gone")).unwrap();
     let output = finish(child);
     let said = text(&output.stdout);
     assert_eq!(output.status.code(), Some(6), "{said}{}", text(&output.stderr));

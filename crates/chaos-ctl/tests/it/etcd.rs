@@ -5,12 +5,12 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value;
 use test_support::{built, installed};
 
-use super::stage::{Stage, finish, text};
+use super::test_dir::{TestDir, finish, text};
 
-fn run(stage: &Stage, args: &[&str]) -> (Output, Value) {
+fn run(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.arg("run").args(args).args(["--json", "--seed", "7", "-c", "4"]);
-    command.arg("--dir").arg(stage.path("run"));
+    command.arg("--dir").arg(test_dir.path("run"));
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let output = finish(command.spawn().unwrap());
     let results = serde_json::from_slice(&output.stdout);
@@ -28,8 +28,8 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
     if installed("etcd").is_none() {
         return;
     }
-    let stage = Stage::new();
-    let (output, results) = run(&stage, &["kill-leader", "--system", "etcd", "--rounds", "2"]);
+    let test_dir = TestDir::new();
+    let (output, results) = run(&test_dir, &["kill-leader", "--system", "etcd", "--rounds", "2"]);
     assert_eq!(output.status.code(), Some(0), "{results:#}{}", text(&output.stderr));
     assert_eq!((&results["verdict"], &results["system"]), (&"PASS".into(), &"etcd".into()));
     for name in [
@@ -71,9 +71,10 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
     if installed("etcd").is_none() {
         return;
     }
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let what = ["minority-partition", "--system", "etcd", "--consistency", "stale"];
-    let (output, results) = run(&stage, &[&what[..], &["--nodes", "3", "--rounds", "1"]].concat());
+    let (output, results) =
+        run(&test_dir, &[&what[..], &["--nodes", "3", "--rounds", "1"]].concat());
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(results["verdict"], "FAIL");
     let caught = claim(&results, "linearizable");
@@ -91,9 +92,9 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
 #[test]
 fn stale_reads_of_raft_server_are_caught() {
     built("raft-server");
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let what = ["minority-partition", "--consistency", "stale", "--nodes", "3", "--rounds", "1"];
-    let (output, results) = run(&stage, &what);
+    let (output, results) = run(&test_dir, &what);
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(claim(&results, "linearizable")["verdict"], "fail", "{results:#}");
     assert_eq!(claim(&results, "no acknowledged write lost")["verdict"], "pass", "{results:#}");

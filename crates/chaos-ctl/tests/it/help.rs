@@ -6,7 +6,7 @@ use std::process::Command;
 
 use test_support::built;
 
-use super::stage::{Stage, text};
+use super::test_dir::{TestDir, text};
 
 const PROGRAMS: [&str; 4] = ["raft-server", "raft-client", "chaos-ctl", "raft-sim"];
 
@@ -66,7 +66,7 @@ fn the_short_help_of_chaos_ctl_fits_a_screen() {
 /// the first.
 #[test]
 fn old_spellings_work_and_are_hidden() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     // Exit code 2 follows, because a cluster of one node has no minority.
     let one = "--nodes 1 --kill-interval 1s";
     for (command, new, old, rest) in [
@@ -90,7 +90,7 @@ fn old_spellings_work_and_are_hidden() {
         let [with_new, with_old] = [new, old].map(|spelling| {
             let line = format!("{command} {spelling} {rest}");
             let mut run = Command::new(&path);
-            run.args(line.split_whitespace()).current_dir(stage.path("."));
+            run.args(line.split_whitespace()).current_dir(test_dir.path("."));
             run.env_remove("RAFT_CONFIG").output().unwrap()
         });
         assert_eq!(with_new, with_old, "{program} {command} {old}");

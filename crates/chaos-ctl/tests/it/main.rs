@@ -28,7 +28,7 @@ mod scenario;
 #[path = "../../../raft-client/tests/it/schema.rs"]
 mod schema;
 mod script;
-mod stage;
 mod supervisor;
 mod systems;
+mod test_dir;
 mod tools;

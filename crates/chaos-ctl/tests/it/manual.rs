@@ -8,7 +8,7 @@ use test_support::built;
 
 use super::no_file::usual_ports;
 use super::readme::{commands, root};
-use super::stage::{Stage, finish, text};
+use super::test_dir::{TestDir, finish, text};
 
 /// Stands for what the pages expect around their commands: an operator who stops a node and removes its
 /// data before the node joins again.
@@ -37,14 +37,14 @@ systemctl() {
 "#;
 
 /// Runs a script in the directory of the test, which is also the home directory.
-fn bash(stage: &Stage, bin: &Path, lines: &[String]) -> String {
+fn bash(test_dir: &TestDir, bin: &Path, lines: &[String]) -> String {
     let script = &lines.join("\n");
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
     let child = Command::new("bash")
         .args(["-c", script])
-        .current_dir(stage.path("."))
+        .current_dir(test_dir.path("."))
         .env("PATH", path)
-        .env("HOME", stage.path("."))
+        .env("HOME", test_dir.path("."))
         .env_remove("RAFT_CONFIG")
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -60,7 +60,7 @@ fn bash(stage: &Stage, bin: &Path, lines: &[String]) -> String {
 #[test]
 fn the_commands_of_the_installation_page_work() {
     let _ports = usual_ports();
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let bin = built("raft-server");
     built("raft-client");
     let mut script = vec![
@@ -84,7 +84,7 @@ fn the_commands_of_the_installation_page_work() {
             _ => command,
         });
     }
-    let out = bash(&stage, bin.parent().unwrap(), &script);
+    let out = bash(&test_dir, bin.parent().unwrap(), &script);
     assert_eq!(out.matches("hello").count(), 2, "{out}");
     assert!(out.contains("cluster sample, 3 nodes"), "{out}");
 }
@@ -118,7 +118,7 @@ fn own_network() -> String {
 
 #[test]
 fn the_commands_of_the_operations_page_work() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let bin = built("raft-server");
     built("raft-client");
     let network = own_network();
@@ -131,8 +131,8 @@ fn the_commands_of_the_operations_page_work() {
         .replace("prod-7f4074b4-20260101T030000Z", "*");
     let (commands, files) = blocks(&page);
     let [cluster, restored] = files.as_slice() else { panic!("the page has two cluster files") };
-    std::fs::write(stage.path("cluster.yaml"), cluster).unwrap();
-    std::fs::write(stage.path("new.yaml"), restored).unwrap();
+    std::fs::write(test_dir.path("cluster.yaml"), cluster).unwrap();
+    std::fs::write(test_dir.path("new.yaml"), restored).unwrap();
     assert_eq!(commands.len(), 11, "{commands:?}");
 
     let mut script = vec![MACHINES.to_owned()];
@@ -147,30 +147,30 @@ fn the_commands_of_the_operations_page_work() {
     script.push("for id in 1 2; do stop $id; done".to_owned());
     script.push("raft-server --id 3 --config new.yaml".to_owned());
     script.push("raft-client --config new.yaml --timeout 50s get greeting".to_owned());
-    let out = bash(&stage, bin.parent().unwrap(), &script);
+    let out = bash(&test_dir, bin.parent().unwrap(), &script);
     assert!(out.contains("the members are n1, n2, n3") && out.contains("n2 can stop"), "{out}");
     assert!(out.trim_end().ends_with("hello"), "{out}");
 }
 
 #[test]
 fn the_commands_of_the_monitoring_page_work() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let bin = built("raft-server");
     let page = std::fs::read_to_string(root().join("docs/monitoring.md")).unwrap();
-    let cluster = std::fs::read_to_string(stage.path("cluster.yaml")).unwrap();
+    let cluster = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let address = cluster.split("http: ").nth(1).unwrap().split('}').next().unwrap();
     let (commands, _) = blocks(&page.replace("127.0.0.1:7201", address));
     assert_eq!(commands.len(), 2, "{commands:?}");
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned()];
     script.push("chaos-ctl up --detach --wait".to_owned());
     script.extend(commands);
-    let out = bash(&stage, bin.parent().unwrap(), &script);
+    let out = bash(&test_dir, bin.parent().unwrap(), &script);
     assert!(out.contains("\nraft_has_leader 1\n") && out.contains("\"role\":"), "{out}");
 }
 
 #[test]
 fn the_commands_of_the_security_page_work() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let bin = built("raft-server");
     let page = std::fs::read_to_string(root().join("docs/security.md")).unwrap();
     // The section on hosts describes another cluster, with the certificates of another program.
@@ -178,7 +178,7 @@ fn the_commands_of_the_security_page_work() {
     let rest = rest.split_once("## Rights of clients").unwrap().1;
     let (commands, files) = blocks(&[start, rest.split("## Firewall").next().unwrap()].concat());
     assert_eq!((commands.len(), files.len()), (6, 1), "{commands:?}");
-    std::fs::write(stage.path("access.yaml"), &files[0]).unwrap();
+    std::fs::write(test_dir.path("access.yaml"), &files[0]).unwrap();
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];
     script.push("cat access.yaml >> cluster.yaml; chaos-ctl up --detach --wait".to_owned());
     script.extend_from_slice(&commands[1..]);
@@ -187,14 +187,14 @@ fn the_commands_of_the_security_page_work() {
         "until raft-client --cert certs/web.pem get web/greeting; do sleep 0.2; done".to_owned(),
     );
     script.push("raft-client --cert certs/web.pem get secret 2>&1 || true".to_owned());
-    let out = bash(&stage, bin.parent().unwrap(), &script);
+    let out = bash(&test_dir, bin.parent().unwrap(), &script);
     assert!(out.contains("hello") && out.contains("web may not read"), "{out}");
 }
 
 /// The secret of the page must contain all files that the cluster file in the manifest needs.
 #[test]
 fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let bin = built("raft-server");
     let read = |name: &str| std::fs::read_to_string(root().join(name)).unwrap();
     let manifest = read("deploy/kubernetes.yaml");
@@ -205,14 +205,14 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     for id in 1..=3 {
         file = file.replace(&format!("raft-{id}.raft:"), &format!("{}1{id}:", own_network()));
     }
-    std::fs::write(stage.path("cluster.yaml"), file).unwrap();
+    std::fs::write(test_dir.path("cluster.yaml"), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;
     let mut script = vec![MACHINES.to_owned(), create_secret.to_owned()];
     script.extend_from_slice(&blocks(&read("docs/kubernetes.md")).0[1..5]);
     script.push("for id in 1 2 3; do raft-server --id $id; done".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());
-    let out = bash(&stage, bin.parent().unwrap(), &script);
+    let out = bash(&test_dir, bin.parent().unwrap(), &script);
     assert!(out.trim_end().ends_with("hello"), "{out}");
-    assert!(!stage.path("secret/ca.key").exists());
+    assert!(!test_dir.path("secret/ca.key").exists());
 }

@@ -11,7 +11,7 @@ use nix::sys::signal::Signal;
 use raft_api::cluster::ClusterSpec;
 use test_support::{Node, built};
 
-use super::stage::{finish, signal, text, wait_for};
+use super::test_dir::{finish, signal, text, wait_for};
 
 /// These clusters take the usual ports if they are free, so only one test at a time may start them.
 pub(super) fn usual_ports() -> MutexGuard<'static, ()> {

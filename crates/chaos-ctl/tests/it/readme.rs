@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::Signal;
 use test_support::built;
 
-use super::stage::{Stage, finish, signal, text};
+use super::test_dir::{TestDir, finish, signal, text};
 
 pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
@@ -61,15 +61,15 @@ fn plan(command: &str) -> Plan {
 
 /// Runs a command in a shell. Environment variables select the cluster of the test, so that no
 /// other cluster on this machine is used.
-pub(super) fn shell(stage: &Stage, bin: &Path, command: &str) -> Child {
+pub(super) fn shell(test_dir: &TestDir, bin: &Path, command: &str) -> Child {
     let command = command.replace("target/release/", &format!("{}/", bin.display()));
-    let config = stage.path("cluster.yaml");
+    let config = test_dir.path("cluster.yaml");
     Command::new("bash")
         .args(["-c", &format!("exec {command}")])
         .current_dir(root())
         .env("RAFT_BIN", bin)
-        .env("RAFT_DEMO_DIR", stage.path("demo"))
-        .env("RAFT_RUN_DIR", stage.path("run"))
+        .env("RAFT_DEMO_DIR", test_dir.path("demo"))
+        .env("RAFT_RUN_DIR", test_dir.path("run"))
         .env("CLUSTER", &config)
         .env("RAFT_CONFIG", &config)
         .stdin(Stdio::null())
@@ -81,12 +81,12 @@ pub(super) fn shell(stage: &Stage, bin: &Path, command: &str) -> Child {
 
 /// Sets the base port of the cluster. The ports of nodes that are not in the cluster file follow
 /// from it.
-fn give_newcomers_ports(stage: &Stage) {
+fn give_newcomers_ports(test_dir: &TestDir) {
     let free = |port: &u16| {
         [4, 104, 204].iter().all(|more| TcpListener::bind(("127.0.0.1", port + more)).is_ok())
     };
     let base = (11_000..12_000).step_by(7).find(free).expect("ports");
-    let file = stage.path("cluster.yaml");
+    let file = test_dir.path("cluster.yaml");
     let yaml = std::fs::read_to_string(&file).unwrap();
     let named = "cluster: {name: test";
     let with_ports = yaml.replace(named, &format!("{named}, base_port: {base}"));
@@ -104,11 +104,11 @@ fn interrupt(chaos: Child) {
 
 #[test]
 fn the_commands_of_the_readme_work() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let server = built("raft-server");
     built("raft-client");
     let bin = server.parent().unwrap();
-    give_newcomers_ports(&stage);
+    give_newcomers_ports(&test_dir);
     let mut background: Option<Child> = None;
     let mut beside = Vec::new();
     let mut typed = 0;
@@ -119,10 +119,10 @@ fn the_commands_of_the_readme_work() {
         }
         match plan(&command) {
             Plan::Itself => (),
-            Plan::Beside(command) => beside.push(shell(&stage, bin, &command)),
-            Plan::Background(command) => background = Some(shell(&stage, bin, &command)),
+            Plan::Beside(command) => beside.push(shell(&test_dir, bin, &command)),
+            Plan::Background(command) => background = Some(shell(&test_dir, bin, &command)),
             Plan::Run(command) => {
-                let output = finish(shell(&stage, bin, &command));
+                let output = finish(shell(&test_dir, bin, &command));
                 let (out, err) = (text(&output.stdout), text(&output.stderr));
                 assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
             }

@@ -10,7 +10,7 @@ use chaos_run::results::Results;
 use chaos_run::states::StateLine;
 use serde_json::Value;
 
-use super::stage::text;
+use super::test_dir::text;
 
 fn released() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/run-931546b")

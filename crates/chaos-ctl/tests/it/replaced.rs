@@ -7,18 +7,18 @@ use serde_json::Value;
 use test_support::{Node, built, server};
 
 use super::data_wiped::wiped;
-use super::stage::{Stage, text, wait_for};
+use super::test_dir::{TestDir, text, wait_for};
 
-fn client(stage: &Stage, args: &[&str]) -> Output {
+fn client(test_dir: &TestDir, args: &[&str]) -> Output {
     let mut command = Command::new(built("raft-client"));
-    command.arg("--config").arg(stage.path("cluster.yaml")).args(args);
+    command.arg("--config").arg(test_dir.path("cluster.yaml")).args(args);
     command.env_remove("RAFT_CONFIG").env_remove("RAFT_ENDPOINTS");
     command.output().unwrap()
 }
 
 /// The exit code and the whole output.
-fn said(stage: &Stage, args: &[&str]) -> (Option<i32>, String) {
-    let output = client(stage, args);
+fn said(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, String) {
+    let output = client(test_dir, args);
     (output.status.code(), text(&output.stdout) + &text(&output.stderr))
 }
 
@@ -26,77 +26,77 @@ fn said(stage: &Stage, args: &[&str]) -> (Option<i32>, String) {
 /// fails, and the error names the node and the necessary steps.
 #[test]
 fn member_with_a_lost_disk_stays_a_member() {
-    let (stage, server) = wiped();
+    let (test_dir, server) = wiped();
     let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
-    assert_eq!(stage.run(&up).status.code(), Some(8));
-    let (code, told) = said(&stage, &["set-config", "--add", "2"]);
+    assert_eq!(test_dir.run(&up).status.code(), Some(8));
+    let (code, told) = said(&test_dir, &["set-config", "--add", "2"]);
     assert_eq!(code, Some(2), "{told}");
     assert!(told.contains("error: n2 is a voter already\n"), "{told}");
     let way = "the cluster still expects the lost disk: --remove 2 first, then start it with an \
                empty directory and --join, then --add 2";
     assert!(told.contains(way), "{told}");
-    assert_eq!(client(&stage, &["set-config", "--demote", "2"]).status.code(), Some(0));
-    let (code, told) = said(&stage, &["set-config", "--add", "2"]);
+    assert_eq!(client(&test_dir, &["set-config", "--demote", "2"]).status.code(), Some(0));
+    let (code, told) = said(&test_dir, &["set-config", "--add", "2"]);
     assert_eq!(code, Some(4), "{told}");
     assert!(told.contains("hint: n2 answers at ") && told.contains(way), "{told}");
-    assert_eq!(stage.run(&["down"]).status.code(), Some(0));
+    assert_eq!(test_dir.run(&["down"]).status.code(), Some(0));
 }
 
-fn start(stage: &Stage, file: &str, id: u64, more: &[&str]) -> Node {
-    Node(server(&stage.path(file), id).args(more).stderr(Stdio::null()).spawn().unwrap())
+fn start(test_dir: &TestDir, file: &str, id: u64, more: &[&str]) -> Node {
+    Node(server(&test_dir.path(file), id).args(more).stderr(Stdio::null()).spawn().unwrap())
 }
 
 /// A cluster whose members have been replaced. `cluster.yaml` names n1 to n3, which still run. The
 /// members are n4 to n6. `new.yaml` names all six.
-fn replaced() -> (Stage, Vec<Node>) {
-    let (stage, others) = (Stage::new(), Stage::new());
-    let nodes = |stage: &Stage| {
-        let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
+fn replaced() -> (TestDir, Vec<Node>) {
+    let (test_dir, others) = (TestDir::new(), TestDir::new());
+    let nodes = |test_dir: &TestDir| {
+        let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
         let nodes = yaml.lines().filter(|line| line.starts_with("  - {id: "));
         nodes.map(str::to_owned).collect::<Vec<_>>()
     };
-    let mut all = nodes(&stage);
+    let mut all = nodes(&test_dir);
     for (line, id) in nodes(&others).into_iter().zip(4..) {
         let (_, addresses) = line.split_once(',').unwrap();
         all.push(format!("  - {{id: {id},{addresses}"));
     }
     let yaml = format!("cluster: {{name: test}}\nnodes:\n{}\n", all.join("\n"));
-    fs::write(stage.path("new.yaml"), yaml).unwrap();
-    let old = (1..=3).map(|id| start(&stage, "cluster.yaml", id, &[]));
-    let new = (4..=6).map(|id| start(&stage, "new.yaml", id, &["--join"]));
+    fs::write(test_dir.path("new.yaml"), yaml).unwrap();
+    let old = (1..=3).map(|id| start(&test_dir, "cluster.yaml", id, &[]));
+    let new = (4..=6).map(|id| start(&test_dir, "new.yaml", id, &["--join"]));
     let servers = old.chain(new).collect();
-    let (code, told) = said(&stage, &["put", "key", "value", "--timeout", "50s"]);
+    let (code, told) = said(&test_dir, &["put", "key", "value", "--timeout", "50s"]);
     assert_eq!(code, Some(0), "{told}");
     let mut change = Command::new(built("raft-client"));
-    change.arg("--config").arg(stage.path("new.yaml"));
+    change.arg("--config").arg(test_dir.path("new.yaml"));
     change.args(["set-config", "--add", "4,5,6", "--remove", "1,2,3", "--wait"]);
     let changed = change.output().unwrap();
     assert!(changed.status.success(), "{changed:?}");
-    (stage, servers)
+    (test_dir, servers)
 }
 
 /// A client that knows only removed nodes must find the current members through them, and accept
 /// answers only from the members.
 #[test]
 fn removed_nodes_lead_to_their_replacements() {
-    let (stage, _servers) = replaced();
-    let (code, told) = said(&stage, &["get-leader"]);
+    let (test_dir, _servers) = replaced();
+    let (code, told) = said(&test_dir, &["get-leader"]);
     assert_eq!(code, Some(0), "{told}");
     assert!(["n4 ", "n5 ", "n6 "].iter().any(|name| told.starts_with(name)), "{told}");
-    assert_eq!(text(&client(&stage, &["get", "key"]).stdout), "value");
-    let told = client(&stage, &["get-config", "-o", "json"]);
+    assert_eq!(text(&client(&test_dir, &["get", "key"]).stdout), "value");
+    let told = client(&test_dir, &["get-config", "-o", "json"]);
     let told: Value = serde_json::from_slice(&told.stdout).unwrap();
     let members = told["members"].as_array().unwrap();
     let ids: Vec<u64> = members.iter().map(|member| member["id"].as_u64().unwrap()).collect();
     assert_eq!((ids, &told["outdated_by"]), (vec![4, 5, 6], &Value::Null));
-    let (code, told) = said(&stage, &["get-config"]);
+    let (code, told) = said(&test_dir, &["get-config"]);
     assert_eq!(code, Some(0), "{told}");
     assert!(
         told.contains("\nn1 is listed in ") && told.contains(" but is not a member\n"),
         "{told}"
     );
     let told = wait_for("a status without a flaw", || {
-        let (code, told) = said(&stage, &["status"]);
+        let (code, told) = said(&test_dir, &["status"]);
         (code == Some(0)).then_some(told)
     });
     let rows: Vec<&str> = told.lines().skip(1).take(3).map(|row| &row[..3]).collect();
@@ -108,12 +108,12 @@ fn removed_nodes_lead_to_their_replacements() {
 /// last known members as outdated.
 #[test]
 fn answers_of_removed_nodes_are_marked() {
-    let (stage, mut servers) = replaced();
+    let (test_dir, mut servers) = replaced();
     servers.truncate(3);
-    let (code, told) = said(&stage, &["get-config"]);
+    let (code, told) = said(&test_dir, &["get-config"]);
     assert_eq!(code, Some(8), "{told}");
     assert!(told.contains("\nn4 ") && told.contains("knew when it was removed"), "{told}");
-    let (code, told) = said(&stage, &["status"]);
+    let (code, told) = said(&test_dir, &["status"]);
     assert_eq!(code, Some(8), "{told}");
     assert!(told.contains("  removed  "), "{told}");
     for part in ["\nn4 ", "  DOWN  ", "   no leader", "knew when it was removed"] {
@@ -124,17 +124,17 @@ fn answers_of_removed_nodes_are_marked() {
 /// If no node in the cluster file runs any more, a single error must say so and explain what to do.
 #[test]
 fn cluster_file_with_only_removed_nodes() {
-    let (stage, mut servers) = replaced();
+    let (test_dir, mut servers) = replaced();
     servers.drain(..3);
     for command in [&["get-config"][..], &["get", "key"], &["get-leader"]] {
-        let (code, told) = said(&stage, &[command, &["--timeout", "1s"]].concat());
+        let (code, told) = said(&test_dir, &[command, &["--timeout", "1s"]].concat());
         assert_eq!(code, Some(3), "{told}");
         assert!(told.contains("no node could be reached in 1"), "{told}");
         let hint = "If all these nodes were replaced by others, name one of those with --endpoints";
         assert!(told.trim_end().ends_with(hint), "{told}");
     }
-    let yaml = fs::read_to_string(stage.path("new.yaml")).unwrap();
+    let yaml = fs::read_to_string(test_dir.path("new.yaml")).unwrap();
     let node = yaml.lines().find(|line| line.contains("{id: 5,")).unwrap();
     let addr = node.split("client: ").nth(1).unwrap().split(',').next().unwrap();
-    assert_eq!(text(&client(&stage, &["--endpoints", addr, "get", "key"]).stdout), "value");
+    assert_eq!(text(&client(&test_dir, &["--endpoints", addr, "get", "key"]).stdout), "value");
 }

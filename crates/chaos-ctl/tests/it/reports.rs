@@ -5,7 +5,7 @@ use std::process::{Command, Output};
 
 use serde_json::Value;
 
-use super::stage::text;
+use super::test_dir::text;
 
 /// Runs `chaos-ctl COMMAND RUN_DIR ARGS…` in this directory. `RUN` stands for the directory of a run.
 fn chaos(dir: &Path, args: &[&str]) -> Output {

@@ -9,8 +9,8 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use test_support::built;
 
-use super::stage::{
-    Stage, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
+use super::test_dir::{
+    TestDir, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
 };
 
 fn code(output: &Output) -> i32 {
@@ -27,41 +27,41 @@ const FORGETFUL: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $! >> 
 
 #[test]
 fn children_of_nodes_end_with_them() {
-    let stage = Stage::new();
-    let server = stage.script("server", FORGETFUL);
-    let child = stage.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
-    let pids = stage.pids(6);
+    let test_dir = TestDir::new();
+    let server = test_dir.script("server", FORGETFUL);
+    let child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
+    let pids = test_dir.pids(6);
     assert_alive(&pids);
     signal(&child, Signal::SIGINT);
     finish(child);
     wait_until_gone(&pids);
-    let seen = events(&stage.path(".raft/test/events.jsonl"));
+    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     assert_eq!(of_kind(&seen, "stopped")[0]["leftovers"], 0, "{seen:?}");
 }
 
 /// The kernel reuses pids. So the pid in the state file may belong to another process.
 #[test]
 fn reused_pid_gets_no_signal() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let mut stranger = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
     let real = ProcessIdentity::of(of(&stranger)).unwrap();
     let other = ProcessIdentity { start_ticks: real.start_ticks - 1, ..real.clone() };
     let rebooted = ProcessIdentity { boot: "another".to_owned(), ..real };
     for identity in [other, rebooted] {
         let record = json!({
-            "runner": identity, "ready": true, "config": stage.path("cluster.yaml"),
+            "runner": identity, "ready": true, "config": test_dir.path("cluster.yaml"),
             "nodes": [{"id": 1, "process": identity}],
         });
-        fs::create_dir_all(stage.path(".raft/test")).unwrap();
-        fs::write(stage.path(".raft/test/state.json"), record.to_string()).unwrap();
-        let down = stage.run(&["down"]);
+        fs::create_dir_all(test_dir.path(".raft/test")).unwrap();
+        fs::write(test_dir.path(".raft/test/state.json"), record.to_string()).unwrap();
+        let down = test_dir.run(&["down"]);
         assert_eq!(code(&down), 0, "{down:?}");
         assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
-        assert_eq!(code(&stage.run(&["kill", "n1"])), 3, "nothing runs");
+        assert_eq!(code(&test_dir.run(&["kill", "n1"])), 3, "nothing runs");
         // The next run finds the same state file.
-        fs::write(stage.path(".raft/test/state.json"), record.to_string()).unwrap();
-        let server = stage.script("server", "exit 2");
-        assert_eq!(code(&stage.run(&["up", "--bin", server.to_str().unwrap()])), 3);
+        fs::write(test_dir.path(".raft/test/state.json"), record.to_string()).unwrap();
+        let server = test_dir.script("server", "exit 2");
+        assert_eq!(code(&test_dir.run(&["up", "--bin", server.to_str().unwrap()])), 3);
         assert_alive(&[of(&stranger)]);
     }
     stranger.kill().unwrap();
@@ -70,14 +70,14 @@ fn reused_pid_gets_no_signal() {
 
 #[test]
 fn a_second_signal_does_not_wait_for_the_grace() {
-    let stage = Stage::new();
-    let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
-    fs::write(stage.path("cluster.yaml"), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
+    let test_dir = TestDir::new();
+    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
+    fs::write(test_dir.path("cluster.yaml"), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
     let deaf = "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
-    let server = stage.script("server", deaf);
-    let mut child = stage.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
-    let pids = stage.pids(3);
-    let file = stage.path(".raft/test/events.jsonl");
+    let server = test_dir.script("server", deaf);
+    let mut child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
+    let pids = test_dir.pids(3);
+    let file = test_dir.path(".raft/test/events.jsonl");
     signal(&child, Signal::SIGINT);
     wait_for("the first one heard", || (!of_kind(&events(&file), "stop").is_empty()).then_some(()));
     assert_alive(&pids);
@@ -94,18 +94,18 @@ fn a_second_signal_does_not_wait_for_the_grace() {
 
 #[test]
 fn data_is_kept_without_fresh() {
-    let stage = Stage::new();
-    let server = stage.script("server", "exit 2");
-    let kept = stage.path(".raft/test/n1/kept");
+    let test_dir = TestDir::new();
+    let server = test_dir.script("server", "exit 2");
+    let kept = test_dir.path(".raft/test/n1/kept");
     fs::create_dir_all(kept.parent().unwrap()).unwrap();
     fs::write(&kept, "dear").unwrap();
     let up = |more: &[&str]| {
-        let output = stage.run(&[&["up", "--bin", server.to_str().unwrap()], more].concat());
+        let output = test_dir.run(&[&["up", "--bin", server.to_str().unwrap()], more].concat());
         assert_eq!(code(&output), 3, "{output:?}");
     };
     up(&[]);
     assert!(kept.exists());
-    stage.run(&["clean", "--dir", stage.path(".raft").to_str().unwrap()]);
+    test_dir.run(&["clean", "--dir", test_dir.path(".raft").to_str().unwrap()]);
     assert!(kept.exists(), "what is listed is still there");
     up(&["--fresh"]);
     assert!(!kept.exists());
@@ -114,11 +114,11 @@ fn data_is_kept_without_fresh() {
 /// The number of faults must be as requested, and the events must be in order.
 #[test]
 fn faults_are_drawn_counted_and_end() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let program = built("raft-server");
     let args = ["up", "--kill-interval", "100ms", "--downtime", "100ms", "--faults", "pause"];
     let more = ["--max-faults", "2", "--duration", "6s", "--fresh", "--bin"];
-    let output = stage.run(&[&args[..], &more, &[program.to_str().unwrap()]].concat());
+    let output = test_dir.run(&[&args[..], &more, &[program.to_str().unwrap()]].concat());
     let said = text(&output.stdout);
     assert_eq!(code(&output), 0, "{said}{}", text(&output.stderr));
     for part in
@@ -126,7 +126,7 @@ fn faults_are_drawn_counted_and_end() {
     {
         assert!(said.contains(part), "{part} is in:\n{said}");
     }
-    let seen = events(&stage.path(".raft/test/events.jsonl"));
+    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     assert_eq!((of_kind(&seen, "pause").len(), of_kind(&seen, "resume").len()), (2, 2), "{said}");
     assert_eq!(of_kind(&seen, "kill").len(), 0);
     let times: Vec<u64> = seen.iter().map(|event| event["mono_ns"].as_u64().unwrap()).collect();
@@ -136,15 +136,15 @@ fn faults_are_drawn_counted_and_end() {
 /// Before the cluster is checked at the end of a run, all manual faults must end.
 #[test]
 fn a_run_heals_before_its_end() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let program = built("raft-server");
     let args = ["up", "--lab", "--duration", "9s", "--bin", program.to_str().unwrap()];
-    let child = stage.command(&args).spawn().unwrap();
-    let file = stage.path(".raft/test/events.jsonl");
+    let child = test_dir.command(&args).spawn().unwrap();
+    let file = test_dir.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
     wait_for("a cluster that serves", || (!of_kind(&seen(), "ready").is_empty()).then_some(()));
     for order in [&["stop", "n1"][..], &["partition", "n2"], &["pause", "n3"]] {
-        let output = stage.run(order);
+        let output = test_dir.run(order);
         assert_eq!(code(&output), 0, "{output:?}");
     }
     let output = finish(child);

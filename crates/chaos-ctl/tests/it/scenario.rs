@@ -8,7 +8,7 @@ use std::sync::{Condvar, Mutex};
 use serde_json::Value;
 use test_support::built;
 
-use super::stage::{Stage, events, finish, of_kind, text};
+use super::test_dir::{TestDir, events, finish, of_kind, text};
 
 fn chaos(args: &[&str]) -> Command {
     built("raft-server");
@@ -39,15 +39,20 @@ impl Drop for Permit {
     }
 }
 
-fn scenario(stage: &Stage, args: &[&str]) -> (Output, Value) {
+fn scenario(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
     let _permit = Permit::acquire();
     let mut command = chaos(&["run"]);
-    command.args(args).arg("--dir").arg(stage.path("run")).arg("--bin").arg(built("raft-server"));
+    command
+        .args(args)
+        .arg("--dir")
+        .arg(test_dir.path("run"))
+        .arg("--bin")
+        .arg(built("raft-server"));
     command.args(["--json", "--seed", "7", "-c", "4"]);
     let output = finish(command.spawn().unwrap());
     let results = serde_json::from_slice(&output.stdout);
     let results: Value = results.unwrap_or_else(|error| panic!("{error}: {output:?}"));
-    let kept = std::fs::read(stage.path("run/results.json")).unwrap();
+    let kept = std::fs::read(test_dir.path("run/results.json")).unwrap();
     assert_eq!(results, serde_json::from_slice::<Value>(&kept).unwrap());
     (output, results)
 }
@@ -75,8 +80,8 @@ fn faults(results: &Value) -> Vec<&Value> {
 }
 
 /// Expects that no process is left whose command line contains the directory of the run.
-fn expect_nothing_left(stage: &Stage) {
-    let place = stage.path("run").display().to_string();
+fn expect_nothing_left(test_dir: &TestDir) {
+    let place = test_dir.path("run").display().to_string();
     let mut left = Vec::new();
     for entry in std::fs::read_dir("/proc").unwrap().flatten() {
         let line = std::fs::read(entry.path().join("cmdline")).unwrap_or_default();
@@ -90,8 +95,8 @@ fn expect_nothing_left(stage: &Stage) {
 
 #[test]
 fn leaders_are_killed_and_each_one_is_accounted_for() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["kill-leader", "--rounds", "2"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["kill-leader", "--rounds", "2"]);
     expect_pass(&output, &results);
     let kills = faults(&results);
     assert_eq!(kills.len(), 2, "{results:#}");
@@ -101,12 +106,12 @@ fn leaders_are_killed_and_each_one_is_accounted_for() {
         assert!(!kill["election"].as_str().unwrap().is_empty(), "{kill:#}");
         assert!(kill["whole_us"].is_u64(), "{kill:#}");
     }
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
     // The executed faults can be repeated on the same nodes.
-    let executed = std::fs::read_to_string(stage.path("run/executed.yaml")).unwrap();
+    let executed = std::fs::read_to_string(test_dir.path("run/executed.yaml")).unwrap();
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
     let mut command = chaos(&["replay", "--executed", "--json"]);
-    command.arg(stage.path("run")).arg("--bin").arg(built("raft-server"));
+    command.arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
     let output = finish(command.spawn().unwrap());
     let again: Value = serde_json::from_slice(&output.stdout).unwrap();
     expect_pass(&output, &again);
@@ -119,76 +124,76 @@ fn leaders_are_killed_and_each_one_is_accounted_for() {
 /// Nobody sees the results of a run whose output is on a full disk, so the run ends early.
 #[test]
 fn a_run_that_cannot_write_its_output_says_so() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = chaos(&["run", "kill-leader"]);
-    command.arg("--dir").arg(stage.path("run")).arg("--bin").arg(built("raft-server"));
+    command.arg("--dir").arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
     let output = finish(command.stdout(full).spawn().unwrap());
     let said = text(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{said}");
     assert!(said.starts_with("error: could not write to standard output: "), "{said}");
-    let results = std::fs::read(stage.path("run/results.json")).unwrap();
+    let results = std::fs::read(test_dir.path("run/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     assert_eq!(results["code"], 1, "{results:#}");
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 #[test]
 fn all_nodes_are_killed_at_once_and_nothing_is_lost() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["kill-all", "--rounds", "3"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["kill-all", "--rounds", "3"]);
     expect_pass(&output, &results);
     for kill in faults(&results) {
         assert_eq!(kill["nodes"].as_array().unwrap().len(), 3, "{kill:#}");
         assert!(kill["term_before"].as_u64() < kill["term_after"].as_u64(), "{kill:#}");
     }
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 #[test]
 fn every_node_is_restarted_in_turn() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["rolling-restart", "--rounds", "3"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["rolling-restart", "--rounds", "3"]);
     expect_pass(&output, &results);
     let whom: Vec<u64> =
         faults(&results).iter().map(|fault| fault["nodes"][0].as_u64().unwrap()).collect();
     assert_eq!(whom, [1, 2, 3]);
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 #[test]
 fn a_cluster_is_replaced_down_to_its_last_founder() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["replace-nodes"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["replace-nodes"]);
     expect_pass(&output, &results);
     let changes = faults(&results).into_iter().filter(|fault| fault["kind"] == "membership");
     assert_eq!(changes.count(), 5, "{results:#}");
-    let told = events(&stage.path("run/events.jsonl"));
+    let told = events(&test_dir.path("run/events.jsonl"));
     let told = of_kind(&told, "told");
     let mut ids: Vec<u64> = told.iter().map(|event| event["node"].as_u64().unwrap()).collect();
     ids.sort_unstable();
     assert_eq!(ids, [1, 2, 3, 4, 5]);
     assert!(results["hashes"].as_str().unwrap().starts_with("hash n6=n7=n8 @"), "{results:#}");
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 #[test]
 fn paused_leaders_serve_no_stale_reads() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["pause-leader", "--rounds", "3"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["pause-leader", "--rounds", "3"]);
     expect_pass(&output, &results);
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 #[test]
 fn a_cluster_that_is_cut_in_two_has_one_history() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["minority-partition", "--rounds", "2"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["minority-partition", "--rounds", "2"]);
     expect_pass(&output, &results);
     for fault in faults(&results) {
         assert!(fault["evidence"]["bytes held back"].as_u64().unwrap_or(0) > 0, "{fault:#}");
     }
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 /// A change to the lines of a history.
@@ -205,8 +210,8 @@ const LOOKED_AT: [&str; 6] = [
 ];
 
 /// Copies the files of a run, and changes the lines of the history.
-fn tampered(stage: &Stage, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
-    let (from, to) = (stage.path("run"), stage.path("tampered"));
+fn tampered(test_dir: &TestDir, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
+    let (from, to) = (test_dir.path("run"), test_dir.path("tampered"));
     std::fs::create_dir_all(to.join("load")).unwrap();
     for name in LOOKED_AT {
         std::fs::copy(from.join(name), to.join(name)).unwrap();
@@ -241,11 +246,11 @@ fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
 
 #[test]
 fn verify_detects_changed_files() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["kill-leader", "--rounds", "1"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["kill-leader", "--rounds", "1"]);
     expect_pass(&output, &results);
-    assert!(stage.path("run/report.html").is_file());
-    let (ours, theirs, said) = verdicts(&stage.path("run"));
+    assert!(test_dir.path("run/report.html").is_file());
+    let (ours, theirs, said) = verdicts(&test_dir.path("run"));
     assert_eq!((ours, theirs), (Some(0), Some(0)), "{said}");
     assert!(said.contains("PASS"), "{said}");
     let read = |line: &Value| line["outcome"]["ok"]["value"].is_string();
@@ -289,7 +294,7 @@ fn verify_detects_changed_files() {
         ),
     ];
     for (what, change, expected) in changes {
-        let run = tampered(&stage, |lines| change(lines));
+        let run = tampered(&test_dir, |lines| change(lines));
         let (ours, theirs, said) = verdicts(&run);
         assert_eq!(ours, Some(expected), "{what}: {said}");
         assert!(theirs.is_some_and(|code| code != 0), "{what}: {said}");
@@ -298,15 +303,15 @@ fn verify_detects_changed_files() {
         // The output must fit on a screen, so no line may list many operations.
         assert!(said.lines().all(|line| line.len() < 1000), "{what}: {said}");
     }
-    expect_other_files_judged(&stage);
-    expect_store_history_judged(&stage);
-    expect_missing_parts_found(&stage, &results);
+    expect_other_files_judged(&test_dir);
+    expect_store_history_judged(&test_dir);
+    expect_missing_parts_found(&test_dir, &results);
 }
 
 /// Changes one of the other files of the run, but not the history.
-fn expect_other_files_judged(stage: &Stage) {
+fn expect_other_files_judged(test_dir: &TestDir) {
     let judged = |name: &str, change: &dyn Fn(&str) -> String| {
-        let run = tampered(stage, |_| ());
+        let run = tampered(test_dir, |_| ());
         let path = run.join(name);
         let text = std::fs::read_to_string(&path).unwrap();
         let changed = change(&text);
@@ -342,8 +347,8 @@ fn expect_other_files_judged(stage: &Stage) {
 }
 
 /// Changes the history of transactions, watches, leases and locks.
-fn expect_store_history_judged(stage: &Stage) {
-    let path = tampered(stage, |_| ()).join("store.jsonl");
+fn expect_store_history_judged(test_dir: &TestDir) {
+    let path = tampered(test_dir, |_| ()).join("store.jsonl");
     let intact = std::fs::read_to_string(&path).unwrap();
     let verify = |content: &str, target: &std::path::Path| {
         std::fs::write(&path, content).unwrap();
@@ -373,8 +378,8 @@ fn expect_store_history_judged(stage: &Stage) {
 type Forgery<'a> = (&'a dyn Fn(&mut Value), i32);
 
 /// If a check can no longer be repeated from the files, its recorded result must not be trusted.
-fn expect_missing_parts_found(stage: &Stage, results: &Value) {
-    let run = stage.path("run");
+fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
+    let run = test_dir.path("run");
     let verify = || {
         let output = chaos(&["verify"]).arg(&run).output().unwrap();
         (output.status.code(), text(&output.stdout) + &text(&output.stderr))
@@ -430,16 +435,16 @@ fn expect_missing_parts_found(stage: &Stage, results: &Value) {
 /// uses the directory.
 #[test]
 fn failed_start_keeps_the_earlier_run() {
-    let stage = Stage::new();
-    let (_, results) = scenario(&stage, &["kill-leader", "--rounds", "1"]);
+    let test_dir = TestDir::new();
+    let (_, results) = scenario(&test_dir, &["kill-leader", "--rounds", "1"]);
     assert_ne!(results["verdict"], "FAIL", "{results:#}");
     let files =
-        ["results.json", "history.jsonl", "scenario.yaml"].map(|it| stage.path("run").join(it));
+        ["results.json", "history.jsonl", "scenario.yaml"].map(|it| test_dir.path("run").join(it));
     let kept = || files.clone().map(|path| std::fs::read(path).unwrap());
     let before = kept();
     let run = |scenario: &str, more: &[&str]| {
         let mut command = chaos(&["run", scenario, "--seed", "8", "--dir"]);
-        command.arg(stage.path("run")).args(more);
+        command.arg(test_dir.path("run")).args(more);
         finish(command.spawn().unwrap())
     };
     let output = run("pause-leader", &["--bin", "/dev/null"]);
@@ -447,11 +452,11 @@ fn failed_start_keeps_the_earlier_run() {
     assert!(before == kept(), "the files of the run before are not there any more");
 
     // The run of an existing cluster uses this directory, too.
-    let config = stage.path("mine.yaml");
-    let yaml = std::fs::read_to_string(stage.path("run/cluster.yaml")).unwrap();
+    let config = test_dir.path("mine.yaml");
+    let yaml = std::fs::read_to_string(test_dir.path("run/cluster.yaml")).unwrap();
     std::fs::write(&config, yaml.replace("'n{id}'", "'mine{id}'").replace("logs}", "mine/logs}"))
         .unwrap();
-    let lock = std::fs::File::options().write(true).open(stage.path("run/lock")).unwrap();
+    let lock = std::fs::File::options().write(true).open(test_dir.path("run/lock")).unwrap();
     lock.lock().unwrap();
     let config = config.to_str().unwrap();
     let output =
@@ -465,10 +470,10 @@ fn failed_start_keeps_the_earlier_run() {
 /// The events of earlier runs would count as those of the last run.
 #[test]
 fn a_run_replaces_the_events_of_the_run_before() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     for _run in 0..2 {
-        scenario(&stage, &["kill-random", "--rounds", "1"]);
-        let seen = events(&stage.path("run/events.jsonl"));
+        scenario(&test_dir, &["kill-random", "--rounds", "1"]);
+        let seen = events(&test_dir.path("run/events.jsonl"));
         assert_eq!(of_kind(&seen, "begin").len(), 1, "{seen:?}");
         assert_eq!(of_kind(&seen, "stopped").len(), 1, "{seen:?}");
     }
@@ -476,15 +481,15 @@ fn a_run_replaces_the_events_of_the_run_before() {
 
 #[test]
 fn a_refused_run_leaves_nothing() {
-    let stage = Stage::new();
-    let config = stage.path("cluster.yaml");
+    let test_dir = TestDir::new();
+    let config = test_dir.path("cluster.yaml");
     let yaml = std::fs::read_to_string(&config).unwrap();
     let client = yaml.split("client: ").nth(1).unwrap().split(',').next().unwrap();
     let holder = std::net::TcpListener::bind(client).unwrap();
     let run = || {
         let mut command = chaos(&["run", "power-loss", "--rounds", "1", "--config"]);
         command.arg(&config).arg("--bin").arg(built("raft-server"));
-        finish(command.current_dir(stage.path("")).spawn().unwrap())
+        finish(command.current_dir(test_dir.path("")).spawn().unwrap())
     };
     let output = run();
     let said = text(&output.stderr);
@@ -492,11 +497,11 @@ fn a_refused_run_leaves_nothing() {
     assert!(said.contains("is used by process"), "{said}");
     assert!(said.contains("run the scenario without --config"), "{said}");
     assert!(!said.contains("--port-offset"), "`run` has no such option: {said}");
-    assert!(!stage.path(".raft").exists());
+    assert!(!test_dir.path(".raft").exists());
 
     // Earlier versions have left these files.
-    std::fs::create_dir_all(stage.path(".raft/run-power-loss/disks/n1")).unwrap();
-    std::fs::write(stage.path(".raft/run-power-loss/lock"), "").unwrap();
+    std::fs::create_dir_all(test_dir.path(".raft/run-power-loss/disks/n1")).unwrap();
+    std::fs::write(test_dir.path(".raft/run-power-loss/lock"), "").unwrap();
     drop(holder);
     let output = run();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
@@ -506,39 +511,39 @@ fn a_refused_run_leaves_nothing() {
 /// this directory.
 #[test]
 fn a_run_of_a_cluster_with_a_file_is_judged_again() {
-    let stage = Stage::new();
-    let config = stage.path("cluster.yaml");
+    let test_dir = TestDir::new();
+    let config = test_dir.path("cluster.yaml");
     let args = ["kill-leader", "--rounds", "1", "--config", config.to_str().unwrap()];
-    let (output, results) = scenario(&stage, &args);
+    let (output, results) = scenario(&test_dir, &args);
     expect_pass(&output, &results);
-    let output = chaos(&["verify"]).arg(stage.path("run")).output().unwrap();
+    let output = chaos(&["verify"]).arg(test_dir.path("run")).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    let kills = of_kind(&events(&stage.path("run/events.jsonl")), "kill").len();
+    let kills = of_kind(&events(&test_dir.path("run/events.jsonl")), "kill").len();
     assert_eq!(kills, 1);
 }
 
 #[test]
 fn power_loss_drops_only_unsynced_data() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["power-loss", "--rounds", "4"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["power-loss", "--rounds", "4"]);
     expect_pass(&output, &results);
     let dropped =
         |fault: &&Value| fault["evidence"]["unsynced bytes dropped"].as_u64().unwrap_or(0);
     assert!(faults(&results).iter().map(dropped).sum::<u64>() > 0, "{results:#}");
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 /// After a failed sync, a node exits a moment later. By then, a short fault is over.
 #[test]
 fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let yaml = "version: 1\nname: short-errors\nshows: Nodes exit after short disk errors.\n\
                 rounds: 5\nwarmup: 500ms\nrandom:\n  every: 100-300ms\n  faults:\n    \
                 - {disk_error: {target: any, for: 20-30ms}}\nload: {value: 4k}\n";
-    let file = stage.path("short-errors.yaml");
+    let file = test_dir.path("short-errors.yaml");
     std::fs::write(&file, yaml).unwrap();
-    let (_, results) = scenario(&stage, &[file.to_str().unwrap()]);
-    let seen = events(&stage.path("run/events.jsonl"));
+    let (_, results) = scenario(&test_dir, &[file.to_str().unwrap()]);
+    let seen = events(&test_dir.path("run/events.jsonl"));
     assert!(!of_kind(&seen, "ended").is_empty(), "{results:#}");
     assert_eq!(of_kind(&seen, "crash").len(), 0, "{results:#}");
     for fault in faults(&results).into_iter().filter(|fault| fault["outcome"] == "installed") {
@@ -548,21 +553,21 @@ fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
 
 #[test]
 fn a_flipped_bit_is_found_and_its_node_replaced() {
-    let stage = Stage::new();
-    let (output, results) = scenario(&stage, &["bit-flip", "--rounds", "1", "--tls"]);
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["bit-flip", "--rounds", "1", "--tls"]);
     expect_pass(&output, &results);
     let fault = faults(&results)[0];
     assert_eq!(fault["evidence"]["damage found at the start"], 1, "{fault:#}");
     assert_eq!(fault["evidence"]["members changed"], 1, "{fault:#}");
-    expect_nothing_left(&stage);
+    expect_nothing_left(&test_dir);
 }
 
 #[test]
 fn invalid_run_is_a_usage_error() {
-    let stage = Stage::new();
-    let config = stage.path("cluster.yaml");
+    let test_dir = TestDir::new();
+    let config = test_dir.path("cluster.yaml");
     let config = config.to_str().unwrap();
-    let wrong = stage.path("wrong.yaml");
+    let wrong = test_dir.path("wrong.yaml");
     std::fs::write(&wrong, "version: 1\nname: x\nshows: X.\nrandom: {every: 1s, fault: []}\n")
         .unwrap();
     let wrong = wrong.to_str().unwrap();
@@ -580,7 +585,7 @@ fn invalid_run_is_a_usage_error() {
         &["replay", config],
     ] {
         let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-        command.args(args).current_dir(stage.path(".")).env_remove("RAFT_CONFIG");
+        command.args(args).current_dir(test_dir.path(".")).env_remove("RAFT_CONFIG");
         let output = command.output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{args:?}: {output:?}");
     }

@@ -6,12 +6,12 @@ use std::process::{Command, Output};
 use test_support::built;
 
 use super::readme::{root, shell};
-use super::stage::{Stage, finish, text, wait_for};
+use super::test_dir::{TestDir, finish, text, wait_for};
 
 /// The exit code and the whole output of a command.
-fn typed(stage: &Stage, bin: &Path, command: &str) -> (Option<i32>, String) {
+fn typed(test_dir: &TestDir, bin: &Path, command: &str) -> (Option<i32>, String) {
     let Output { status, stdout, stderr } =
-        finish(shell(stage, bin, &format!("scripts/local-cluster.sh {command}")));
+        finish(shell(test_dir, bin, &format!("scripts/local-cluster.sh {command}")));
     (status.code(), text(&stdout) + &text(&stderr))
 }
 
@@ -25,18 +25,18 @@ fn expect(code: i32, words: &[&str], (ended, said): &(Option<i32>, String)) {
 /// With `--dir`, `chaos-ctl run` would replace an earlier run that failed.
 #[test]
 fn the_demo_uses_the_usual_directory() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     for program in ["chaos-ctl", "raft-server", "raft-client"] {
-        stage.script(program, "echo \"$PWD: $*\"");
+        test_dir.script(program, "echo \"$PWD: $*\"");
     }
     let demo = |args: &[&str]| {
         let mut command = Command::new(root().join("scripts/local-cluster.sh"));
-        command.arg("demo").args(args).current_dir(stage.path(""));
+        command.arg("demo").args(args).current_dir(test_dir.path(""));
         let output = command.env("RAFT_BIN", ".").env_remove("RAFT_DEMO_DIR").output().unwrap();
         text(&output.stdout) + &text(&output.stderr)
     };
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
-    let (root, other) = (here(&root()), here(&stage.path("")));
+    let (root, other) = (here(&root()), here(&test_dir.path("")));
     assert_eq!(demo(&[]), format!("{root}: run scripts/demo.yaml --against-calm\n"));
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
@@ -49,11 +49,11 @@ fn the_demo_uses_the_usual_directory() {
 
 #[test]
 fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let server = built("raft-server");
     built("raft-client");
     let bin = server.parent().unwrap();
-    let typed = |command: &str| typed(&stage, bin, command);
+    let typed = |command: &str| typed(&test_dir, bin, command);
     expect(0, &["ready in"], &typed("start"));
     expect(2, &["needs a node"], &typed("kill"));
     expect(2, &["no node n9"], &typed("kill 9"));
@@ -63,7 +63,7 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     expect(0, &["n2 started"], &typed("start 2"));
     wait_for("a whole cluster", || (typed("status").0 == Some(0)).then_some(()));
     expect(0, &["n1", "SIGTERM", "n1 started"], &typed("restart 1"));
-    let home = stage.path(".raft/test");
+    let home = test_dir.path(".raft/test");
     expect(0, &["kept", "removed 0"], &typed("clean --yes"));
     assert!(home.is_dir());
     expect(0, &["all processes ended"], &typed("stop"));

@@ -9,8 +9,8 @@ use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::sys::signal::Signal;
 
 use super::control::by_name;
-use super::stage::{
-    Stage, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
+use super::test_dir::{
+    TestDir, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
 };
 
 /// A script that exits cleanly after SIGTERM.
@@ -20,10 +20,10 @@ const POLITE: &str =
 const DEAF: &str = "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
 
 /// Starts a cluster of three scripts. It never becomes ready.
-fn up(stage: &Stage, server: &str) -> (Child, Vec<i32>) {
-    let server = stage.script("server", server);
-    let child = stage.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
-    let pids = stage.pids(3);
+fn up(test_dir: &TestDir, server: &str) -> (Child, Vec<i32>) {
+    let server = test_dir.script("server", server);
+    let child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
+    let pids = test_dir.pids(3);
     assert_alive(&pids);
     (child, pids)
 }
@@ -35,48 +35,48 @@ fn code(output: &Output) -> i32 {
 #[test]
 fn stop_signals_end_the_nodes() {
     for number in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
-        let stage = Stage::new();
-        let (child, pids) = up(&stage, POLITE);
+        let test_dir = TestDir::new();
+        let (child, pids) = up(&test_dir, POLITE);
         signal(&child, number);
         let output = finish(child);
         assert_eq!(code(&output), 130, "{output:?}");
         wait_until_gone(&pids);
-        let seen = events(&stage.path(".raft/test/events.jsonl"));
+        let seen = events(&test_dir.path(".raft/test/events.jsonl"));
         assert_eq!(of_kind(&seen, "stopped")[0]["leftovers"], 0, "{seen:?}");
         assert_eq!(of_kind(&seen, "crash").len(), 0, "{seen:?}");
-        assert!(!stage.path(".raft/test/state.json").exists());
+        assert!(!test_dir.path(".raft/test/state.json").exists());
     }
 }
 
 #[test]
 fn killed_supervisor_ends_its_nodes() {
-    let stage = Stage::new();
-    let (child, pids) = up(&stage, DEAF);
+    let test_dir = TestDir::new();
+    let (child, pids) = up(&test_dir, DEAF);
     signal(&child, Signal::SIGKILL);
     finish(child);
     wait_until_gone(&pids);
     // The killed supervisor has left a state file behind. Other commands must not take it for a running
     // cluster.
-    let output = stage.run(&["down"]);
+    let output = test_dir.run(&["down"]);
     assert_eq!(code(&output), 0, "{output:?}");
 }
 
 #[test]
 fn nodes_that_do_not_listen_are_killed_after_the_grace() {
-    let stage = Stage::new();
-    let (child, pids) = up(&stage, DEAF);
+    let test_dir = TestDir::new();
+    let (child, pids) = up(&test_dir, DEAF);
     signal(&child, Signal::SIGTERM);
     finish(child);
     wait_until_gone(&pids);
-    let seen = events(&stage.path(".raft/test/events.jsonl"));
+    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     let note = of_kind(&seen, "note")[0]["text"].as_str().unwrap();
     assert!(note.starts_with("n1 n2 n3 killed after"), "{note}");
 }
 
 #[test]
 fn a_closed_output_does_not_keep_nodes_alive() {
-    let stage = Stage::new();
-    let (mut child, pids) = up(&stage, DEAF);
+    let test_dir = TestDir::new();
+    let (mut child, pids) = up(&test_dir, DEAF);
     drop((child.stdout.take(), child.stderr.take()));
     signal(&child, Signal::SIGHUP);
     assert_eq!(code(&finish(child)), 130);
@@ -86,16 +86,16 @@ fn a_closed_output_does_not_keep_nodes_alive() {
 /// The reader of the output hangs, as a terminal does after Ctrl-S.
 #[test]
 fn blocked_output_does_not_keep_nodes_alive() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let (_reader, mut writer) = pipe().unwrap();
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).unwrap();
     while writer.write(b"\n").is_ok() {}
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::empty())).unwrap();
-    let server = stage.script("server", POLITE);
-    let mut command = stage.command(&["up", "--log-format", "json", "--bin"]);
+    let server = test_dir.script("server", POLITE);
+    let mut command = test_dir.command(&["up", "--log-format", "json", "--bin"]);
     command.arg(server).stdout(writer.try_clone().unwrap()).stderr(writer);
     let child = command.spawn().unwrap();
-    let pids = stage.pids(3);
+    let pids = test_dir.pids(3);
     signal(&child, Signal::SIGTERM);
     assert_eq!(code(&finish(child)), 130);
     wait_until_gone(&pids);
@@ -103,27 +103,27 @@ fn blocked_output_does_not_keep_nodes_alive() {
 
 #[test]
 fn second_supervisor_is_refused() {
-    let stage = Stage::new();
-    let (child, pids) = up(&stage, POLITE);
-    let second = stage.run(&["up", "--bin", stage.path("server").to_str().unwrap()]);
+    let test_dir = TestDir::new();
+    let (child, pids) = up(&test_dir, POLITE);
+    let second = test_dir.run(&["up", "--bin", test_dir.path("server").to_str().unwrap()]);
     assert_eq!(code(&second), 2, "{second:?}");
     let said = text(&second.stderr);
     assert!(said.contains(&format!("process {}", child.id())), "{said}");
     assert_alive(&pids);
 
-    let down = stage.run(&["down"]);
+    let down = test_dir.run(&["down"]);
     assert_eq!(code(&down), 0, "{down:?}");
     assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
     assert_eq!(code(&finish(child)), 130);
     wait_until_gone(&pids);
-    assert!(text(&stage.run(&["down"]).stdout).contains("nothing runs"));
+    assert!(text(&test_dir.run(&["down"]).stdout).contains("nothing runs"));
 }
 
 #[test]
 fn early_exit_of_a_node_shows_its_log() {
-    let stage = Stage::new();
-    let server = stage.script("server", "echo 'error: no such luck' >&2; exit 2");
-    let output = stage.run(&["up", "--bin", server.to_str().unwrap()]);
+    let test_dir = TestDir::new();
+    let server = test_dir.script("server", "echo 'error: no such luck' >&2; exit 2");
+    let output = test_dir.run(&["up", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 3, "{output:?}");
     let said = text(&output.stderr);
     assert!(said.contains("exited before it was ready: exit code 2"), "{said}");
@@ -132,9 +132,9 @@ fn early_exit_of_a_node_shows_its_log() {
 
 #[test]
 fn detached_start_reports_its_failure() {
-    let stage = Stage::new();
-    let server = stage.script("server", "echo 'error: no such luck' >&2; exit 2");
-    let output = stage.run(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
+    let test_dir = TestDir::new();
+    let server = test_dir.script("server", "echo 'error: no such luck' >&2; exit 2");
+    let output = test_dir.run(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 3, "{output:?}");
     let said = text(&output.stderr);
     assert!(said.starts_with("error: n") && said.contains("no such luck"), "{said}");
@@ -144,9 +144,9 @@ fn detached_start_reports_its_failure() {
 /// of files stands for the full disk.
 #[test]
 fn detached_start_reports_an_unwritable_log() {
-    let stage = Stage::new();
-    let server = stage.script("server", POLITE);
-    let up = stage.command(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
+    let test_dir = TestDir::new();
+    let server = test_dir.script("server", POLITE);
+    let up = test_dir.command(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
     let mut command = Command::new("env");
     command.args(["--ignore-signal=XFSZ", "prlimit", "--fsize=10"]);
     command.arg(up.get_program()).args(up.get_args());
@@ -157,20 +157,20 @@ fn detached_start_reports_an_unwritable_log() {
         said.starts_with("error: the cluster did not start (exit status: 1): could not"),
         "{said}"
     );
-    let log = stage.path(".raft/test/runner.log");
+    let log = test_dir.path(".raft/test/runner.log");
     assert!(said.contains(&format!("{}: File too large", log.display())), "{said}");
     assert!(said.contains("\n\nhint: free some space"), "{said}");
 }
 
 #[test]
 fn killed_detached_supervisor_ends_its_nodes() {
-    let stage = Stage::new();
-    let server = stage.script("server", DEAF);
-    let output = stage.run(&["up", "-d", "--bin", server.to_str().unwrap()]);
+    let test_dir = TestDir::new();
+    let server = test_dir.script("server", DEAF);
+    let output = test_dir.run(&["up", "-d", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 0, "{output:?}");
-    let pids = stage.pids(3);
+    let pids = test_dir.pids(3);
     let supervisor = wait_for("the supervisor's record", || {
-        let text = std::fs::read_to_string(stage.path(".raft/test/state.json")).ok()?;
+        let text = std::fs::read_to_string(test_dir.path(".raft/test/state.json")).ok()?;
         let record: serde_json::Value = serde_json::from_str(&text).ok()?;
         i32::try_from(record["runner"]["pid"].as_i64()?).ok()
     });
@@ -180,26 +180,26 @@ fn killed_detached_supervisor_ends_its_nodes() {
 
 #[test]
 fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
-    let stage = Stage::new();
-    let yaml = std::fs::read_to_string(stage.path("cluster.yaml")).unwrap();
+    let test_dir = TestDir::new();
+    let yaml = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let client = yaml.split("id: 2").nth(1).unwrap().split("client: ").nth(1).unwrap();
     let client = client.split(',').next().unwrap();
     let _holder = TcpListener::bind(client).unwrap();
-    let server = stage.script("server", POLITE);
-    let output = stage.run(&["up", "--bin", server.to_str().unwrap()]);
+    let server = test_dir.script("server", POLITE);
+    let output = test_dir.run(&["up", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 2, "{output:?}");
     let said = text(&output.stderr);
     let expected =
         format!("n2's client address {client} is used by process {}", std::process::id());
     assert!(said.contains(&expected), "{said}");
     assert!(said.contains("hint: stop that process") && said.contains("--port-offset"), "{said}");
-    assert!(!stage.path("pids").exists());
+    assert!(!test_dir.path("pids").exists());
 }
 
 #[test]
 fn invalid_start_is_a_usage_error() {
-    let stage = Stage::new();
-    let nowhere = stage.path("nowhere");
+    let test_dir = TestDir::new();
+    let nowhere = test_dir.path("nowhere");
     let nowhere = nowhere.to_str().unwrap();
     for args in [
         &["up", "--kill-interval", "30-15s"][..],
@@ -209,23 +209,23 @@ fn invalid_start_is_a_usage_error() {
         &["up", "--target", "nobody"],
         &["logs"],
     ] {
-        let output = stage.run(args);
+        let output = test_dir.run(args);
         assert_eq!(code(&output), 2, "{args:?}: {output:?}");
     }
-    let yaml = std::fs::read_to_string(stage.path("cluster.yaml")).unwrap();
+    let yaml = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let two: Vec<_> = yaml.lines().filter(|line| !line.contains("id: 3")).collect();
-    std::fs::write(stage.path("cluster.yaml"), two.join("\n")).unwrap();
-    let output = stage.run(&["up", "--kill-interval", "1s"]);
+    std::fs::write(test_dir.path("cluster.yaml"), two.join("\n")).unwrap();
+    let output = test_dir.run(&["up", "--kill-interval", "1s"]);
     assert_eq!(code(&output), 2, "{output:?}");
     assert!(text(&output.stderr).contains("a cluster of 2 nodes"), "{output:?}");
 }
 
 #[test]
 fn foreign_directory_is_left_alone() {
-    let stage = Stage::new();
-    let dir = stage.path("mine");
+    let test_dir = TestDir::new();
+    let dir = test_dir.path("mine");
     std::fs::create_dir(&dir).unwrap();
-    std::fs::write(stage.path("mine/cluster.yaml"), "version: 1\n").unwrap();
+    std::fs::write(test_dir.path("mine/cluster.yaml"), "version: 1\n").unwrap();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.args(["run", "kill-leader", "--dir"]).arg(&dir);
     let output = finish(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
@@ -239,7 +239,7 @@ fn foreign_directory_is_left_alone() {
 
 #[test]
 fn commands_without_a_running_cluster() {
-    let output = Stage::new().run(&["status"]);
+    let output = TestDir::new().run(&["status"]);
     assert_eq!(code(&output), 3, "{output:?}");
     assert!(text(&output.stdout).contains("not reachable"), "{output:?}");
 }

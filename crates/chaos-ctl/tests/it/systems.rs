@@ -12,7 +12,7 @@ use serde_json::Value;
 use test_support::built;
 
 use super::scenario::Permit;
-use super::stage::{Stage, finish, text};
+use super::test_dir::{TestDir, finish, text};
 
 const SYSTEM: &str = r#"version: 1
 name: star
@@ -31,7 +31,7 @@ const RUN: [&str; 8] =
 
 /// A directory with the files of a system.
 struct Lab {
-    stage: Stage,
+    test_dir: TestDir,
     _permit: Permit,
 }
 
@@ -39,8 +39,8 @@ impl Lab {
     /// Each change replaces a text of [`SYSTEM`].
     fn new(changes: &[(&str, &str)]) -> Self {
         built("raft-client");
-        let lab = Self { stage: Stage::new(), _permit: Permit::acquire() };
-        fs::write(lab.stage.path("star.py"), include_str!("systems/star.py")).unwrap();
+        let lab = Self { test_dir: TestDir::new(), _permit: Permit::acquire() };
+        fs::write(lab.test_dir.path("star.py"), include_str!("systems/star.py")).unwrap();
         lab.system(changes);
         lab
     }
@@ -51,7 +51,7 @@ impl Lab {
             yaml.replacen(old, new, 1)
         };
         let yaml = changes.iter().fold(SYSTEM.to_owned(), change);
-        fs::write(self.stage.path("star.yaml"), yaml).unwrap();
+        fs::write(self.test_dir.path("star.yaml"), yaml).unwrap();
     }
 
     /// Writes a scenario with a single fault.
@@ -60,12 +60,12 @@ impl Lab {
             "version: 1\nname: short\nshows: Little.\nnodes: {nodes}\nwarmup: 200ms\n\
              load: {{concurrency: 4}}\nguards: {{max_down: all}}\nschedule: [{{at: 0s, {fault}}}]\n"
         );
-        fs::write(self.stage.path("short.yaml"), yaml).unwrap();
+        fs::write(self.test_dir.path("short.yaml"), yaml).unwrap();
     }
 
     fn command(&self, program: &str, args: &[&str]) -> Command {
         let mut command = Command::new(program);
-        command.args(args).current_dir(self.stage.path("")).env_remove("RAFT_CONFIG");
+        command.args(args).current_dir(self.test_dir.path("")).env_remove("RAFT_CONFIG");
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }
@@ -87,7 +87,7 @@ impl Lab {
     }
 
     fn read(&self, file: &str) -> String {
-        fs::read_to_string(self.stage.path(file)).unwrap()
+        fs::read_to_string(self.test_dir.path(file)).unwrap()
     }
 
     fn results(&self, dir: &str) -> Value {

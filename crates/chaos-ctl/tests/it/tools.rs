@@ -10,7 +10,7 @@ use test_support::built;
 
 use super::control::by_name;
 use super::schema;
-use super::stage::{Stage, finish, text, wait_for};
+use super::test_dir::{TestDir, finish, text, wait_for};
 
 /// Runs `chaos-ctl ARGS…` in this directory. No cluster file is given.
 fn run_in(dir: &Path, args: &[&str]) -> Output {
@@ -154,25 +154,25 @@ fn doctor_and_list_faults_describe_the_machine() {
     let clock = faults.as_array().unwrap().iter().find(|it| it["fault"] == "clock").unwrap();
     assert!(clock["how"].as_str().unwrap().contains("libfaketime"), "{clock}");
 
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     built("raft-server");
     built("raft-client");
-    let findings = |stage: &Stage| -> (i32, Value) {
-        let output = stage.run(&["doctor", "-o", "json"]);
+    let findings = |test_dir: &TestDir| -> (i32, Value) {
+        let output = test_dir.run(&["doctor", "-o", "json"]);
         (code(&output), serde_json::from_slice(&output.stdout).unwrap())
     };
     let about = |found: &Value, what: &str| {
         let all = found.as_array().unwrap();
         all.iter().find(|it| it["about"] == what).unwrap().clone()
     };
-    let (_, found) = findings(&stage);
+    let (_, found) = findings(&test_dir);
     assert_eq!(about(&found, "ports")["text"], "all 9 of cluster test are free");
     assert_eq!(about(&found, "programs")["verdict"], "good", "{found}");
     assert!(found.as_array().unwrap().iter().all(|it| it["about"] != "browser"), "{found}");
-    let yaml = fs::read_to_string(stage.path("cluster.yaml")).unwrap();
+    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let port = yaml.split("client: ").nth(1).unwrap().split(',').next().unwrap();
     let _holder = std::net::TcpListener::bind(port).unwrap();
-    let (code, found) = findings(&stage);
+    let (code, found) = findings(&test_dir);
     let ports = about(&found, "ports");
     assert_eq!((code, &ports["verdict"]), (8, &json!("bad")), "{found}");
     let own = format!("n1's client address {port} is used by process {}", std::process::id());
@@ -279,21 +279,21 @@ fn a_cluster_needs_no_file() {
 /// Two clusters of the same file must run at the same time, and commands must find each of them.
 #[test]
 fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
-    let stage = Stage::new();
+    let test_dir = TestDir::new();
     let program = built("raft-server");
     let server = program.to_str().unwrap();
     let started = |args: &[&str]| {
-        let output = stage.run(&[args, &["-d", "--wait", "--bin", server]].concat());
+        let output = test_dir.run(&[args, &["-d", "--wait", "--bin", server]].concat());
         assert_eq!(code(&output), 0, "{output:?}");
     };
-    let lost = stage.run(&["down", "--port-offset", "2000"]);
+    let lost = test_dir.run(&["down", "--port-offset", "2000"]);
     assert_eq!(code(&lost), 3, "{lost:?}");
     let hint = by_name(&text(&lost.stderr));
     assert!(hint.contains("hint: `chaos-ctl up --port-offset 2000` starts it"), "{hint}");
     started(&["up"]);
     started(&["up", "--port-offset", "2000"]);
     let status = |args: &[&str]| -> Value {
-        let output = stage.run(&[&["status", "-o", "json"], args].concat());
+        let output = test_dir.run(&[&["status", "-o", "json"], args].concat());
         serde_json::from_slice(&output.stdout).unwrap()
     };
     let whole = |args: &[&str]| {
@@ -307,7 +307,7 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
         assert_ne!(first["nodes"][0]["pid"], second["nodes"][0]["pid"]);
     });
     for args in [&["down"][..], &["down", "--port-offset", "2000"]] {
-        let down = stage.run(args);
+        let down = test_dir.run(args);
         assert_eq!(code(&down), 0, "{down:?}");
         assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
     }
@@ -317,8 +317,8 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
 #[test]
 fn status_watch_ends_with_its_reader() {
     use std::io::{BufRead as _, BufReader};
-    let stage = Stage::new();
-    let mut child = stage.command(&["status", "--watch", "-o", "json"]).spawn().unwrap();
+    let test_dir = TestDir::new();
+    let mut child = test_dir.command(&["status", "--watch", "-o", "json"]).spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     for _ in 0..2 {
         let line = lines.next().unwrap().unwrap();

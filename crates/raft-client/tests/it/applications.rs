@@ -8,7 +8,7 @@ use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
 use test_support::{code_blocks, example, installed};
 use tokio::sync::watch;
 
-use crate::real::{Node, Real};
+use crate::server_cluster::{Node, ServerCluster};
 
 const PAGE: &str = include_str!("../../../../docs/applications.md");
 
@@ -51,7 +51,7 @@ async fn examples_in_rust_work() {
         let function = &example[example.find("async fn").unwrap()..];
         assert!(include_str!("applications.rs").contains(function), "{function}");
     }
-    let real = Real::start();
+    let real = ServerCluster::start();
     let kv = real.library().await.kv();
     kv.put("config/old", "1").await.unwrap();
     let (applied, mut config) = watch::channel(Vec::new());
@@ -80,7 +80,7 @@ async fn examples_in_rust_work() {
 #[tokio::test]
 async fn second_worker_continues_after_the_first() {
     let program = example("worker");
-    let real = Real::start();
+    let real = ServerCluster::start();
     let kv = real.library().await.kv();
     let mut done = kv.mirror(Keys::prefix("done/")).await.unwrap();
     let mut tokens = Vec::new();
@@ -101,7 +101,7 @@ async fn second_worker_continues_after_the_first() {
 /// The commands print what the page shows. Those in the background must run until the end.
 #[tokio::test]
 async fn examples_in_the_shell_work() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let address = real.library().await.options().endpoints[0].clone();
     let has_etcdctl = installed("etcdctl").is_some();
     // A child that has not started its program yet can lose a SIGTERM in the shell's handler.

@@ -13,7 +13,7 @@ use raft_client::{Client, Options};
 use serde_json::Value;
 
 use crate::fake::Fakes;
-use crate::real::{Node, Real, built, cluster_yaml, free_ports, server};
+use crate::server_cluster::{Node, ServerCluster, built, cluster_yaml, free_ports, server};
 
 pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
@@ -35,7 +35,7 @@ struct Load {
 }
 
 impl Load {
-    fn start(real: &Real) -> Self {
+    fn start(real: &ServerCluster) -> Self {
         let config = fs::read_to_string(real.dir.path().join("cluster.yaml")).unwrap();
         let clients = config.split("client: ").skip(1).map(|rest| rest.split(',').next().unwrap());
         let options = Options {
@@ -85,7 +85,7 @@ fn key(number: u64) -> String {
 }
 
 /// Writes a cluster file with another name, which contains only node 4.
-pub(crate) fn new_file(real: &Real, ports: &[u16]) -> PathBuf {
+pub(crate) fn new_file(real: &ServerCluster, ports: &[u16]) -> PathBuf {
     let path = real.dir.path().join("new.yaml");
     let yaml = cluster_yaml("next", ports).replace("{id: 1,", "{id: 4,");
     fs::write(&path, yaml + "storage: {dir: 'next/n{id}', segment: 1MiB}\n").unwrap();
@@ -93,14 +93,14 @@ pub(crate) fn new_file(real: &Real, ports: &[u16]) -> PathBuf {
 }
 
 /// Runs the client with the cluster file of the restored cluster.
-fn run_at_new(real: &Real, arguments: &[&str]) -> Output {
+fn run_at_new(real: &ServerCluster, arguments: &[&str]) -> Output {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.current_dir(real.dir.path()).args(["-f", "new.yaml"]).args(arguments);
     client.env_remove("RAFT_ENDPOINTS").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
     client.output().unwrap()
 }
 
-fn restore(real: &Real, backup: &Path, config: &Path) -> Output {
+fn restore(real: &ServerCluster, backup: &Path, config: &Path) -> Output {
     let mut command = Command::new(built("raft-server"));
     command.arg("restore").arg(backup).args(["--id", "4", "--config"]).arg(config);
     command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG").current_dir(real.dir.path());
@@ -108,7 +108,7 @@ fn restore(real: &Real, backup: &Path, config: &Path) -> Output {
 }
 
 /// Starts a cluster from the backup, and returns its node and its keys.
-fn restored(real: &Real, backup: &Path, ports: &[u16]) -> (Node, Vec<String>) {
+fn restored(real: &ServerCluster, backup: &Path, ports: &[u16]) -> (Node, Vec<String>) {
     let config = new_file(real, ports);
     let done = restore(real, backup, &config);
     assert_eq!(done.status.code(), Some(0), "{}", text(&done.stderr));
@@ -123,7 +123,7 @@ fn restored(real: &Real, backup: &Path, ports: &[u16]) -> (Node, Vec<String>) {
 /// has every write that was acknowledged before the command, without gaps.
 #[test]
 fn every_acknowledged_write_is_in_the_backup() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     let load = Load::start(&real);
     load.reach(200);
     fs::create_dir(real.dir.path().join("backups")).unwrap();
@@ -169,7 +169,7 @@ fn every_acknowledged_write_is_in_the_backup() {
 /// The old cluster does not accept a restored node as a new member. The restored node stays alone.
 #[test]
 fn the_old_cluster_refuses_a_restored_node() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     assert!(real.run(&["--timeout", "1m", "put", "k", "v"]).status.success());
     let backup = real.dir.path().join("a.backup");
     let output = real.run(&["backup", "a.backup"]);
@@ -189,7 +189,7 @@ fn the_old_cluster_refuses_a_restored_node() {
 /// The disk of the client is full. The command says so, and leaves no file.
 #[test]
 fn a_full_disk_leaves_no_file() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let value = "v".repeat(200_000);
     assert!(real.run(&["--timeout", "1m", "put", "k", &value[..100_000]]).status.success());
     assert!(real.run(&["put", "l", &value[..100_000]]).status.success());

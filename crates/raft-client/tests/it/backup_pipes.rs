@@ -9,7 +9,7 @@ use rustix::pty::{OpenptFlags, openpt};
 
 use crate::backup::{names, new_file, parts, text};
 use crate::fake::Fakes;
-use crate::real::{Real, built, free_ports};
+use crate::server_cluster::{ServerCluster, built, free_ports};
 
 fn backup(fakes: &Fakes, dir: &Path, place: &str) -> Command {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
@@ -73,7 +73,7 @@ fn a_broken_transfer_leaves_an_incomplete_stream() {
 /// `restore` and `inspect` read a pipe, and accept only the whole backup.
 #[test]
 fn only_a_whole_backup_is_restored_from_a_pipe() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     assert!(real.run(&["--timeout", "1m", "put", "k", &"v".repeat(100_000)]).status.success());
     let whole = real.run(&["backup", "-"]).stdout;
     let (ports, _reservations) = free_ports(3);

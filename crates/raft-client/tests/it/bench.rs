@@ -11,11 +11,11 @@ use raft_api::pb;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use serde_json::{Value, json};
 
-use crate::real::Real;
 use crate::schema;
+use crate::server_cluster::ServerCluster;
 
 /// Runs a benchmark and returns its JSON output.
-fn bench(real: &Real, arguments: &[&str]) -> Value {
+fn bench(real: &ServerCluster, arguments: &[&str]) -> Value {
     let all = [&["bench", "--wait", "1m", "-o", "json"][..], arguments].concat();
     let output = real.run(&all);
     let printed = String::from_utf8_lossy(&output.stderr);
@@ -25,7 +25,7 @@ fn bench(real: &Real, arguments: &[&str]) -> Value {
 
 /// The status of the leader, after it has applied all its log entries.
 #[tokio::main(flavor = "current_thread")]
-async fn leader(real: &Real) -> pb::StatusResponse {
+async fn leader(real: &ServerCluster) -> pb::StatusResponse {
     let status = real.run(&["get-leader"]);
     let printed = String::from_utf8(status.stdout).unwrap();
     let addr = printed.split_whitespace().find(|word| word.contains(':')).unwrap();
@@ -53,7 +53,7 @@ fn number(json: &Value, path: &str) -> u64 {
 /// are no other entries.
 #[test]
 fn writes_are_as_many_as_the_servers_have_applied() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     bench(&real, &["-n", "1", "--no-files"]);
     for pipeline in ["1", "20"] {
         let before = leader(&real);
@@ -93,7 +93,7 @@ fn percentiles_of_history(path: &Path, kind: &str) -> (Vec<u64>, [u64; 7]) {
 /// the three digits of the histograms and by the rounding to microseconds.
 #[test]
 fn percentiles_are_those_of_the_history() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let out = ["--out", "run", "--history", "history.jsonl"];
     let report =
         bench(&real, &[&["-c", "5", "-n", "3000", "--mix", "put=2,get=1"], &out[..]].concat());
@@ -129,7 +129,7 @@ fn percentiles_are_those_of_the_history() {
 /// the failover, and every acknowledged write was applied exactly once.
 #[test]
 fn a_pipelined_run_survives_its_leader() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     bench(&real, &["-n", "1", "--no-files"]);
     let leader = usize::try_from(leader(&real).node_id).unwrap();
     let load = ["-c", "2", "--pipeline", "20", "--until-faults", "1", "-z", "1m", "--verify"];
@@ -157,7 +157,7 @@ fn signal(child: &Child, name: &str) {
 /// A pause of the benchmark must not be reported as an outage of the cluster.
 #[test]
 fn a_bench_that_was_stopped_says_so() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let load = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "-t", "9s", "--no-files"];
     let mut command = real.client(&[&load[..], &["-o", "json"]].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -189,7 +189,7 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 /// The load does not wait for a reader of its messages. A signal ends the wait for a reader of the report.
 #[test]
 fn a_reader_that_stands_still_does_not_hold_up_the_load() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--no-files"];
     let output = real.client(&load).stderr(writer).output().unwrap();
@@ -213,7 +213,7 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
 /// output.
 #[test]
 fn the_file_is_as_its_schema_says() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/bench.schema.json");
     let schema: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     let wrong = |json: &Value| schema::faults(&schema, json);
@@ -257,7 +257,7 @@ fn a_screen_needs_a_terminal() {
 }
 
 /// Runs a benchmark, and returns its exit code, its report and its standard error.
-fn report(real: &Real, arguments: &[&str]) -> (Option<i32>, String, String) {
+fn report(real: &ServerCluster, arguments: &[&str]) -> (Option<i32>, String, String) {
     let output = real.run(&[&["bench", "--wait", "1m"][..], arguments].concat());
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (output.status.code(), text(output.stdout), text(output.stderr))
@@ -265,7 +265,7 @@ fn report(real: &Real, arguments: &[&str]) -> (Option<i32>, String, String) {
 
 #[test]
 fn run_that_cannot_be_saved_or_compared_is_refused() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let dir = tempfile::tempdir().unwrap();
     let out = |name: &str| dir.path().join(name).display().to_string();
     // A file with the name of the wanted directory.
@@ -297,7 +297,7 @@ fn run_that_cannot_be_saved_or_compared_is_refused() {
 
 #[test]
 fn dropped_operations_fail_the_run() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let load = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
     let expecting = [&load[..], &["--expect", "errors<0.1%"]].concat();
     let (code, stdout_text, printed) = report(&real, &expecting);
@@ -310,7 +310,7 @@ fn dropped_operations_fail_the_run() {
 /// all others exactly, and it ends on time or after a signal.
 #[test]
 fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let load = ["bench", "--wait", "1m", "-c", "4", "-w", "0s", "-r", "10m", "--no-files"];
     for arrivals in ["constant", "poisson"] {
         let more = ["-o", "json", "-z", "2s", "--arrivals", arrivals];
@@ -337,7 +337,7 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
 /// the run sends nothing.
 #[test]
 fn every_run_is_kept_or_not_begun() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     std::fs::create_dir_all(real.dir.path().join(".raft/real/logs")).unwrap();
     let runs = real.dir.path().join(".raft/real/bench");
     let load = ["bench", "--wait", "1m", "-n", "20", "-c", "2"];
@@ -366,7 +366,7 @@ fn every_run_is_kept_or_not_begun() {
 /// HdrHistogram's own log processor ignores lines with a tag unless its user asks for this tag.
 #[test]
 fn a_log_of_histograms_has_no_tags() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     assert_eq!(report(&real, &["-n", "20", "--out", "run"]).0, Some(0));
     let log = std::fs::read_to_string(real.dir.path().join("run/put.hlog")).unwrap();
     let lines: Vec<&str> = log.lines().filter(|line| !line.starts_with(['#', '"'])).collect();
@@ -375,7 +375,7 @@ fn a_log_of_histograms_has_no_tags() {
 
 #[test]
 fn a_history_is_of_every_operation() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ops.jsonl");
     let file = path.display().to_string();
@@ -396,7 +396,7 @@ fn a_history_is_of_every_operation() {
 /// The report accepts all ways to choose the output format, like the other commands.
 #[test]
 fn the_form_of_the_report_is_chosen_as_everywhere() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let load = ["bench", "--wait", "1m", "-n", "5", "--no-files"];
     let is_json = |output: Output| {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -412,7 +412,7 @@ fn the_form_of_the_report_is_chosen_as_everywhere() {
 /// such a run uses puts.
 #[test]
 fn a_run_is_verified_and_written_down() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let both = ["-n", "300", "-c", "3", "--verify", "--history", "ops.jsonl", "--no-files"];
     for mix in [&[][..], &["--mix", "put=1,get=2,cas=1"]] {
         let report = bench(&real, &[&both[..], mix].concat());
@@ -432,7 +432,7 @@ fn a_run_is_verified_and_written_down() {
 /// A run replaces the files of an older run in the same directory, and keeps all other files.
 #[test]
 fn a_directory_holds_one_run() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let out = real.dir.path().join("out");
     let load = ["-n", "20", "--out", "out"];
     assert_eq!(report(&real, &[&load[..], &["--mix", "put,get"]].concat()).0, Some(0));
@@ -457,7 +457,7 @@ fn a_directory_holds_one_run() {
 /// the saved runs.
 #[test]
 fn runs_are_found_by_their_names() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     let nothing =
@@ -487,7 +487,7 @@ fn runs_are_found_by_their_names() {
 /// An interrupted run cannot serve as a reference for other runs.
 #[test]
 fn an_interrupted_run_is_not_saved() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let load = ["bench", "--wait", "1m", "-z", "1m", "-w", "0s", "--no-files", "--save", "half"];
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -522,7 +522,7 @@ fn a_full_disk_is_found_before_the_run() {
 /// The exit code must not say that the client sent nothing.
 #[test]
 fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let load = ["bench", "--wait", "1m", "-z", "3s", "-w", "0s", "--out", "run"];
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -538,7 +538,7 @@ fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
 
 #[test]
 fn a_range_that_was_cut_short_says_so() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     for key in ["a", "b"] {
         assert!(real.run(&["put", key, "1"]).status.success());
     }
@@ -554,7 +554,7 @@ fn a_range_that_was_cut_short_says_so() {
 /// The JSON output names every expectation, and whether the run has met it.
 #[test]
 fn an_expectation_that_is_not_kept_is_an_object() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let expect = ["--expect", "ops>1000000000", "--expect", "unavail<1h"];
     let load = ["bench", "-o", "json", "--wait", "1m", "-n", "50", "--no-files"];
     let output = real.run(&[&load[..], &expect].concat());

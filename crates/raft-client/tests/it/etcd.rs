@@ -357,7 +357,7 @@ impl Etcd {
     /// Returns `None` if etcd is not installed.
     fn start() -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
-        let (ports, _reservations) = crate::real::free_ports(2);
+        let (ports, _reservations) = crate::server_cluster::free_ports(2);
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let (client_url, peer_url) = (url(ports[0]), url(ports[1]));
         let mut etcd = Command::new("etcd");

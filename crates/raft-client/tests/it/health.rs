@@ -4,7 +4,7 @@ use assert_cmd::Command;
 use raft_api::pb::DiskSpace;
 
 use crate::fake::Fakes;
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 /// Returns the exit code, and the output after the table.
 fn status(fakes: &Fakes) -> (i32, String) {
@@ -219,7 +219,7 @@ fn a_node_that_is_no_member_any_more_is_not_missed() {
 /// entries of its log are committed.
 #[test]
 fn a_node_that_has_applied_nothing_does_not_call_a_key_unset() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     let put = real.run(&["--timeout", "30s", "put", "k", "v"]);
     assert!(put.status.success(), "{put:?}");
     (1..=3).for_each(|id| real.kill(id));

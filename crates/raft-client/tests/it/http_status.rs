@@ -6,7 +6,7 @@ use std::net::TcpStream;
 
 use serde_json::Value;
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 /// Reads `/status` at this address.
 fn page(address: &str) -> Value {
@@ -21,7 +21,7 @@ fn page(address: &str) -> Value {
 /// know. Programs can read either of them.
 #[test]
 fn the_status_page_has_the_fields_of_the_client() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     assert!(real.run(&["--timeout", "50s", "put", "key", "value"]).status.success());
     let output = real.run(&["status", "-o", "json"]);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -9,7 +9,7 @@ use nix::unistd::Pid;
 use raft_client::{Client, Keys, Op, Txn};
 use tokio::time::sleep;
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 /// So long that only a release can free a lock during a test.
 const LONG: Duration = Duration::from_hours(1);
@@ -24,7 +24,7 @@ async fn until_queue_has(client: &Client, keys: u64) {
 
 /// Starts a script under the lock, and waits for its first line. The output ends when all its processes
 /// have ended.
-fn hold(real: &Real, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
+fn hold(real: &ServerCluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
     let mut command =
         real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);
     let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
@@ -39,7 +39,7 @@ fn signal(child: &Child, signal: Signal) {
 
 #[tokio::test]
 async fn lock_over_ordinary_keys_is_refused() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let client = real.library().await;
     client.put("job/mode".into(), "fast".into()).await.unwrap();
     let errors = [client.lock("job", LONG).await.err(), client.elected("job").await.err()];
@@ -49,7 +49,7 @@ async fn lock_over_ordinary_keys_is_refused() {
 
 #[tokio::test]
 async fn lock_passes_to_the_next_contender_with_a_higher_token() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     let client = real.library().await;
     let first = client.lock("job", LONG).await.unwrap();
     // A contender that gives up leaves the queue.
@@ -79,7 +79,7 @@ async fn lock_passes_to_the_next_contender_with_a_higher_token() {
 
 #[tokio::test]
 async fn lock_command_passes_on_signals_and_the_exit_code() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let client = real.library().await;
     let script =
         "trap 'echo first >> order; exit 42' TERM; echo $RAFT_LOCK_REVISION; sleep 600 & wait";
@@ -107,7 +107,7 @@ async fn lock_command_passes_on_signals_and_the_exit_code() {
 /// The processes ignore SIGTERM, and one of them is an orphan in a session of its own.
 #[tokio::test]
 async fn holder_without_a_majority_ends_its_command_before_the_lease() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     let leader = real.library().await.get_leader().await.unwrap().node;
     let (mut holder, mut output) =
         hold(&real, "4s", "trap '' TERM; (setsid sleep 600 &); echo; sleep 600");

@@ -23,7 +23,6 @@ mod locks;
 mod membership;
 mod pages;
 mod pipe;
-mod real;
 mod reconcile;
 mod relay;
 #[path = "generated/released.rs"]
@@ -31,6 +30,7 @@ mod released;
 mod retries;
 mod schema;
 mod screen;
+mod server_cluster;
 mod set_config;
 mod shell;
 mod stages;

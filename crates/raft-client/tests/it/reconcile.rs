@@ -14,7 +14,7 @@ use raft_client::{Client, MemberRole, Options};
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
-use crate::real::{Node, cluster_yaml, free_ports, server};
+use crate::server_cluster::{Node, cluster_yaml, free_ports, server};
 
 /// The exit code of a command that has waited in vain.
 const TIMED_OUT: i32 = 124;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 const TIME_LIMIT: Duration = Duration::from_secs(20);
 
@@ -25,7 +25,7 @@ struct Terminal {
 }
 
 impl Terminal {
-    fn start(real: &Real, arguments: &[&str], [columns, rows]: [u16; 2]) -> Self {
+    fn start(real: &ServerCluster, arguments: &[&str], [columns, rows]: [u16; 2]) -> Self {
         let outside = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         grantpt(&outside).unwrap();
         unlockpt(&outside).unwrap();
@@ -96,7 +96,7 @@ impl Drop for Terminal {
 /// terminal has its old settings.
 #[test]
 fn a_key_ends_the_run_and_the_terminal_is_as_before() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     assert!(real.run(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     for (key, size) in [(&b"xq"[..], [40, 10]), (b"\x03", [80, 24])] {
         let load = ["bench", "--tui", "-z", "10m", "-w", "0s", "-c", "2", "--no-files"];

@@ -304,9 +304,9 @@ fn set_config_timeout_exits_124() {
 /// start it.
 #[test]
 fn a_silent_newcomer_is_named_when_time_is_up() {
-    let real = crate::real::Real::start();
+    let real = crate::server_cluster::ServerCluster::start();
     assert!(real.run(&["get-leader", "--wait", "30s"]).status.success());
-    let (ports, _reservations) = crate::real::free_ports(1);
+    let (ports, _reservations) = crate::server_cluster::free_ports(1);
     let port = ports[0];
     let add = format!("4=127.0.0.1:{port}");
     let output = real.run(&["--timeout", "1500ms", "set-config", "--add", &add]);
@@ -321,13 +321,14 @@ fn a_silent_newcomer_is_named_when_time_is_up() {
 /// lost their data directories and founded a new cluster, n3 has the only copy of the old data.
 #[test]
 fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
-    let mut real = crate::real::Real::start();
-    let remove = |real: &crate::real::Real, more: &[&str]| {
+    let mut real = crate::server_cluster::ServerCluster::start();
+    let remove = |real: &crate::server_cluster::ServerCluster, more: &[&str]| {
         let wish = ["--timeout", "30s", "set-config", "--remove", "3"];
         let output = real.run(&[&wish[..], more].concat());
         (output.status.code(), String::from_utf8(output.stderr).unwrap())
     };
-    let is_ready = |real: &crate::real::Real| real.run(&["status"]).status.success();
+    let is_ready =
+        |real: &crate::server_cluster::ServerCluster| real.run(&["status"]).status.success();
     while !is_ready(&real) {}
     real.kill(3);
     assert_eq!(remove(&real, &["--dry-run"]), (Some(0), String::new()), "a node has failed");

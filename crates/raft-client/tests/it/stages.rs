@@ -4,7 +4,7 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 /// The stages of a node for which there are measurements.
 fn measured(node: &Value) -> Vec<&str> {
@@ -17,7 +17,7 @@ fn measured(node: &Value) -> Vec<&str> {
 /// the total is the sum of the parts. Without load, there are no measurements.
 #[test]
 fn stages_show_the_time_of_each_step() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     assert!(real.run(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     let mut load = real.client(&["bench", "-c", "1", "-z", "10m", "--no-files"]);
     let mut load = load.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
@@ -63,7 +63,7 @@ fn stages_show_the_time_of_each_step() {
 
 /// Repeats the command until its output contains these words, because the load starts and ends at
 /// an unknown time.
-fn said_in_time(real: &Real, words: &str) -> String {
+fn said_in_time(real: &ServerCluster, words: &str) -> String {
     let say = || real.run(&["status", "--stages", "--for", "300ms"]).stdout;
     let all = (0..100).map(|_| String::from_utf8(say()).unwrap());
     all.into_iter().find(|text| text.contains(words)).expect("it is said at last")

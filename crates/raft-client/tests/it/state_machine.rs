@@ -4,10 +4,10 @@
 use serde_json::Value;
 use test_support::example;
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 /// The exit code, standard output and standard error.
-fn run(real: &Real, arguments: &[&str]) -> (i32, String, String) {
+fn run(real: &ServerCluster, arguments: &[&str]) -> (i32, String, String) {
     let output = real.client(&["--timeout", "30s"]).args(arguments).output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
@@ -15,7 +15,7 @@ fn run(real: &Real, arguments: &[&str]) -> (i32, String, String) {
 
 #[test]
 fn the_counter_returns_its_results_and_its_reasons() {
-    let real = Real::of_program(&example("counter"));
+    let real = ServerCluster::of_program(&example("counter"));
     let printed = |result: &str| (0, result.to_owned(), String::new());
     assert_eq!(run(&real, &["propose", "--raw", "add 5"]), printed("5"));
     assert_eq!(run(&real, &["propose", "--raw", "add -2"]), printed("3"));
@@ -39,7 +39,7 @@ fn the_counter_returns_its_results_and_its_reasons() {
 
 #[test]
 fn each_command_of_the_store_names_the_other_state_machine() {
-    let real = Real::of_program(&example("counter"));
+    let real = ServerCluster::of_program(&example("counter"));
     let commands = [
         "put k v",
         "put k v --lease 1",

@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 use raft_client::{Client, Condition, Event, KeyValue, Keys, Op, Read, StoreError, Txn};
 use tokio::time::sleep;
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 async fn leader(client: &Client) -> usize {
     client.put("probe".into(), "".into()).await.unwrap().receipt.leader.try_into().unwrap()
@@ -32,7 +32,7 @@ fn two_puts(events: &[Event]) -> (&KeyValue, &KeyValue) {
 async fn watch_and_transactions_survive_killed_nodes() {
     const WRITERS: usize = 4;
     const WRITES: usize = 25;
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     let client = real.library().await;
     let mut watch = client.watch(Keys::prefix("w/")).await.unwrap();
     let (mut versions, mut revision) = (0, 0);
@@ -60,7 +60,7 @@ async fn watch_and_transactions_survive_killed_nodes() {
 
 #[tokio::test]
 async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     let client = real.library().await;
     let leader = leader(&client).await;
     let txn = Txn::new().when(Condition::missing("owner")).then(Op::put("owner", "me"));
@@ -77,7 +77,7 @@ async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
 /// The large values do not fit into one message, so the client must also find the size of the pages.
 #[tokio::test]
 async fn pages_are_from_one_revision() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let client = real.library().await;
     let small = (0..1500).map(|key| Op::put(format!("k/{key:04}"), "old"));
     client.txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
@@ -100,7 +100,7 @@ async fn pages_are_from_one_revision() {
 
 #[tokio::test]
 async fn compacted_revision_is_a_typed_error() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let client = real.library().await;
     for written in join_all((0..4).map(|_| client.put("k".into(), "".into()))).await {
         written.unwrap();
@@ -122,7 +122,7 @@ async fn compacted_revision_is_a_typed_error() {
 /// Compares the output of each command with tests/screens/store.txt.
 #[tokio::test]
 async fn commands_for_keys_print_their_results_and_errors() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let lease =
         real.library().await.grant_lease(Duration::from_hours(1)).await.unwrap().id.to_string();
     let mut transcript = String::new();
@@ -152,7 +152,7 @@ async fn commands_for_keys_print_their_results_and_errors() {
 
 #[tokio::test]
 async fn bench_cleans_only_its_own_keys() {
-    let real = Real::start();
+    let real = ServerCluster::start();
     let client = real.library().await;
     let endpoints = client.options().endpoints.join(",");
     // The first key has the form of the bench's keys, and lies among those that it reads.

@@ -9,14 +9,14 @@ use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use raft_client::ClientCertificate;
 
-use crate::real::Real;
+use crate::server_cluster::ServerCluster;
 
 fn text(output: &Output) -> String {
     let [out, err] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     format!("{out}{err}")
 }
 
-impl Real {
+impl ServerCluster {
     /// Runs `raft-server certs`.
     fn certs(&self, arguments: &[&str]) -> String {
         let output = self.run_server(&[&["certs", "--config", "cluster.yaml"], arguments].concat());
@@ -59,7 +59,7 @@ fn copy(from: &Path, to: &Path) {
 /// client has only the rights in the cluster file, which the nodes read again without a restart.
 #[test]
 fn only_known_clients_are_served() {
-    let mut real = Real::prepared();
+    let mut real = ServerCluster::prepared();
     real.certs(&["web"]);
     (1..=3).for_each(|id| real.start_node(id));
     assert!(real.run(&["put", "web/a", "1"]).status.success());
@@ -81,7 +81,7 @@ fn only_known_clients_are_served() {
     assert!(status.contains("refuses this client") && !status.contains("recover"), "{status}");
     assert!(status.contains("DENIED") && !status.contains("DOWN"), "{status}");
 
-    let other = Real::prepared();
+    let other = ServerCluster::prepared();
     other.certs(&[]);
     let foreign = other.dir.path().join("certs/admin.pem");
     let refused = real.run(&["--cert", foreign.to_str().unwrap(), "get", "web/a"]);
@@ -125,7 +125,7 @@ fn only_known_clients_are_served() {
 /// A node cannot speak as another node, and clients cannot use the port for peers.
 #[test]
 fn a_node_needs_its_own_certificate() {
-    let mut real = Real::prepared();
+    let mut real = ServerCluster::prepared();
     real.certs(&[]);
     let certs = real.dir.path().join("certs");
     let stolen = real.dir.path().join("stolen");
@@ -163,13 +163,13 @@ fn a_node_needs_its_own_certificate() {
 /// those of a new authority. No write fails meanwhile.
 #[test]
 fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
-    let mut real = Real::start();
+    let mut real = ServerCluster::start();
     assert!(real.run(&["put", "a", "1"]).status.success());
     let load = ["bench", "-c", "2", "--rate", "200", "--verify", "-z", "2m", "-o", "json"];
     let certs = real.certs(&[]);
     assert!(certs.contains("optional: true"), "{certs}");
     let load = real.client(&load).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let restart_all = |real: &mut Real| {
+    let restart_all = |real: &mut ServerCluster| {
         for id in 1..=3 {
             real.stop_node(id);
             real.start_node(id);
@@ -200,7 +200,7 @@ fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
 /// The client gets the files of the last step, while the node still has those from before the first.
 #[tokio::test]
 async fn running_client_trusts_a_removed_authority_only_shortly() {
-    let mut real = Real::prepared();
+    let mut real = ServerCluster::prepared();
     real.certs(&[]);
     real.start_node(1);
     real.until(&["status"], |output| text(output).contains("1/3 up"));
@@ -224,7 +224,7 @@ async fn running_client_trusts_a_removed_authority_only_shortly() {
     assert!(!connects(&late).await);
 }
 
-impl Real {
+impl ServerCluster {
     /// How often a node has begun to use new certificates.
     fn renewals(&self, id: usize) -> usize {
         self.log(id).matches("uses new certificates").count()
@@ -234,7 +234,7 @@ impl Real {
 /// The certificates of the nodes also name their host, so they serve for `tls.clients`.
 #[test]
 fn client_with_only_authorities_checks_the_host() {
-    let mut real = Real::prepared();
+    let mut real = ServerCluster::prepared();
     real.certs(&[]);
     let file = real.dir.path().join("cluster.yaml");
     let (with_dir, ports) =

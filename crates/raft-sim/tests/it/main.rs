@@ -9,5 +9,5 @@ mod plan;
 mod regressions;
 #[path = "generated/released.rs"]
 mod released;
+mod sabotage;
 mod seeds;
-mod teeth;

@@ -5,11 +5,11 @@ use std::fs;
 use nix::sys::signal::Signal;
 
 use super::{CHAOS_CTL, Lab, RUN};
-use crate::stage::{signal, wait_for};
+use crate::test_dir::{signal, wait_for};
 
 /// The names of the processes whose working directory is below that of the test.
 fn processes(lab: &Lab) -> Vec<String> {
-    let dir = lab.stage.path("").canonicalize().unwrap();
+    let dir = lab.test_dir.path("").canonicalize().unwrap();
     let all = fs::read_dir("/proc").unwrap().flatten().map(|entry| entry.path());
     let ours = all.filter(|it| fs::read_link(it.join("cwd")).is_ok_and(|it| it.starts_with(&dir)));
     ours.filter_map(|it| fs::read_to_string(it.join("comm")).ok()).collect()
@@ -26,7 +26,7 @@ fn end_during_a_pause(by: Signal) -> Option<i32> {
     lab.scenario(2, "pause: {target: n2, for: 5m}");
     let mut child = lab.command(CHAOS_CTL, &RUN).spawn().unwrap();
     wait_for("the pause", || {
-        let events = fs::read_to_string(lab.stage.path("run/events.jsonl")).ok()?;
+        let events = fs::read_to_string(lab.test_dir.path("run/events.jsonl")).ok()?;
         events.contains("\"kind\":\"pause\"").then_some(())
     });
     let running = processes(&lab);

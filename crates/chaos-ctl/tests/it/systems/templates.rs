@@ -15,7 +15,7 @@ fn example() -> String {
 #[test]
 fn state_machine_on_the_library_passes_a_power_loss() {
     let (program, lab) = (example(), Lab::new(&[]));
-    fs::write(lab.stage.path("star.yaml"), SYSTEM).unwrap();
+    fs::write(lab.test_dir.path("star.yaml"), SYSTEM).unwrap();
     lab.scenario(3, POWER_LOSS);
     lab.run(0, &["--bin", &program]);
     let claims = ["no acknowledged write lost", "one leader per term"];
@@ -37,9 +37,9 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
         ("Notes", "Nodes", "unknown variant `Nodes`"),
         ("Notes", "Balance", r#"got the answer `{"Balance":"#),
     ] {
-        fs::write(lab.stage.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
+        fs::write(lab.test_dir.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
         assert_says(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
-        assert!(!lab.stage.path("run/results.json").exists());
+        assert!(!lab.test_dir.path("run/results.json").exists());
     }
 }
 

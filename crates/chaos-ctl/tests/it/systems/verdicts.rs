@@ -108,7 +108,7 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let args: Vec<&str> = args.iter().map(|arg| arg.to_str().unwrap()).collect();
     lab.scenario(1, "kill: {target: all, downtime: 100ms}");
     lab.expect(0, &args);
-    fs::remove_dir_all(lab.stage.path("run")).unwrap();
+    fs::remove_dir_all(lab.test_dir.path("run")).unwrap();
     // The kill takes effect, but the run must not pass without its other faults.
     let kill = "kill: {target: n2, downtime: 100ms}";
     lab.scenario(3, &format!("{kill}}}, {{at: 0s, {PARTITION}}}, {{at: 0s, {POWER_LOSS}"));

@@ -17,20 +17,20 @@ use test_support::{cluster_yaml, free_ports};
 pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 /// A temporary directory with the file of a three-node cluster on free ports.
-pub(crate) struct Stage {
+pub(crate) struct TestDir {
     dir: tempfile::TempDir,
 }
 
-impl Stage {
+impl TestDir {
     pub(crate) fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let stage = Self { dir };
+        let test_dir = Self { dir };
         // No port stays reserved: `chaos-ctl` would take the test for a process that uses the port.
         let (ports, _) = free_ports(9);
         let mut yaml = cluster_yaml("test", &ports);
         yaml.push_str("runner: {ready_timeout: 50s, stop: {grace: 500ms}}\n");
-        fs::write(stage.path("cluster.yaml"), yaml).unwrap();
-        stage
+        fs::write(test_dir.path("cluster.yaml"), yaml).unwrap();
+        test_dir
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {

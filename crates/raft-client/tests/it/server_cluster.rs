@@ -15,13 +15,13 @@ use tempfile::TempDir;
 pub(crate) use test_support::{Node, built, cluster_yaml, free_ports, server};
 
 /// A cluster of three nodes.
-pub(crate) struct Real {
+pub(crate) struct ServerCluster {
     pub(crate) dir: TempDir,
     nodes: [Option<Node>; 3],
     _reservations: Vec<TcpListener>,
 }
 
-impl Real {
+impl ServerCluster {
     pub(crate) fn start() -> Self {
         let mut real = Self::prepared();
         (1..=3).for_each(|id| real.start_node(id));
