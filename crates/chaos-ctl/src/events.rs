@@ -10,7 +10,7 @@ mod journal;
 mod summary;
 mod text;
 
-pub(crate) use chaos_run::events::Event;
+pub(crate) use chaos_files::events::Event;
 pub(crate) use clock::{micros, monotonic_us};
 pub(crate) use journal::{EventSink, Format, Journal, Traces};
 pub(crate) use raft_console::numbers::{HumanMicros, counted, grouped};

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
-use chaos_run::results::Results;
+use chaos_files::results::Results;
 use chaos_system::SystemFile;
 use raft_api::cluster::ClusterSpec;
 

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use chaos_run::events::LeaderLoss;
+use chaos_files::events::LeaderLoss;
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 use raft_sdk::health::StateHashes;

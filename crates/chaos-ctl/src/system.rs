@@ -13,7 +13,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use chaos_run::results::SystemKind;
+use chaos_files::results::SystemKind;
 use chaos_system::{Builtin, ClientKind, EtcdClient, Operation, Place, SystemFile};
 use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 

@@ -4,9 +4,9 @@ mod names;
 
 use std::path::{Path, PathBuf};
 
-use chaos_run::load_report::{Latency, LoadReport};
-use chaos_run::results::Results;
-use chaos_run::statistics::{self, Estimate, NOISE, Prefer, Trend};
+use chaos_files::load_report::{Latency, LoadReport};
+use chaos_files::results::Results;
+use chaos_files::statistics::{self, Estimate, NOISE, Prefer, Trend};
 use raft_console::numbers::{grouped, rounded};
 use serde::Serialize;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use chaos_run::fault::{FaultKind, FaultResult};
-use chaos_run::load_report::Verification;
-use chaos_run::outage::Spread;
-use chaos_run::results::Results;
+use chaos_files::fault::{FaultKind, FaultResult};
+use chaos_files::load_report::Verification;
+use chaos_files::outage::Spread;
+use chaos_files::results::Results;
 use raft_console::numbers::{HumanMicros, counted, grouped};
 
 /// Internal: a sentence for each kind of fault, and one for the writes, as far as they were measured.

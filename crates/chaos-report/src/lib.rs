@@ -24,12 +24,12 @@ mod violation;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use chaos_run::results::Results;
+use chaos_files::results::Results;
 use raft_console::files;
 
-pub use chaos_run::check::is_busy;
-pub use chaos_run::load_report::LAG_US_MIN;
-pub use chaos_run::statistics::Trend;
+pub use chaos_files::check::is_busy;
+pub use chaos_files::load_report::LAG_US_MIN;
+pub use chaos_files::statistics::Trend;
 use chart::picture::{self, Scheme};
 #[doc(hidden)]
 pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
@@ -67,7 +67,7 @@ pub enum ReportError {
         source: serde_json::Error,
     },
     /// Another version of `chaos-ctl` wrote the results.
-    #[error("{path} has schema {found:?}, but this program reads {expected:?}", path = path.display(), expected = chaos_run::results::SCHEMA)]
+    #[error("{path} has schema {found:?}, but this program reads {expected:?}", path = path.display(), expected = chaos_files::results::SCHEMA)]
     Schema {
         /// Path of `results.json`.
         path: PathBuf,

@@ -10,7 +10,7 @@ mod violations;
 
 use std::fmt::Display;
 
-use chaos_run::fault::FaultResult;
+use chaos_files::fault::FaultResult;
 
 use crate::chart::{close_ups, curves, legend, outages, palette, timeline};
 use crate::run::{Part, Run, clients};

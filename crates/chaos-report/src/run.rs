@@ -12,9 +12,9 @@ pub(crate) mod states;
 
 use std::path::Path;
 
-use chaos_run::fault::FaultResult;
-use chaos_run::lines::LineCounts;
-use chaos_run::results::{self, Results};
+use chaos_files::fault::FaultResult;
+use chaos_files::lines::LineCounts;
+use chaos_files::results::{self, Results};
 use events::Events;
 use files::RawFile;
 use history::{History, Window};

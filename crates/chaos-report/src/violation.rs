@@ -1,6 +1,6 @@
 //! Shortens and formats the description of a violation, with one line for each operation.
 
-use chaos_run::check::CheckId;
+use chaos_files::check::CheckId;
 
 /// Descriptions of more operations are shortened to the first `FIRST` operations and the last ones.
 const SHOWN_MAX: usize = 12;

@@ -15,7 +15,7 @@ mod report;
 mod run;
 mod target;
 
-pub use chaos_run::load_report::{
+pub use chaos_files::load_report::{
     Cluster, GapSummary, Latency, Service, Stall, Verification, VerifyResult,
 };
 pub use load::arrivals::{ArrivalRate, Arrivals};

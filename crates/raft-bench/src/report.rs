@@ -17,7 +17,7 @@ pub(crate) mod verdict;
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
-use chaos_run::load_report::{Cluster, GapSummary, Latency, Service, Verification, VerifyResult};
+use chaos_files::load_report::{Cluster, GapSummary, Latency, Service, Verification, VerifyResult};
 use raft_console::fold::fold;
 
 use self::expect::carries;

@@ -12,7 +12,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_run::load_report::Cluster;
+use chaos_files::load_report::Cluster;
 use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
 use tokio_util::sync::CancellationToken;

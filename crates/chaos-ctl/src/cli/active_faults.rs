@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use chaos_run::events::{Event, EventLine};
-use chaos_run::lines;
+use chaos_files::events::{Event, EventLine};
+use chaos_files::lines;
 
 use crate::NodeId;
 use crate::process::procfs::Stat;

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use chaos_run::results::{Results, VerdictWord};
+use chaos_files::results::{Results, VerdictWord};
 
 use crate::exit::Failure;
 use crate::process::run_dir::RunDir;

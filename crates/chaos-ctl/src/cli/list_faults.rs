@@ -1,6 +1,6 @@
 //! `chaos-ctl list-faults` lists the kinds of faults, and whether this machine supports them.
 
-use chaos_run::fault::FaultKind as Kind;
+use chaos_files::fault::FaultKind as Kind;
 use clap::Args;
 use raft_console::command_line::JsonFlag;
 use raft_console::table::table_within;

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use chaos_run::check::CheckId;
-use chaos_run::fault::FaultKind;
-use chaos_run::results::Results;
+use chaos_files::check::CheckId;
+use chaos_files::fault::FaultKind;
+use chaos_files::results::Results;
 use chaos_system::{ClientKind, SystemFile};
 use clap::Args;
 use raft_api::cluster::{ClusterSpec, TlsMode};

@@ -3,9 +3,9 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::results::{self, Results, SCHEMA, StoreResult};
 use chaos_report::{CALM_DIR, found, in_short};
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::results::{self, Results, SCHEMA, StoreResult};
 use clap::Args;
 
 use super::report::refuse_bench;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chaos_run::states::{NodeState, Role, StateLine};
+use chaos_files::states::{NodeState, Role, StateLine};
 use raft_api::leaderless::VoterCount;
 use serde::Serialize;
 
@@ -241,7 +241,7 @@ impl ClusterPicture {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::fault::FaultKind;
+    use chaos_files::fault::FaultKind;
 
     use super::*;
 

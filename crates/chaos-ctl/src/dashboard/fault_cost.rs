@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use chaos_run::outage::{Window, WriteEffect};
+use chaos_files::outage::{Window, WriteEffect};
 
 use super::cluster_picture::{Headline, Tone};
 use super::words;
@@ -214,8 +214,8 @@ impl LatestFault {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::fault::{FaultKind, FaultOutcome};
-    use chaos_run::states::Role;
+    use chaos_files::fault::{FaultKind, FaultOutcome};
+    use chaos_files::states::Role;
 
     use super::*;
     use crate::events::cost::tests::{kill, progress};

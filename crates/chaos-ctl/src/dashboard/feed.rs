@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 
-use chaos_run::progress::BenchProgress;
-use chaos_run::results::system_title;
-use chaos_run::states::{NodeState, StateLine};
+use chaos_files::progress::BenchProgress;
+use chaos_files::results::system_title;
+use chaos_files::states::{NodeState, StateLine};
 use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use serde::Serialize;

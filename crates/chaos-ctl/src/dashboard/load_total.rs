@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chaos_run::progress::BenchProgress;
+use chaos_files::progress::BenchProgress;
 use serde::Serialize;
 
 /// A sum does not wait longer than this for a bench that sends nothing, in microseconds.

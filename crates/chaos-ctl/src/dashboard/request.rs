@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chaos_run::states::NodeState;
+use chaos_files::states::NodeState;
 use serde::{Deserialize, Serialize};
 
 use crate::control::{ControlCommand, KillSignal, Scope};

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use chaos_run::states::{NodeState, Role, StateLine};
-use chaos_run::step::StepKind;
+use chaos_files::states::{NodeState, Role, StateLine};
+use chaos_files::step::StepKind;
 use raft_api::pb::{GetTraceResponse, TraceEntry};
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use chaos_run::fault::FaultOutcome;
-use chaos_run::states::StateLine;
+use chaos_files::fault::FaultOutcome;
+use chaos_files::states::StateLine;
 use serde::Serialize;
 
 use super::cluster_picture::{ClusterPicture, Headline, NodeControls};
@@ -93,7 +93,7 @@ impl StatusBoard {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::fault::FaultKind;
+    use chaos_files::fault::FaultKind;
 
     use super::*;
 

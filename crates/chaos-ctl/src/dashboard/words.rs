@@ -1,7 +1,7 @@
 //! Describes events in sentences for the page.
 
-use chaos_run::fault::FaultKind;
-use chaos_run::states::Role;
+use chaos_files::fault::FaultKind;
+use chaos_files::states::Role;
 
 use crate::events::{Event, HumanMicros, counted, leads};
 
@@ -93,7 +93,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::events::LeaderLoss;
+    use chaos_files::events::LeaderLoss;
 
     use super::*;
 

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use chaos_run::events::Event;
-use chaos_run::outage::{EFFECT_MAX_US, FaultSpan, LivePauses, Window, WriteEffect};
-use chaos_run::progress::BenchProgress;
-use chaos_run::states::Role;
+use chaos_files::events::Event;
+use chaos_files::outage::{EFFECT_MAX_US, FaultSpan, LivePauses, Window, WriteEffect};
+use chaos_files::progress::BenchProgress;
+use chaos_files::states::Role;
 use parking_lot::Mutex;
 
 /// Faults within this time count as one, in microseconds.

@@ -8,9 +8,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-use chaos_run::events::{Event, EventLine};
-use chaos_run::progress::BenchProgress;
-use chaos_run::states::StateLine;
+use chaos_files::events::{Event, EventLine};
+use chaos_files::progress::BenchProgress;
+use chaos_files::states::StateLine;
 use raft_api::pb::GetTraceResponse;
 
 use super::clock::{micros, monotonic_ns};

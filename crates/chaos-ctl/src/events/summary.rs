@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use chaos_run::events::Event;
-use chaos_run::fault::FaultKind;
-use chaos_run::states::Role;
+use chaos_files::events::Event;
+use chaos_files::fault::FaultKind;
+use chaos_files::states::Role;
 
 use super::{HumanMicros, counted};
 
@@ -89,7 +89,7 @@ impl fmt::Display for Summary {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::events::LeaderLoss;
+    use chaos_files::events::LeaderLoss;
 
     use super::*;
 

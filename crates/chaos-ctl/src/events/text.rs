@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use anstyle::{AnsiColor, Style};
-use chaos_run::events::Event;
-use chaos_run::fault::{FaultKind, FaultOutcome};
-use chaos_run::states::Role;
+use chaos_files::events::Event;
+use chaos_files::fault::{FaultKind, FaultOutcome};
+use chaos_files::states::Role;
 
 use super::{HumanMicros, counted};
 use crate::output::TextWidth;
@@ -161,7 +161,7 @@ pub(crate) fn id_list<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::events::LeaderLoss;
+    use chaos_files::events::LeaderLoss;
 
     use super::*;
     use crate::output::expect_view;

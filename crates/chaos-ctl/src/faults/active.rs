@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use chaos_run::fault::{FaultKind, FaultOutcome};
+use chaos_files::fault::{FaultKind, FaultOutcome};
 use raft_console::units::DurationRange;
 use tokio::task::JoinSet;
 

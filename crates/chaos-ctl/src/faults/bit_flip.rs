@@ -6,7 +6,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use chaos_run::fault::FaultOutcome;
+use chaos_files::fault::FaultOutcome;
 
 use super::FaultInjector;
 use super::active::Undo;

@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use chaos_run::events::LeaderLoss;
-use chaos_run::fault::FaultKind;
+use chaos_files::events::LeaderLoss;
+use chaos_files::fault::FaultKind;
 use nix::sys::signal::Signal;
 
 use super::FaultInjector;

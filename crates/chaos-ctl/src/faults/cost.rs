@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use chaos_run::fault::FaultKind;
-use chaos_run::outage::{EFFECT_MAX_US, Window, WriteEffect};
-use chaos_run::progress::BenchProgress;
+use chaos_files::fault::FaultKind;
+use chaos_files::outage::{EFFECT_MAX_US, Window, WriteEffect};
+use chaos_files::progress::BenchProgress;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 

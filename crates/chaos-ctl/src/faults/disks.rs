@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use chaos_run::disk::{Control, Ledger};
+use chaos_files::disk::{Control, Ledger};
 
 use super::FaultInjector;
 use super::active::{ActiveFault, Undo, lasts};
@@ -289,7 +289,7 @@ pub(super) fn describe(effect: &DiskEffect, who: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::fault::FaultKind;
+    use chaos_files::fault::FaultKind;
 
     use super::*;
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
+use chaos_files::fault::FaultKind;
 use chaos_net::{Cut, Link, Shape, partition};
-use chaos_run::fault::FaultKind;
 use raft_console::units::DurationRange;
 
 use super::FaultInjector;

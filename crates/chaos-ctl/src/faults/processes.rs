@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use chaos_files::events::LeaderLoss;
+use chaos_files::fault::FaultOutcome;
 use chaos_intercept::PowerLossError;
-use chaos_run::events::LeaderLoss;
-use chaos_run::fault::FaultOutcome;
 use nix::sys::signal::Signal;
 
 use super::FaultInjector;

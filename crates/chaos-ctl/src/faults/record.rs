@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chaos_run::fault::{FaultKind, FaultOutcome};
+use chaos_files::fault::{FaultKind, FaultOutcome};
 
 use crate::NodeId;
 use crate::events::{Event, grouped, monotonic_us};

@@ -11,8 +11,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use chaos_files::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
 use chaos_intercept::{Disk, PowerLossError};
-use chaos_run::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
 
 use crate::NodeId;
 use crate::exit::Failure;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::{Duration, Instant};
 
-use chaos_client::{Answer, Reply, Status};
+use chaos_protocol::{Answer, Reply, Status};
 use raft_api::pb::{Role, StatusResponse};
 
 use crate::NodeId;

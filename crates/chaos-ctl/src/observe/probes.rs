@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chaos_client::{Client, ClientError, Request};
+use chaos_protocol::{Client, ClientError, Request};
 use chaos_system::Operation;
 use parking_lot::{Mutex, MutexGuard};
 use raft_api::cluster::ClusterSpec;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use chaos_run::states;
+use chaos_files::states;
 use chaos_system::{EtcdClient, channel};
 use futures_util::future::join_all;
 use raft_api::cluster::{ClusterSpec, NodeConfig};

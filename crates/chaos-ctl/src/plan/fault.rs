@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use chaos_run::fault::FaultKind;
+use chaos_files::fault::FaultKind;
 use raft_console::units::{ByteSize, DurationRange};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

@@ -7,8 +7,8 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use chaos_run::load_report::LoadReport;
-use chaos_run::progress::{EVENTS_VARIABLE, GAPS_VARIABLE};
+use chaos_files::load_report::LoadReport;
+use chaos_files::progress::{EVENTS_VARIABLE, GAPS_VARIABLE};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;

@@ -5,8 +5,8 @@ use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 use std::time::Duration;
 
-use chaos_run::load_report::LoadReport;
-use chaos_run::progress::GapLine;
+use chaos_files::load_report::LoadReport;
+use chaos_files::progress::GapLine;
 
 /// The gaps that a running bench has reported.
 #[derive(Debug)]

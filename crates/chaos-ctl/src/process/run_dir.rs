@@ -54,7 +54,7 @@ impl RunDir {
 
     /// The path of the socket on which the supervisor receives the progress of load generators.
     pub(crate) fn load_socket(&self) -> PathBuf {
-        self.dir.join(chaos_run::progress::SOCKET)
+        self.dir.join(chaos_files::progress::SOCKET)
     }
 
     /// Locks the cluster for this process, until the lock is dropped or the process ends.

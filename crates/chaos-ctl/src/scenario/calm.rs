@@ -6,8 +6,8 @@
 use std::path::Path;
 use std::time::Duration;
 
+use chaos_files::results::Results;
 use chaos_report::CALM_DIR;
-use chaos_run::results::Results;
 
 use super::{EndedRun, MARK, Run};
 use crate::events::{Event, Format, HumanMicros, micros};

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use chaos_run::fault::FaultOutcome;
+use chaos_files::fault::FaultOutcome;
 use chaos_system::{Operation, Promise};
 use raft_console::units::HumanDuration;
 use tokio::time::sleep;

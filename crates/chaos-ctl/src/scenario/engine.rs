@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use chaos_run::fault::FaultKind;
+use chaos_files::fault::FaultKind;
 use tokio::time::{sleep, sleep_until};
 
 use super::clients::Clients;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
-use chaos_run::events::LeaderLoss;
-use chaos_run::states::Role;
+use chaos_files::events::LeaderLoss;
+use chaos_files::states::Role;
 use nix::sys::signal::Signal;
 use tokio::time::timeout;
 

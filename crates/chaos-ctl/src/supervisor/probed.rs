@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use chaos_client::{Answer, Client, Reply, Request};
+use chaos_protocol::{Answer, Client, Reply, Request};
 use chaos_system::Operation;
 use raft_console::units::HumanDuration;
 use tokio::time::{sleep, timeout};

@@ -7,8 +7,8 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 
-use chaos_run::states::{NodeState, Role, StateLine};
-use chaos_run::step::{ElectionStep, StepKind};
+use chaos_files::states::{NodeState, Role, StateLine};
+use chaos_files::step::{ElectionStep, StepKind};
 
 use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;

@@ -1,8 +1,8 @@
 //! Combines the results of a run with faults and of its calm run into one verdict.
 
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::results::Results;
 use chaos_report::in_short;
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::results::Results;
 
 use crate::exit::{Failure, ProgramExit};
 
@@ -32,7 +32,7 @@ pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::results::VerdictWord;
+    use chaos_files::results::VerdictWord;
 
     use super::super::conclude::SPEED_OPEN;
     use super::super::text::tests::results;

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::load_report::{LoadReport, Verification, VerifyResult};
-use chaos_run::outage::Spread;
-use chaos_run::states::{Role, StateLine};
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::load_report::{LoadReport, Verification, VerifyResult};
+use chaos_files::outage::Spread;
+use chaos_files::states::{Role, StateLine};
 use raft_console::units::HumanDuration;
 
 use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
@@ -329,7 +329,7 @@ fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Chec
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::check::BusyMachine;
+    use chaos_files::check::BusyMachine;
 
     use super::*;
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use chaos_files::check::{BusyMachine, Check, CheckId, CheckResult, passed_text};
+use chaos_files::fault::FaultResult;
+use chaos_files::outage::{Pauses, Spread};
+use chaos_files::results::{Results, SCHEMA};
 use chaos_report::without_name;
-use chaos_run::check::{BusyMachine, Check, CheckId, CheckResult, passed_text};
-use chaos_run::fault::FaultResult;
-use chaos_run::outage::{Pauses, Spread};
-use chaos_run::results::{Results, SCHEMA};
 use chaos_system::Operation;
 use serde_json::Value;
 
@@ -269,7 +269,7 @@ fn interfered(code: ProgramExit, why: String, orders: u64) -> (ProgramExit, Stri
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::check::{CheckId, CheckResult};
+    use chaos_files::check::{CheckId, CheckResult};
 
     use super::*;
 

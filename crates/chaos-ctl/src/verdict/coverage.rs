@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::fault::{FaultKind, FaultOutcome, OutcomeCounts};
-use chaos_run::results::Coverage;
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::fault::{FaultKind, FaultOutcome, OutcomeCounts};
+use chaos_files::results::Coverage;
 
 use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::grouped;

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use chaos_run::fault::FaultResult;
-use chaos_run::outage::{FaultCost, FaultSpan, Pauses, SHORT_PAUSE_US, Spread, Window};
+use chaos_files::fault::FaultResult;
+use chaos_files::outage::{FaultCost, FaultSpan, Pauses, SHORT_PAUSE_US, Spread, Window};
 
 use crate::faults::record::{FaultRecord, RecoveryTime};
 
@@ -94,8 +94,8 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
 mod tests {
     use std::time::Duration;
 
-    use chaos_run::fault::{FaultKind, FaultOutcome};
-    use chaos_run::load_report::{GapSummary, LoadReport, Service};
+    use chaos_files::fault::{FaultKind, FaultOutcome};
+    use chaos_files::load_report::{GapSummary, LoadReport, Service};
 
     use super::*;
 

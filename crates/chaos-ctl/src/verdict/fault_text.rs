@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use chaos_run::fault::{FaultKind, FaultOutcome, FaultResult};
-use chaos_run::outage::WriteEffect;
+use chaos_files::fault::{FaultKind, FaultOutcome, FaultResult};
+use chaos_files::outage::WriteEffect;
 
 use crate::events::{HumanMicros, id_list};
 use crate::output::TextWidth;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use chaos_run::fault::FaultResult;
-use chaos_run::load_report::LoadReport;
+use chaos_files::fault::FaultResult;
+use chaos_files::load_report::LoadReport;
 use chaos_system::Operation;
 use chaos_system::store_load::StoreHistory;
 use raft_api::cluster::ClusterSpec;

@@ -1,8 +1,8 @@
 //! The checks for a system that is not managed. Each check needs evidence from the client. Without
 //! it, the check is not exercised.
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::outage::Spread;
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::outage::Spread;
 use chaos_system::{EtcdClient, Promise};
 
 use super::checks;

@@ -6,8 +6,8 @@ pub(super) mod second_check;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use chaos_run::check::{Check, CheckResult};
-use chaos_run::results::{HistoryResult, HistoryVerdict};
+use chaos_files::check::{Check, CheckResult};
+use chaos_files::results::{HistoryResult, HistoryVerdict};
 use lin_check::list::ListHistory;
 use lin_check::{Budget, Certificate, History, Judgement};
 

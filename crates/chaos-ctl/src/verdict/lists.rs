@@ -4,8 +4,8 @@
 use std::fs;
 use std::path::Path;
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::results::{HistoryResult, HistoryVerdict};
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::results::{HistoryResult, HistoryVerdict};
 use lin_check::list::{Anomaly, ListFindings, ListHistory, ListOutcome};
 use lin_check::{Certificate, Outcome};
 

@@ -1,9 +1,9 @@
 //! Checks whether the load was sufficient: a run without enough load or measurements proves
 //! nothing.
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::load_report::LoadReport;
-use chaos_run::outage::{Spread, Window};
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::load_report::LoadReport;
+use chaos_files::outage::{Spread, Window};
 use lin_check::{Operation, Outcome as Ending};
 
 use super::findings::{Evidence, NO_FAULTS};

@@ -7,7 +7,7 @@ use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use chaos_run::results::LogSummary;
+use chaos_files::results::LogSummary;
 use lin_check::{History, Input, Outcome, Output};
 use raft_api::cluster::ClusterSpec;
 use serde::Deserialize;

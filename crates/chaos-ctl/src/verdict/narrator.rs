@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use chaos_run::fault::{FaultOutcome, FaultResult};
-use chaos_run::outage::Pauses;
+use chaos_files::fault::{FaultOutcome, FaultResult};
+use chaos_files::outage::Pauses;
 
 use super::fault_results;
 use crate::events::micros;
@@ -91,7 +91,7 @@ fn over_at(record: &FaultRecord) -> Option<u64> {
 mod tests {
     use std::io::Write as _;
 
-    use chaos_run::fault::FaultKind;
+    use chaos_files::fault::FaultKind;
 
     use super::*;
     use crate::NodeId;

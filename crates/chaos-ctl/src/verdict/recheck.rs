@@ -5,10 +5,10 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-use chaos_run::check::{Check, CheckResult};
-use chaos_run::events::{Event, EventLine};
-use chaos_run::load_report::LoadReport;
-use chaos_run::results::Results;
+use chaos_files::check::{Check, CheckResult};
+use chaos_files::events::{Event, EventLine};
+use chaos_files::load_report::LoadReport;
+use chaos_files::results::Results;
 
 use super::{checks, logs};
 
@@ -89,8 +89,8 @@ fn crashes(dir: &Path) -> Result<(u64, u64), String> {
 mod tests {
     use std::fs;
 
-    use chaos_run::check::CheckId::{self, NoCrash, NoWriteLost, NoWriteTwice, OneLeader};
-    use chaos_run::results::{HistoryResult, SystemKind};
+    use chaos_files::check::CheckId::{self, NoCrash, NoWriteLost, NoWriteTwice, OneLeader};
+    use chaos_files::results::{HistoryResult, SystemKind};
 
     use super::*;
     use crate::exit::ProgramExit;

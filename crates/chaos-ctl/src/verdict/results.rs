@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use chaos_run::results::{self, Results};
+use chaos_files::results::{self, Results};
 
 use crate::exit::Failure;
 

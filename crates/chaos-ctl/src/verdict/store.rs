@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::results::{StoreResult, StoreViolation};
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::results::{StoreResult, StoreViolation};
 use chaos_system::store_load::StoreHistory;
 pub(crate) use chaos_system::store_load::{FILE_NAME, OPERATIONS_MIN, TOLERANCE};
 use lin_check::store::{Action, Audit, Checked, Record, Subject, audit};

@@ -2,15 +2,15 @@
 
 use std::path::Path;
 
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::fault::{FaultOutcome, FaultResult};
+use chaos_files::load_report::LoadReport;
+use chaos_files::outage::Spread;
+use chaos_files::results::{HistoryVerdict, Results, StoreResult};
 use chaos_report::{
     CALM_NAMES, LAG_US_MIN, account, calm_figures, client_findings, client_groups, clock_note,
     costs, found, in_short, run_name,
 };
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::fault::{FaultOutcome, FaultResult};
-use chaos_run::load_report::LoadReport;
-use chaos_run::outage::Spread;
-use chaos_run::results::{HistoryVerdict, Results, StoreResult};
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
 use super::figure_table::figure_lines;
@@ -271,11 +271,11 @@ fn load_text(load: &LoadReport) -> String {
 pub(super) mod tests {
     use std::collections::BTreeMap;
 
-    use chaos_run::check::{BusyMachine, passed_text};
-    use chaos_run::fault::{FaultKind, OutcomeCounts};
-    use chaos_run::load_report::{Latency, Verification, VerifyResult};
-    use chaos_run::outage::Window;
-    use chaos_run::results::{Coverage, HistoryResult, SystemKind, VerdictWord};
+    use chaos_files::check::{BusyMachine, passed_text};
+    use chaos_files::fault::{FaultKind, OutcomeCounts};
+    use chaos_files::load_report::{Latency, Verification, VerifyResult};
+    use chaos_files::outage::Window;
+    use chaos_files::results::{Coverage, HistoryResult, SystemKind, VerdictWord};
 
     use super::super::calm::add_calm;
     use super::super::conclude::SPEED_OPEN;

@@ -5,9 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use chaos_run::events::EventLine;
-use chaos_run::results::Results;
-use chaos_run::states::StateLine;
+use chaos_files::events::EventLine;
+use chaos_files::results::Results;
+use chaos_files::states::StateLine;
 use serde_json::Value;
 
 use super::test_dir::text;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Condvar, Mutex, MutexGuard};
 use std::time::Duration;
 
-use chaos_run::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
+use chaos_files::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -1,7 +1,7 @@
 //! Close-ups of faults: a small chart for each, in bins of 10 ms.
 
-use chaos_run::fault::{FaultResult, ordinal};
-use chaos_run::step::StepKind;
+use chaos_files::fault::{FaultResult, ordinal};
+use chaos_files::step::StepKind;
 
 use super::palette;
 use crate::run::Run;

@@ -1,8 +1,8 @@
 //! Draws the states of the nodes, the leader terms and the faults over time, in a lane for each
 //! node and each kind of fault.
 
-use chaos_run::fault::{FaultResult, ordinal};
-use chaos_run::results::Results;
+use chaos_files::fault::{FaultResult, ordinal};
+use chaos_files::results::Results;
 
 use super::frame::{Frame, LEFT};
 use super::palette;

@@ -1,8 +1,8 @@
 //! The outages by kind of fault: a row for each kind, with a dot for each outage on a logarithmic
 //! time axis.
 
-use chaos_run::fault::{FaultResult, ordinal};
-use chaos_run::results::Results;
+use chaos_files::fault::{FaultResult, ordinal};
+use chaos_files::results::Results;
 
 use super::axis::{decades, lines};
 use crate::text::{self, Escaped, micros, put, px, real};

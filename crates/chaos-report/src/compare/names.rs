@@ -1,6 +1,6 @@
 //! Names two runs after the first property in which they differ.
 
-use chaos_run::results::Results;
+use chaos_files::results::Results;
 
 use super::{CALM_NAMES, RunSummary};
 

@@ -3,8 +3,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use chaos_run::fault::FaultKind;
-use chaos_run::results::value_text;
+use chaos_files::fault::FaultKind;
+use chaos_files::results::value_text;
 
 use super::{close, open};
 use crate::run::Run;

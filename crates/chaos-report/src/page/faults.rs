@@ -1,7 +1,7 @@
 //! The table of faults, with the effect of each fault on the cluster.
 
-use chaos_run::fault::{FaultOutcome, FaultResult, ordinal};
-use chaos_run::results::{Results, value_text};
+use chaos_files::fault::{FaultOutcome, FaultResult, ordinal};
+use chaos_files::results::{Results, value_text};
 
 use super::{NO_VALUE, cell, close, open};
 use crate::run::clients;

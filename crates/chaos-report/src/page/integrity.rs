@@ -1,7 +1,7 @@
 //! The section on data integrity, with the counts of the checker and of the clients.
 
-use chaos_run::load_report::{LoadReport, Verification};
-use chaos_run::results::HistoryResult;
+use chaos_files::load_report::{LoadReport, Verification};
+use chaos_files::results::HistoryResult;
 
 use super::{close, open};
 use crate::run::Run;

@@ -1,8 +1,8 @@
 //! The top of the page: the verdict, the main figures, and the checks.
 
-use chaos_run::check::CheckResult;
-use chaos_run::load_report::LoadReport;
-use chaos_run::results::{Results, VerdictWord};
+use chaos_files::check::CheckResult;
+use chaos_files::load_report::LoadReport;
+use chaos_files::results::{Results, VerdictWord};
 use raft_console::exit::ProgramExit;
 
 use super::{cell, close, open};

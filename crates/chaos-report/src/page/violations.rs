@@ -1,9 +1,9 @@
 //! The section on failed checks, which comes before anything else: which client wrote and which
 //! client read which value, and which writes were lost around which fault.
 
-use chaos_run::check::{Check, CheckId, CheckResult};
-use chaos_run::fault::{FaultResult, ordinal};
-use chaos_run::results::Results;
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::fault::{FaultResult, ordinal};
+use chaos_files::results::Results;
 use raft_console::exit::ProgramExit;
 
 use super::verdict::Headline;

@@ -2,8 +2,8 @@
 //! that append to lists. A foreign system has clients that write each key once in place of the
 //! latter, or only clients that append.
 
-use chaos_run::load_report::{LoadReport, Verification};
-use chaos_run::results::Results;
+use chaos_files::load_report::{LoadReport, Verification};
+use chaos_files::results::Results;
 
 use crate::text;
 

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use chaos_run::events::EventLine;
-use chaos_run::lines;
-use chaos_run::results::value_text;
-use chaos_run::states::{NodeState, Role, StateLine};
-use chaos_run::step::{ElectionStep, StepKind};
+use chaos_files::events::EventLine;
+use chaos_files::lines;
+use chaos_files::results::value_text;
+use chaos_files::states::{NodeState, Role, StateLine};
+use chaos_files::step::{ElectionStep, StepKind};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 

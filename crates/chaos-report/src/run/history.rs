@@ -6,8 +6,8 @@
 
 use std::path::Path;
 
-use chaos_run::fault::FaultResult;
-use chaos_run::lines;
+use chaos_files::fault::FaultResult;
+use chaos_files::lines;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 

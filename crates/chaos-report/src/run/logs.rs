@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chaos_run::states::{NodeState, StateLine};
+use chaos_files::states::{NodeState, StateLine};
 
 use super::span::Span;
 

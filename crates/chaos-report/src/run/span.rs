@@ -1,6 +1,6 @@
 //! The time that the page covers, and its division into bins.
 
-use chaos_run::results::Results;
+use chaos_files::results::Results;
 
 /// Maximum number of points in a series.
 pub(crate) const POINTS_MAX: u64 = 4_000;

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use chaos_run::lines;
-use chaos_run::states::{NodeState, Role, StateLine};
+use chaos_files::lines;
+use chaos_files::states::{NodeState, Role, StateLine};
 
 use super::logs::Logs;
 use super::span::Span;

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use chaos_run::load_report::{Verification, VerifyResult};
+use chaos_files::load_report::{Verification, VerifyResult};
 use lin_check::list::{ListFindings, ListHistory, ListInput};
 
 use super::Losses;

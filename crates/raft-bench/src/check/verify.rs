@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use chaos_run::load_report::VerifyResult;
+use chaos_files::load_report::VerifyResult;
 use futures_util::stream::{self, StreamExt as _};
 
 use super::registers::ReadCheck;

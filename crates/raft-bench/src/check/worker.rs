@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use tokio::time::Instant;
 
-use chaos_run::load_report::VerifyResult;
+use chaos_files::load_report::VerifyResult;
 
 use super::registers::{ReadCheck, Registers};
 use super::verify::{AppendRecord, Doubt, Judge};

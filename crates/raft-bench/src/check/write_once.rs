@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use chaos_run::load_report::{Verification, VerifyResult};
+use chaos_files::load_report::{Verification, VerifyResult};
 use futures_util::stream::{self, StreamExt as _};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;

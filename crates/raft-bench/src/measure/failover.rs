@@ -5,10 +5,10 @@ use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use chaos_run::events::{Event, EventLine};
-use chaos_run::load_report::Micros;
-use chaos_run::outage::Window;
-use chaos_run::states::Role;
+use chaos_files::events::{Event, EventLine};
+use chaos_files::load_report::Micros;
+use chaos_files::outage::Window;
+use chaos_files::states::Role;
 use serde::Serialize;
 
 use super::outages::{Gap, LeaderTerm};

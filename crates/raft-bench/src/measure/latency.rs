@@ -1,6 +1,6 @@
 //! Latencies as percentiles and as histogram bins.
 
-use chaos_run::load_report::Latency;
+use chaos_files::load_report::Latency;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 

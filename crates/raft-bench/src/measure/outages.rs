@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use chaos_run::load_report::{GapSummary, Service};
-use chaos_run::outage::outage_min_us;
+use chaos_files::load_report::{GapSummary, Service};
+use chaos_files::outage::outage_min_us;
 use hdrhistogram::Histogram;
 use raft_console::numbers::micros;
 use tokio::time::Instant;

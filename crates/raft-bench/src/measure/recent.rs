@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use chaos_run::outage::Window;
-use chaos_run::progress::BenchProgress;
+use chaos_files::outage::Window;
+use chaos_files::progress::BenchProgress;
 use hdrhistogram::Histogram;
 use raft_console::numbers::micros;
 use tokio::time::Instant;

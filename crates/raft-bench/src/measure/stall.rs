@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use chaos_run::load_report::Stall;
+use chaos_files::load_report::Stall;
 use nix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 

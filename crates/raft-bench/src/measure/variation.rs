@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use chaos_run::statistics::{self, RATE, SAMPLES, Variation};
+use chaos_files::statistics::{self, RATE, SAMPLES, Variation};
 use hdrhistogram::Histogram;
 use raft_console::numbers::as_float;
 

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write as _};
 
-use chaos_run::load_report::Service;
+use chaos_files::load_report::Service;
 
 use super::expect::carries;
 use super::summary::Summary;

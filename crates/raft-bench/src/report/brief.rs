@@ -48,7 +48,7 @@ fn rows(text: &str) -> usize {
 mod tests {
     use std::time::Duration;
 
-    use chaos_run::load_report::{Stall, Verification, VerifyResult};
+    use chaos_files::load_report::{Stall, Verification, VerifyResult};
 
     use super::super::example::{self, MS};
     use super::*;

@@ -3,7 +3,7 @@
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
-use chaos_run::load_report::{GapSummary, Latency, Service};
+use chaos_files::load_report::{GapSummary, Latency, Service};
 
 use super::summary::{Slices, Summary};
 use crate::measure::failover::FaultEvent;

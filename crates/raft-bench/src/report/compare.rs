@@ -5,8 +5,8 @@ mod row;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
-use chaos_run::load_report::{LoadReport, Verification};
-use chaos_run::statistics::{Estimate, RATE, Trend};
+use chaos_files::load_report::{LoadReport, Verification};
+use chaos_files::statistics::{Estimate, RATE, Trend};
 use raft_console::numbers::{as_float, grouped, micros, rounded, three_digits};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
@@ -364,7 +364,7 @@ fn differences(before: &LoadReport, after: &LoadReport) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::statistics::NOISE;
+    use chaos_files::statistics::NOISE;
 
     use super::*;
     use crate::report::example;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use raft_console::units::HumanDuration;
 use serde::Serialize;
 
-use chaos_run::load_report::{Latency, Service, Verification};
+use chaos_files::load_report::{Latency, Service, Verification};
 
 use super::summary::Summary;
 use crate::load::operation::Kind;
@@ -346,7 +346,7 @@ fn metric(name: &str) -> Option<Metric> {
 
 #[cfg(test)]
 mod tests {
-    use chaos_run::load_report::{Stall, VerifyResult};
+    use chaos_files::load_report::{Stall, VerifyResult};
 
     use super::*;
     use crate::report::example;

@@ -1,7 +1,7 @@
 //! Fields of `bench.json` that have two names. A test derives the published schema
 //! of this file from the types.
 
-use chaos_run::load_report::Latency;
+use chaos_files::load_report::Latency;
 use serde::{Serialize, Serializer};
 
 /// The round-trip times of empty requests.
@@ -47,14 +47,14 @@ impl Misses {
 mod tests {
     use std::time::Duration;
 
-    use chaos_run::load_report::LoadReport;
+    use chaos_files::load_report::LoadReport;
     use raft_console::schema::assert_published;
     use schemars::generate::Contract;
     use serde_json::Value;
 
     use super::super::example::summary;
     use super::super::summary::Summary;
-    use chaos_run::load_report::Stall;
+    use chaos_files::load_report::Stall;
 
     /// Readers accept missing fields, so a field with another name would silently be empty.
     #[test]

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_run::load_report::{Cluster, GapSummary, Latency, Micros, Service, Stall, Verification};
-use chaos_run::statistics::Variation;
+use chaos_files::load_report::{
+    Cluster, GapSummary, Latency, Micros, Service, Stall, Verification,
+};
+use chaos_files::statistics::Variation;
 use hdrhistogram::Histogram;
 use raft_console::exit::Failure;
 use serde::{Serialize, Serializer};
@@ -195,7 +197,7 @@ pub struct Summary {
     pub(crate) slices: Arc<Slices>,
     /// The violation of the protocol by a client program that ended the run.
     #[serde(skip)]
-    pub(crate) wrong_client: Option<chaos_client::ClientError>,
+    pub(crate) wrong_client: Option<chaos_protocol::ClientError>,
 }
 
 /// The results in intervals of time.

@@ -1,6 +1,6 @@
 //! Tests of the whole report.
 
-use chaos_run::load_report::Stall;
+use chaos_files::load_report::Stall;
 
 use super::example::{MS, latency, summary};
 use super::*;

@@ -1,6 +1,6 @@
 //! The verdict on a run of the bench, in the order of severity that all programs share.
 
-use chaos_run::load_report::Verification;
+use chaos_files::load_report::Verification;
 use raft_console::exit::ProgramExit;
 
 use super::summary::Summary;
@@ -47,7 +47,7 @@ pub(crate) fn show_lost_entries(signs: &[String]) -> bool {
 mod tests {
     use super::*;
     use crate::report::example;
-    use chaos_run::load_report::VerifyResult as Found;
+    use chaos_files::load_report::VerifyResult as Found;
 
     /// A run in which nothing went wrong.
     fn fine() -> Summary {

@@ -3,7 +3,7 @@
 //! A list may lag behind. So a missing value is lost only if the list contains a value that was
 //! appended later. The run therefore appends a last value, and waits until each list contains it.
 
-use chaos_client::Request;
+use chaos_protocol::Request;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 

@@ -12,7 +12,7 @@ use std::os::fd::AsRawFd as _;
 use std::path::Path;
 use std::time::Duration;
 
-use chaos_run::progress::SOCKET;
+use chaos_files::progress::SOCKET;
 use tokio::net::UnixStream;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use chaos_run::load_report::Cluster;
+use chaos_files::load_report::Cluster;
 use parking_lot::Mutex;
 use raft_console::exit::Failure;
 use raft_console::numbers::micros;

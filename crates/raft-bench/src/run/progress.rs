@@ -3,8 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use chaos_run::load_report::GapSummary;
-use chaos_run::progress::GapLine;
+use chaos_files::load_report::GapSummary;
+use chaos_files::progress::GapLine;
 use tokio::time::Instant;
 
 use crate::measure::recorder::SLOT;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use chaos_run::load_report::Verification;
+use chaos_files::load_report::Verification;
 use futures_util::stream::{self, StreamExt as _};
 use parking_lot::Mutex;
 use tokio::time::Instant;

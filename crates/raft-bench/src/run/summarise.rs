@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use chaos_run::load_report::{GapSummary, SCHEMA};
+use chaos_files::load_report::{GapSummary, SCHEMA};
 use hdrhistogram::Histogram;
 use raft_sdk::{Counters, FaultKind};
 

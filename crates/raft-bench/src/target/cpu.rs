@@ -4,7 +4,7 @@ use std::fs;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use chaos_run::load_report::Micros;
+use chaos_files::load_report::Micros;
 use nix::sys::resource::{UsageWho, getrusage};
 use serde::Serialize;
 

@@ -27,7 +27,7 @@ use tonic::{Code, Status};
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::measure::outages::LeaderTerm;
 use crate::target::{Answered, Reads};
-use chaos_run::load_report::Cluster;
+use chaos_files::load_report::Cluster;
 use raft_sdk::Counters;
 use raft_sdk::internal::ConnectionChoice;
 use raft_sdk::internal::Tally;

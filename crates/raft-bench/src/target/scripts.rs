@@ -9,8 +9,8 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use bytes::Bytes;
-use chaos_client::{Answer, Client, ClientError, Reply, Request};
-use chaos_run::load_report::Cluster;
+use chaos_files::load_report::Cluster;
+use chaos_protocol::{Answer, Client, ClientError, Reply, Request};
 use futures_util::stream::{self, StreamExt as _};
 use lin_check::list::PROBE_PREFIX;
 use raft_console::exit::{Failure, ProgramExit};

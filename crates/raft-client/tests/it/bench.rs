@@ -480,7 +480,7 @@ fn runs_are_found_by_their_names() {
         let found: Value = serde_json::from_slice(&real.run(&compared).stdout).unwrap();
         assert_eq!(found["schema"], "raft-bench-compare/1");
         assert_eq!(found["rows"][0]["name"], "op/s");
-        assert_eq!(found["noise"], chaos_run::statistics::NOISE);
+        assert_eq!(found["noise"], chaos_files::statistics::NOISE);
     }
 }
 

@@ -14,23 +14,23 @@ const IMPORTS: [(&str, &[&str]); 23] = [
     ("raft-kv", &[]),
     ("raft-typed", &[]),
     ("chaos-net", &[]),
-    ("chaos-client", &[]),
+    ("chaos-protocol", &[]),
     ("raft-rpc", &[]),
     ("lin-check", &["raft-kv"]),
-    ("chaos-run", &["raft-console"]),
-    ("chaos-intercept", &["chaos-run"]),
-    ("chaos-report", &["chaos-run", "raft-console"]),
+    ("chaos-files", &["raft-console"]),
+    ("chaos-intercept", &["chaos-files"]),
+    ("chaos-report", &["chaos-files", "raft-console"]),
     ("raft-replica", &["raft-core", "raft-kv", "raft-typed"]),
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
-    ("raft-features", &["raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
+    ("workspace-hack", &["raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),
     ("raft-sdk", &["raft-api", "raft-kv", "raft-rpc", "raft-typed"]),
-    ("raft-server", &["chaos-run", "raft-api", "raft-console", "raft-core", "raft-etcd", "raft-features", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
+    ("raft-server", &["chaos-files", "raft-api", "raft-console", "raft-core", "raft-etcd", "workspace-hack", "raft-kv", "raft-replica", "raft-rpc", "raft-sdk"]),
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
-    ("raft-bench", &["chaos-client", "chaos-run", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
-    ("raft-client", &["chaos-run", "raft-api", "raft-bench", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
+    ("raft-bench", &["chaos-protocol", "chaos-files", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
+    ("raft-client", &["chaos-files", "raft-api", "raft-bench", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
     ("chaos-system", &["lin-check", "raft-api", "raft-console", "raft-sdk"]),
-    ("chaos-ctl", &["chaos-client", "chaos-intercept", "chaos-net", "chaos-report", "chaos-run", "chaos-system", "lin-check", "raft-api", "raft-console", "raft-features", "raft-kv", "raft-sdk"]),
+    ("chaos-ctl", &["chaos-protocol", "chaos-intercept", "chaos-net", "chaos-report", "chaos-files", "chaos-system", "lin-check", "raft-api", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
 ];
 
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.
@@ -109,7 +109,7 @@ fn each_program_alone_gets_the_features_of_the_whole_build() {
         if let Some(alone) = alone.difference(&whole).next() {
             let package = alone.split('[').next().unwrap_or_default();
             let wanted: Vec<_> = whole.iter().filter(|it| it.starts_with(package)).collect();
-            panic!("{program} gets {alone}; crates/raft-features must ask for {wanted:?}");
+            panic!("{program} gets {alone}; crates/workspace-hack must ask for {wanted:?}");
         }
     }
 }

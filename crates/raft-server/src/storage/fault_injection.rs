@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use chaos_run::disk::{Control, Ledger};
+use chaos_files::disk::{Control, Ledger};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use raft_api::cluster::NodeConfig;
 use raft_core::NodeId;

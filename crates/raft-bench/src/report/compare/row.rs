@@ -1,6 +1,6 @@
 //! A value of two runs, and its change.
 
-use chaos_run::statistics::{Estimate, Prefer, Trend, apparent_trend, trend};
+use chaos_files::statistics::{Estimate, Prefer, Trend, apparent_trend, trend};
 
 /// The unit of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -83,7 +83,7 @@ pub(super) async fn show(
 /// Writes the new gaps to standard error four times a second, if `chaos-ctl run` has asked for them
 /// with an internal variable. It then says during the run what each fault cost.
 pub(super) async fn report_gaps(mut new_gaps: impl FnMut() -> String) -> Infallible {
-    if std::env::var_os(chaos_run::progress::GAPS_VARIABLE).is_none() {
+    if std::env::var_os(chaos_files::progress::GAPS_VARIABLE).is_none() {
         return std::future::pending().await;
     }
     loop {

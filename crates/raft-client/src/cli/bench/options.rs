@@ -437,7 +437,7 @@ impl BenchArguments {
         match self.system {
             System::Raft if !self.has_clients() => target.events.clone(),
             System::Raft | System::Etcd => {
-                std::env::var_os(chaos_run::progress::EVENTS_VARIABLE).map(PathBuf::from)
+                std::env::var_os(chaos_files::progress::EVENTS_VARIABLE).map(PathBuf::from)
             }
         }
     }

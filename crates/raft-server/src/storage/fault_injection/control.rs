@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use chaos_run::disk::{CONTROL_FILE, Control};
+use chaos_files::disk::{CONTROL_FILE, Control};
 
 /// Reads the control file.
 pub(super) struct Source {

@@ -7,7 +7,7 @@ use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use chaos_run::disk::{LEDGER_FILE, Ledger};
+use chaos_files::disk::{LEDGER_FILE, Ledger};
 use raft_core::NodeId;
 use serde_json::json;
 
