@@ -12,8 +12,8 @@ import common
 from common import Etcd, Refused, Spread, say
 
 ABOUT = """\
-Starts three members of this server and three of etcd with the same flags, and loads both with the same client: puts at the
-leader, puts at all members, and watches at the followers. The systems take turns. It takes about five minutes. The script
+Starts three members of this server and three of etcd with the same flags, and loads both with the same client: puts at all
+members, and watches at the followers. The systems take turns. It takes about five minutes. The script
 takes etcd from ETCD or from the PATH. With RAFT_BIN=DIR, it uses the programs and examples/etcd_load in DIR and builds nothing.
 """
 
@@ -22,8 +22,7 @@ Row = tuple[str, str, list[str]]
 
 RATE, EVENT_P99 = ["puts_per_second"], ["event_latency_us", "p99"]
 ROWS: list[Row] = [
-    *((f"puts/s at the leader, clients: {count}", f"puts --clients {count}", RATE) for count in (1, 10, 100)),
-    *((f"puts/s at all members, clients: {count}", f"puts --clients {count} --spread", RATE) for count in (1, 10, 100)),
+    *((f"puts/s at all members, clients: {count}", f"puts --clients {count}", RATE) for count in (1, 10, 100)),
     ("put to event at a follower, 200 puts/s, p99, µs", "watches --watchers 1 --keys 1 --streams 1 --rate 200", EVENT_P99),
     ("the same with 10 000 watchers on 1 000 keys, 5 000 puts/s", "watches", EVENT_P99),
     ("puts/s that the cluster reaches with these watchers", "watches", RATE),

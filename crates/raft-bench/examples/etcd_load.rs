@@ -62,14 +62,12 @@ struct Arguments {
 
 #[derive(Clone, Copy, Debug, Subcommand)]
 enum Load {
-    /// Measures the rate of puts. Each client sends its next put when it has the answer.
+    /// Measures the rate of puts at all members in turn, as etcd's clients send them. Each client sends its
+    /// next put when it has the answer. `raft-client bench` measures puts at the leader.
     Puts {
         /// The number of clients. They share one connection to each member.
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
         clients: u32,
-        /// Sends the puts to all members in turn, as etcd's clients do, and not only to the leader.
-        #[arg(long)]
-        spread: bool,
     },
     /// Puts at the leader at a fixed rate, and measures the time until the events reach the watchers at
     /// the followers.
@@ -243,8 +241,7 @@ impl Run {
         let leads = |it: &StatusResponse| it.header.is_some_and(|head| head.member_id == it.leader);
         let at = before.iter().position(leads).ok_or("no endpoint is the leader")?;
         let mut result = match self.arguments.load {
-            Load::Puts { clients, spread: true } => self.measure_puts(clients, endpoints).await?,
-            Load::Puts { clients, .. } => self.measure_puts(clients, &endpoints[at..=at]).await?,
+            Load::Puts { clients } => self.measure_puts(clients, endpoints).await?,
             Load::Watches(load) => self.measure_watches(load, &endpoints[at]).await?,
         };
         let term = |all: &[StatusResponse]| all.iter().map(|status| status.raft_term).max();

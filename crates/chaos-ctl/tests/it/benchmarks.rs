@@ -182,6 +182,7 @@ fn benchmark_invalid_options_are_refused() {
         ("bench-growth", &["out", "--only", "nodes all"], "unknown part `all`: expected nodes, "),
         ("bench-growth", &[taken, "--dir", taken], " already exists"),
         ("bench-large-states", &["--only", "2m"], "`2m`: expected 10k, "),
+        ("bench-snapshots", &["one", "two"], "unrecognized arguments: two"),
         ("bench-vs-etcd.sh", &["-c", "ten"], "invalid number `ten`"),
         ("bench-vs-etcd.sh", &["--value-sizes", ""], "the list is empty"),
         ("bench-vs-etcd.sh", &["-z", "0s"], "invalid duration `0s`"),
