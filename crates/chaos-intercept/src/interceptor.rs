@@ -4,16 +4,17 @@
 //! its own, and another thread already waits for the next call.
 
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use rustix::io::Errno;
 
 use crate::caller::{Caller, Reply};
 use crate::connect::Redirects;
 use crate::disk::RunningDisk;
 use crate::filter::Call;
+use crate::print_error;
 use crate::sys::Listener;
-use crate::{lock, print_error};
 
 /// With more calls in progress, further calls wait in the kernel.
 const THREADS_MAX: usize = 1024;
@@ -42,7 +43,7 @@ impl Interceptor {
         disk: Option<Arc<RunningDisk>>,
     ) -> io::Result<()> {
         let interceptor = Arc::new(Self { listener, redirects, disk, threads: Mutex::default() });
-        interceptor.add_thread(&mut lock(&interceptor.threads))
+        interceptor.add_thread(&mut interceptor.threads.lock())
     }
 
     fn add_thread(self: &Arc<Self>, threads: &mut ThreadCounts) -> io::Result<()> {
@@ -60,7 +61,7 @@ impl Interceptor {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(error) => return print_error(&format!("could not receive a call: {error}")),
             };
-            let mut threads = lock(&self.threads);
+            let mut threads = self.threads.lock();
             threads.idle -= 1;
             threads.busy += 1;
             if threads.idle == 0 && threads.busy < THREADS_MAX {
@@ -73,7 +74,7 @@ impl Interceptor {
             let reply = self.on_call(Call::of(call.data.nr), &caller);
             caller.answer(reply);
 
-            let mut threads = lock(&self.threads);
+            let mut threads = self.threads.lock();
             threads.busy -= 1;
             if threads.idle >= IDLE_THREADS_MAX {
                 return;

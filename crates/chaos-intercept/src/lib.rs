@@ -54,8 +54,3 @@ fn print_error(error: &str) {
     // The launcher must go on even if its log is on a full disk.
     writeln!(std::io::stderr(), "error: {error}").ok();
 }
-
-/// Locks a mutex of the launcher.
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().expect("no thread of the launcher panics")
-}

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::sync::{Condvar, Mutex, MutexGuard};
 use std::time::Duration;
 
 use chaos_files::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::files::{FileId, replace};
-use crate::lock;
 
 /// How long the exit of the launcher waits for syncs in progress.
 const FINISH_MAX: Duration = Duration::from_secs(10);
@@ -58,10 +57,10 @@ impl SyncFaults {
     /// Reads the control file, and writes the ledger if it has changed. A missing or invalid control
     /// file changes nothing.
     pub(super) fn update(&self) {
-        let mut written = lock(&self.written);
+        let mut written = self.written.lock();
         let text = fs::read(self.dir.join(CONTROL_FILE)).unwrap_or_default();
         let control = serde_json::from_slice::<Control>(&text).ok();
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if let Some(control) = control.filter(|control| *control != state.control) {
             state.unsynced.clear();
             state.random = ChaCha8Rng::seed_from_u64(
@@ -89,31 +88,27 @@ impl SyncFaults {
         unsynced: impl Fn() -> BTreeMap<FileId, u64>,
         sync: impl FnOnce() -> T,
     ) -> Option<T> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         if let Some([low, high]) = state.control.slow_sync_ms {
             state.ledger.syncs_slowed += 1;
             let delay = Duration::from_millis(state.random.random_range(low..=high.max(low)));
             let control = state.control.clone();
-            state = self.wait(state, delay, |state| state.control == control);
+            self.changed.wait_while_for(&mut state, |state| state.control == control, delay);
         }
         while state.control.sync_hangs {
             let control = state.control.clone();
-            drop(state);
-            let measured = unsynced();
-            state = lock(&self.state);
+            let measured = MutexGuard::unlocked(&mut state, &unsynced);
             if state.control == control {
                 state.unsynced.extend(measured);
             }
-            state = self.wait(state, Duration::MAX, |state| state.control == control);
+            self.changed.wait_while(&mut state, |state| state.control == control);
         }
         if state.control.sync_error && can_fail {
             state.ledger.syncs_failed += 1;
             return None;
         }
         state.ledger.syncs_running += 1;
-        drop(state);
-        let result = sync();
-        let mut state = lock(&self.state);
+        let result = MutexGuard::unlocked(&mut state, sync);
         state.ledger.syncs += 1;
         state.ledger.syncs_running -= 1;
         if state.ledger.syncs_running == 0 {
@@ -124,17 +119,8 @@ impl SyncFaults {
 
     /// Waits for the running syncs, and writes the last ledger.
     pub(super) fn finish(&self) {
-        drop(self.wait(lock(&self.state), FINISH_MAX, |state| state.ledger.syncs_running > 0));
+        let is_running = |state: &mut FaultState| state.ledger.syncs_running > 0;
+        self.changed.wait_while_for(&mut self.state.lock(), is_running, FINISH_MAX);
         self.update();
-    }
-
-    fn wait<'a>(
-        &self,
-        state: MutexGuard<'a, FaultState>,
-        time_max: Duration,
-        goes_on: impl FnMut(&mut FaultState) -> bool,
-    ) -> MutexGuard<'a, FaultState> {
-        let waited = self.changed.wait_timeout_while(state, time_max, goes_on);
-        waited.expect("no thread of the launcher panics").0
     }
 }

@@ -7,11 +7,12 @@ use std::ffi::OsStr;
 use std::os::fd::AsFd as _;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, io};
 
 use nix::unistd::getpid;
+use parking_lot::Mutex;
 use rustix::fs::Mode;
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
@@ -22,7 +23,7 @@ use super::sync_open::{self, Opened};
 use super::{Disk, content};
 use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
-use crate::{lock, processes};
+use crate::processes;
 
 /// How often the launcher reads the control file and writes the ledger.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
@@ -193,12 +194,12 @@ impl RunningDisk {
     }
 
     fn track(&self, file: &Arc<Handle>) {
-        lock(&self.tracked).entry(file.id()).or_insert_with(|| Arc::clone(file));
+        self.tracked.lock().entry(file.id()).or_insert_with(|| Arc::clone(file));
     }
 
     /// The tracked regular files.
     fn tracked_files(&self) -> Vec<Arc<Handle>> {
-        lock(&self.tracked).values().filter(|file| file.is_file()).cloned().collect()
+        self.tracked.lock().values().filter(|file| file.is_file()).cloned().collect()
     }
 
     /// The number of bytes that a power loss would destroy in a file.
@@ -246,7 +247,7 @@ impl RunningDisk {
     /// Removes the copies of files that can never appear again.
     fn sweep(&self) -> io::Result<()> {
         let mut untracked = self.disk.recorded()?;
-        untracked.retain(|id| !lock(&self.tracked).contains_key(id));
+        untracked.retain(|id| !self.tracked.lock().contains_key(id));
         if !untracked.is_empty() {
             let tree = Tree::read(&self.disk.data)?;
             let paths = tree.paths().filter(|(_, file)| untracked.contains(&file.id));
@@ -254,7 +255,7 @@ impl RunningDisk {
                 self.track(&Arc::new(file));
             }
         }
-        let mut removed: Vec<_> = lock(&self.tracked).values().cloned().collect();
+        let mut removed: Vec<_> = self.tracked.lock().values().cloned().collect();
         removed.retain(|file| file.has_no_name());
         if removed.is_empty() {
             return Ok(());
@@ -267,7 +268,7 @@ impl RunningDisk {
         {
             if_found(fs::remove_file(self.disk.copy_of(file.id())))?;
             if_found(fs::remove_file(self.disk.exemption_of(file.id())))?;
-            lock(&self.tracked).remove(&file.id());
+            self.tracked.lock().remove(&file.id());
         }
         Ok(())
     }
