@@ -6,6 +6,7 @@
 #![doc(hidden)]
 
 pub mod check;
+pub mod clock;
 pub mod disk;
 pub mod events;
 pub mod fault;

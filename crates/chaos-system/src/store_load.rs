@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chaos_files::clock::monotonic_ns;
 use futures_util::future::join_all;
 use lin_check::store::{Action, Keys, Step, Tolerance, Txn};
-use nix::time::{ClockId, clock_gettime};
 use raft_api::NodeId;
 use raft_api::cluster::ClusterSpec;
 use raft_console::exit::{Failure, ProgramExit};
@@ -127,12 +127,6 @@ impl Drop for StoreLoad {
     fn drop(&mut self) {
         self.abort();
     }
-}
-
-/// The time on the clock that all processes share.
-fn monotonic_ns() -> u64 {
-    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();
-    u64::try_from(now.as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// Returns whether the cluster may offer the API.

@@ -8,13 +8,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
+use chaos_files::clock::monotonic_ns;
 use chaos_files::events::{Event, EventLine};
 use chaos_files::progress::BenchProgress;
 use chaos_files::states::StateLine;
 use raft_api::pb::GetTraceResponse;
 
-use super::clock::{micros, monotonic_ns};
 use super::cost::CostTracker;
+use super::micros;
 use super::summary::Summary;
 use super::text::{is_news, text_line};
 use crate::NodeId;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use chaos_files::clock::monotonic_us;
 use chaos_files::load_report::Cluster;
 use parking_lot::Mutex;
 use raft_console::exit::Failure;
-use raft_console::numbers::micros;
 use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -173,10 +173,4 @@ fn workload(plan: &Plan, extras: &Extras) -> Workload {
     workload.first_reader = extras.first_reader(plan);
     workload.is_text = !extras.clients.is_empty();
     workload
-}
-
-fn monotonic_us() -> u64 {
-    use nix::time::{ClockId, clock_gettime};
-    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();
-    micros(now)
 }

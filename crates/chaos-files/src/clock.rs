@@ -1,0 +1,16 @@
+//! The clock of all times in the files: the monotonic clock, which the processes of a machine share.
+
+use std::time::Duration;
+
+use nix::time::{ClockId, clock_gettime};
+
+/// The time in microseconds.
+pub fn monotonic_us() -> u64 {
+    monotonic_ns() / 1000
+}
+
+/// The time in nanoseconds.
+pub fn monotonic_ns() -> u64 {
+    let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();
+    u64::try_from(now.as_nanos()).unwrap_or(u64::MAX)
+}
