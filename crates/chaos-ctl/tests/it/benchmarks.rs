@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use test_support::{built, installed};
 
 use super::readme::root;
-use super::test_dir::{finish, text};
+use super::test_dir::{Permit, finish, text};
 
 fn script(name: &str, args: &[&str]) -> Output {
     let server = built("raft-server");
@@ -116,6 +116,7 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 
 #[test]
 fn benchmark_compares_with_etcd() {
+    let _permit = Permit::acquire();
     if installed("etcd").is_none() {
         return;
     }
@@ -152,6 +153,7 @@ fn benchmark_compares_with_etcd() {
 
 #[test]
 fn growth_is_a_table_and_a_picture_for_each_part() {
+    let _permit = Permit::acquire();
     let dir = tempfile::tempdir().unwrap();
     let (place, out) = (place(&dir), dir.path().join("out"));
     let mut args = vec![out.to_str().unwrap(), "--dir", place.to_str().unwrap(), "-z", "200ms"];

@@ -7,7 +7,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use test_support::built;
 
-use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for};
+use super::test_dir::{Permit, TestDir, events, finish, of_kind, signal, text, wait_for};
 
 const CALM: &str =
     "version: 1\nname: short\nshows: Little.\nwarmup: 200ms\nload: {concurrency: 4}\n";
@@ -48,6 +48,7 @@ fn results(test_dir: &TestDir, dir: &str) -> Value {
 
 #[test]
 fn the_same_load_runs_with_faults_and_without() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let said = expect(0, start_run(&test_dir, KILL, &["--against-calm"]));
     assert_eq!(said.matches(" killed; writes ").count(), 1, "{said}");
@@ -105,6 +106,7 @@ fn the_same_load_runs_with_faults_and_without() {
 
 #[test]
 fn an_interrupted_calm_run_is_no_pass() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let child = start_run(&test_dir, &KILL.replace("at: 0s", "at: 2s"), &["--against-calm", "-v"]);
     wait_for("the calm run", || test_dir.path("run/calm/load/lists.log").exists().then_some(()));
@@ -132,6 +134,7 @@ fn an_interrupted_calm_run_is_no_pass() {
 
 #[test]
 fn a_scenario_without_faults_passes() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let said = expect(0, start_run(&test_dir, "duration: 100ms\n", &[]));
     let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";

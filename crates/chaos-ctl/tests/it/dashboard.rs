@@ -11,7 +11,9 @@ use serde_json::Value;
 use test_support::{built, chromium, installed};
 
 use super::browser::Browser;
-use super::test_dir::{TIME_LIMIT, TestDir, events, finish, of_kind, signal, text, wait_for};
+use super::test_dir::{
+    Permit, TIME_LIMIT, TestDir, events, finish, of_kind, signal, text, wait_for,
+};
 
 /// The address of a dashboard, and its token.
 struct Page {
@@ -158,6 +160,7 @@ fn page_checks_access_shows_events_and_executes_commands() {
 /// A load and a killed leader, as a user sees them on a wide screen and on a phone.
 #[test]
 fn the_page_says_what_a_fault_has_cost() {
+    let _permit = Permit::acquire();
     let Some(program) = chromium() else { return };
     let test_dir = TestDir::new();
     built("raft-client");
@@ -289,6 +292,7 @@ fn failover_us(report: &[u8]) -> u64 {
 
 #[test]
 fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let mut bench = Command::new(built("raft-client"));
     let server = built("raft-server");
@@ -314,6 +318,7 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
 
 #[test]
 fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
+    let _permit = Permit::acquire();
     for system in
         ["raft", "etcd"].into_iter().filter(|it| *it == "raft" || installed("etcd").is_some())
     {
@@ -334,6 +339,7 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
 /// The results must mention that the user injected faults manually.
 #[test]
 fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let (child, page) = scenario(&test_dir, &["kill-random"]);
     let mut feed = page.events();
@@ -359,6 +365,7 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
 /// healed.
 #[test]
 fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let (child, page) = scenario(&test_dir, &["minority-partition"]);
     let mut feed = page.events();

@@ -5,9 +5,10 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value;
 use test_support::{built, installed};
 
-use super::test_dir::{TestDir, finish, text};
+use super::test_dir::{Permit, TestDir, finish, text};
 
 fn run(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
+    let _permit = Permit::acquire();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.arg("run").args(args).args(["--json", "--seed", "7", "-c", "4"]);
     command.arg("--dir").arg(test_dir.path("run"));

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::Signal;
 use test_support::built;
 
-use super::test_dir::{TestDir, finish, signal, text};
+use super::test_dir::{Permit, TestDir, finish, signal, text};
 
 pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
@@ -104,6 +104,7 @@ fn interrupt(chaos: Child) {
 
 #[test]
 fn the_commands_of_the_readme_work() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let server = built("raft-server");
     built("raft-client");

@@ -3,12 +3,11 @@
 //! busy.
 
 use std::process::{Command, Output, Stdio};
-use std::sync::{Condvar, Mutex};
 
 use serde_json::Value;
 use test_support::built;
 
-use super::test_dir::{TestDir, events, finish, of_kind, text};
+use super::test_dir::{Permit, TestDir, events, finish, of_kind, text};
 
 fn chaos(args: &[&str]) -> Command {
     built("raft-server");
@@ -16,27 +15,6 @@ fn chaos(args: &[&str]) -> Command {
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.args(args).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
-}
-
-/// The right to run a scenario. Its loads use all the processor time that they get, so six scenarios on
-/// two cores would starve their nodes.
-pub(crate) struct Permit;
-
-static RUNNING: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
-
-impl Permit {
-    pub(crate) fn acquire() -> Self {
-        let max = std::thread::available_parallelism().unwrap().get() + 1;
-        *RUNNING.1.wait_while(RUNNING.0.lock().unwrap(), |running| *running >= max).unwrap() += 1;
-        Self
-    }
-}
-
-impl Drop for Permit {
-    fn drop(&mut self) {
-        *RUNNING.0.lock().unwrap() -= 1;
-        RUNNING.1.notify_one();
-    }
 }
 
 fn scenario(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
@@ -112,6 +90,7 @@ fn leaders_are_killed_and_each_one_is_accounted_for() {
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
     let mut command = chaos(&["replay", "--executed", "--json"]);
     command.arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
+    let _permit = Permit::acquire();
     let output = finish(command.spawn().unwrap());
     let again: Value = serde_json::from_slice(&output.stdout).unwrap();
     expect_pass(&output, &again);
@@ -481,6 +460,7 @@ fn a_run_replaces_the_events_of_the_run_before() {
 
 #[test]
 fn a_refused_run_leaves_nothing() {
+    let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let config = test_dir.path("cluster.yaml");
     let yaml = std::fs::read_to_string(&config).unwrap();

@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use test_support::built;
 
-use super::scenario::Permit;
+use super::test_dir::Permit;
 use super::test_dir::{TestDir, finish, text};
 
 const SYSTEM: &str = r#"version: 1

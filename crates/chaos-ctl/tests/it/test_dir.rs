@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::mpsc;
+use std::sync::{Condvar, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 use chaos_ctl::process::procfs::Stat;
@@ -68,6 +68,27 @@ impl TestDir {
             let pids: Vec<i32> = text.lines().map_while(|line| line.parse().ok()).collect();
             (count <= pids.len()).then_some(pids)
         })
+    }
+}
+
+/// The right to run a load. It uses all the processor time that it gets, so six loads on
+/// two cores would starve their nodes.
+pub(crate) struct Permit;
+
+static RUNNING: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
+
+impl Permit {
+    pub(crate) fn acquire() -> Self {
+        let max = std::thread::available_parallelism().unwrap().get() + 1;
+        *RUNNING.1.wait_while(RUNNING.0.lock().unwrap(), |running| *running >= max).unwrap() += 1;
+        Self
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        *RUNNING.0.lock().unwrap() -= 1;
+        RUNNING.1.notify_one();
     }
 }
 

@@ -71,14 +71,23 @@ fn writes_are_as_many_as_the_servers_have_applied() {
     }
 }
 
-/// Calculates percentiles from the times in the history without histograms, by sorting.
-fn percentiles_of_history(path: &Path, kind: &str) -> (Vec<u64>, [u64; 7]) {
+/// Calculates percentiles from the times in the history without histograms, by sorting. A time in which the
+/// bench itself did not run is no part of a latency.
+fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64>, [u64; 7]) {
+    let latency = |entry: Value| {
+        let (called, returned) = (number(&entry, "/called_ns"), number(&entry, "/returned_ns"));
+        let overlaps = stalls.iter().map(|stall| {
+            let [at, length] = ["/at_us", "/length_us"].map(|field| 1000 * number(stall, field));
+            returned.min(at + length).saturating_sub(called.max(at))
+        });
+        returned - called - overlaps.sum::<u64>()
+    };
     let text = std::fs::read_to_string(path).unwrap();
     let mut nanos: Vec<u64> = text
         .lines()
         .map(|line| serde_json::from_str::<Value>(line).unwrap())
         .filter(|entry| entry.to_string().contains(&format!("\"{kind}\"")))
-        .map(|entry| number(&entry, "/returned_ns") - number(&entry, "/called_ns"))
+        .map(latency)
         .collect();
     nanos.sort_unstable();
     let at = |per_10_000: usize| nanos[(nanos.len() * per_10_000).div_ceil(10_000).max(1) - 1];
@@ -102,7 +111,8 @@ fn percentiles_are_those_of_the_history() {
     assert_eq!(ops.len(), 2);
     for op in ops {
         let kind = op["op"].as_str().unwrap();
-        let (nanos, theirs) = percentiles_of_history(&history, kind);
+        let (nanos, theirs) =
+            percentiles_of_history(&history, kind, report["stalls"].as_array().unwrap());
         assert_eq!(nanos.len() as u64, number(op, "/ok"), "{kind}");
         let names = ["p50", "p90", "p99", "p99_9", "p99_99", "max", "mean"];
         for (name, theirs) in names.iter().zip(theirs) {

@@ -17,7 +17,6 @@ use tonic_health::pb::health_client::HealthClient;
 
 use crate::support::{Cluster, TIME_LIMIT, connect, server, until};
 
-#[expect(clippy::unwrap_used, reason = "a test may")]
 impl Cluster {
     pub(crate) fn member(&self, id: u64, role: pb::MemberRole) -> pb::Member {
         pb::Member {

@@ -34,6 +34,26 @@ pub(crate) struct Cluster {
     reservations: Vec<TcpListener>,
 }
 
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        // The nodes must end before their directory goes.
+        let count = self.nodes.drain(..).count() as u64;
+        for id in (1..=count).filter(|_| std::thread::panicking()) {
+            let log = self.log(id);
+            let lines: Vec<&str> = log.lines().collect();
+            let from = lines.iter().position(|line| line.contains("panicked"));
+            let from = from.unwrap_or(lines.len().saturating_sub(LINES_SHOWN));
+            println!(
+                "log of n{id}:\n{}",
+                lines[from..lines.len().min(from + LINES_SHOWN)].join("\n")
+            );
+        }
+    }
+}
+
+/// A test that fails shows this many lines of each node's log.
+const LINES_SHOWN: usize = 20;
+
 impl Cluster {
     /// Creates a cluster of the nodes 1 to `size` without starting them.
     pub(crate) fn new(size: usize) -> Self {
@@ -58,7 +78,8 @@ impl Cluster {
     /// Creates a cluster of the nodes 1 to `size`, and prepares further nodes that join later. A
     /// separate cluster file contains all nodes.
     pub(crate) fn with_newcomers(size: usize, newcomers: usize) -> Self {
-        let cluster = Self { founders: size, ..Self::new(size + newcomers) };
+        let mut cluster = Self::new(size + newcomers);
+        cluster.founders = size;
         let all = cluster.yaml("test", "");
         std::fs::write(cluster.newcomers_config(), &all).unwrap();
         let later = |line: &&str| {
