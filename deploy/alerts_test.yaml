@@ -259,17 +259,17 @@ tests:
               summary: "raft: the authority in ca.crt of node b has expired"
               runbook: docs/monitoring.md#raftcertificateexpired
 
-  - name: the certificate of node b expires after 32 days, and node c does not use TLS
+  - name: the certificate of node b expires after 30 days and 2 hours, and node c does not use TLS
     interval: 1h
     input_series:
-      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="b", of="node"}', values: '2764800x100'}
-      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="c", of="node"}', values: '0x100'}
+      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="b", of="node"}', values: '2599200x10'}
+      - {series: 'raft_certificate_expiry_seconds{job="raft", instance="c", of="node"}', values: '0x10'}
     alert_rule_test:
-      - {eval_time: 47h, alertname: RaftCertificateExpires}
-      - eval_time: 72h
+      - {eval_time: 1h, alertname: RaftCertificateExpires}
+      - eval_time: 4h
         alertname: RaftCertificateExpires
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b, of: node}
             exp_annotations:
-              summary: "raft: the certificate of node b expires in 29d 0h 0m 0s"
+              summary: "raft: the certificate of node b expires in 29d 22h 0m 0s"
               runbook: docs/monitoring.md#raftcertificateexpires

@@ -411,9 +411,9 @@ fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
 }
 
 /// A run that cannot begin must keep the files of the earlier run. The same is true if another run
-/// uses the directory.
+/// uses the directory. A run that begins replaces them: earlier events would count as its own.
 #[test]
-fn failed_start_keeps_the_earlier_run() {
+fn only_a_run_that_begins_replaces_the_earlier_run() {
     let test_dir = TestDir::new();
     let (_, results) = scenario(&test_dir, &["kill-leader", "--rounds", "1"]);
     assert_ne!(results["verdict"], "FAIL", "{results:#}");
@@ -444,18 +444,11 @@ fn failed_start_keeps_the_earlier_run() {
     assert_eq!(output.status.code(), Some(2), "{said}");
     assert!(said.contains("lock is locked"), "{said}");
     assert!(before == kept(), "{said}");
-}
 
-/// The events of earlier runs would count as those of the last run.
-#[test]
-fn a_run_replaces_the_events_of_the_run_before() {
-    let test_dir = TestDir::new();
-    for _run in 0..2 {
-        scenario(&test_dir, &["kill-random", "--rounds", "1"]);
-        let seen = events(&test_dir.path("run/events.jsonl"));
-        assert_eq!(of_kind(&seen, "begin").len(), 1, "{seen:?}");
-        assert_eq!(of_kind(&seen, "stopped").len(), 1, "{seen:?}");
-    }
+    drop(lock);
+    scenario(&test_dir, &["kill-random", "--rounds", "1"]);
+    let seen = events(&test_dir.path("run/events.jsonl"));
+    assert_eq!(["begin", "stopped"].map(|kind| of_kind(&seen, kind).len()), [1, 1], "{seen:?}");
 }
 
 #[test]

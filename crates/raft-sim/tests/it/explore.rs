@@ -160,6 +160,9 @@ fn broken_rules_are_found_out() {
         };
         assert_eq!(violation.property, property, "{broken_rule:?}: {violation}");
         assert!(story.len() <= length, "{broken_rule:?}: {}", story.join("\n"));
+    }
+    // Without the errors, the same bounds have no violation.
+    for bounds in [crash, two_terms, slow] {
         explore_all(bounds);
     }
 }
