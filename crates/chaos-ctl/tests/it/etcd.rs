@@ -8,6 +8,7 @@ use test_support::{built, installed};
 use super::test_dir::{Permit, TestDir, finish, text};
 
 fn run(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
+    built("raft-client");
     let _permit = Permit::acquire();
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     command.arg("run").args(args).args(["--json", "--seed", "7", "-c", "4"]);
@@ -65,6 +66,17 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
     }
 }
 
+/// Runs stale reads while a follower is cut off. With only two keys, even a slow load changes each key that the
+/// follower then reads.
+fn run_stale_reads(system: &str) -> (Output, Value) {
+    let test_dir = TestDir::new();
+    let file = test_dir.path("stale.yaml");
+    let yaml = "version: 1\nname: stale\nshows: Stale reads are caught.\nload: {keys: 2}\nschedule:\n\
+                - {at: 0s, partition: {shape: isolate, target: follower, for: 3s}}\n";
+    std::fs::write(&file, yaml).unwrap();
+    run(&test_dir, &[file.to_str().unwrap(), "--system", system, "--consistency", "stale"])
+}
+
 /// An etcd member that is cut off answers serializable reads from its own state, which may be
 /// outdated.
 #[test]
@@ -72,10 +84,7 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
     if installed("etcd").is_none() {
         return;
     }
-    let test_dir = TestDir::new();
-    let what = ["minority-partition", "--system", "etcd", "--consistency", "stale"];
-    let (output, results) =
-        run(&test_dir, &[&what[..], &["--nodes", "3", "--rounds", "1"]].concat());
+    let (output, results) = run_stale_reads("etcd");
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(results["verdict"], "FAIL");
     let caught = claim(&results, "linearizable");
@@ -92,10 +101,7 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
 /// `raft-server` also answers stale reads if the client asks for them.
 #[test]
 fn stale_reads_of_raft_server_are_caught() {
-    built("raft-server");
-    let test_dir = TestDir::new();
-    let what = ["minority-partition", "--consistency", "stale", "--nodes", "3", "--rounds", "1"];
-    let (output, results) = run(&test_dir, &what);
+    let (output, results) = run_stale_reads("raft");
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(claim(&results, "linearizable")["verdict"], "fail", "{results:#}");
     assert_eq!(claim(&results, "no acknowledged write lost")["verdict"], "pass", "{results:#}");
