@@ -187,13 +187,8 @@ impl Feed {
 
     /// Lists a new write of the page, and returns its node and its number.
     pub(super) fn begin_write(&self) -> Result<(NodeId, u64), &'static str> {
-        self.shared
-            .lock()
-            .board
-            .slow
-            .as_mut()
-            .ok_or("single writes need `up --slow`")?
-            .begin_write()
+        let board = &mut self.shared.lock().board;
+        board.slow.as_mut().ok_or("single writes need `up --slow`")?.begin_write()
     }
 
     /// Records the answer to a write of the page.

@@ -174,6 +174,7 @@ impl SlowMotion {
 
     /// Everything that the page draws.
     pub(super) fn json(&self) -> Value {
+        let leader = self.claimant().map(|it| it.0.node);
         let nodes = self.nodes.values().map(|(state, trace)| {
             let entries = trace.entries.iter().map(|entry| {
                 let is_its =
@@ -186,6 +187,8 @@ impl SlowMotion {
             json!({
                 "node": state.node,
                 "term": state.term,
+                "leads": leader == Some(state.node) && !state.is_cut_off,
+                "is_apart": state.is_cut_off || matches!(state.state, NodeState::Down | NodeState::Paused),
                 "timer_ms": trace.election_in_ms.filter(|_| state.state == NodeState::Up),
                 "commit": trace.commit_index,
                 "entries": entries.collect::<Vec<_>>(),
@@ -204,7 +207,7 @@ impl SlowMotion {
         });
         json!({
             "news": if self.news.is_empty() { STARTING } else { &self.news },
-            "can_write": self.claimant().is_some(),
+            "can_write": leader.is_some(),
             "nodes": nodes.collect::<Vec<_>>(),
             "writes": writes.collect::<Vec<_>>(),
         })

@@ -2,7 +2,7 @@
 /**
  * The view of the slow motion: each node with its timer and its last entries, and the writes of the page.
  *
- * @typedef {{node: number, term: number, timer_ms: ?number, commit: number,
+ * @typedef {{node: number, term: number, leads: boolean, is_apart: boolean, timer_ms: ?number, commit: number,
  *   entries: {index: number, term: number, name: string}[]}} SlowNode
  * @typedef {{news: string, can_write: boolean, nodes: SlowNode[],
  *   writes: {name: string, stages: boolean[], text: string}[]}} Slow
@@ -28,7 +28,7 @@ function drawSlowMotion(slow, roles) {
   const indexes = Array.from({ length: room }, function (_, place) { return Math.max(last - room, 0) + place + 1; });
   const rows = slow.nodes.map(function (it) {
     const role = (roles.find(function (row) { return row.node === it.node; }) || { text: '' }).text;
-    const ring = make('div', 'ring', make('b', role === 'leader' ? 'leads' : '', 'n' + it.node));
+    const ring = make('div', 'ring', make('b', it.leads ? 'leads' : '', 'n' + it.node));
     ring.style.setProperty('--left', String(Math.min((it.timer_ms || 0) / RING_MS, 1)));
     const timer = it.timer_ms === null ? '' : 'timer ' + (it.timer_ms / 1e3).toFixed(0) + ' s';
     const about = make('div', 'about', make('b', '', role), make('small', '', it.term ? 'term ' + it.term : ''), make('small', '', timer));
@@ -37,7 +37,7 @@ function drawSlowMotion(slow, roles) {
       if (!entry) return make('div', 'cell');
       return make('div', 'cell entry k' + entry.term % 5 + (index <= it.commit ? ' committed' : ''), make('b', '', entry.name), make('small', '', 'term ' + entry.term));
     });
-    return make('div', /cut off|down|paused/.test(role) ? 'log apart' : 'log', make('div', 'who', ring, about), ...cells);
+    return make('div', it.is_apart ? 'log apart' : 'log', make('div', 'who', ring, about), ...cells);
   });
   const header = make('div', 'log', make('small', 'who', 'entry'), ...indexes.map(function (index) { return make('small', 'index', String(index)); }));
   logs.replaceChildren(header, ...rows);
