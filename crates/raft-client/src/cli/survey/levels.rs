@@ -21,7 +21,8 @@ pub(super) fn versions(reports: &[&StatusResponse]) -> Option<String> {
         nodes.entry(&report.version).or_default().insert(report.node_id);
     }
     // The version of a program with its own state machine contains that of the library.
-    let differs = nodes.len() > 1 || nodes.keys().any(|version| !version.contains(OWN));
+    let differs = nodes.len() > 1
+        || nodes.keys().any(|version| !version.split([' ', ')']).any(|it| it == OWN));
     let each: Vec<_> =
         nodes.iter().map(|(version, ids)| format!("{version} on {}", names(ids))).collect();
     differs.then(|| format!("versions: {}; this client is {OWN}\n", each.join("; ")))
@@ -107,6 +108,7 @@ mod tests {
             versions(&[&first, &second])
         };
         assert_eq!(remark([own; 2]), None);
+        assert!(remark([&*format!("{own}0"); 2]).is_some());
         assert_eq!(remark([&*format!("7.0.0 (raft-server {own})"); 2]), None);
         assert_eq!(
             remark(["0.1.1"; 2]).unwrap(),
