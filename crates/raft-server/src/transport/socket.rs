@@ -12,6 +12,7 @@ use rustix::net::sockopt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Timeout, timeout};
+use tokio_util::either::Either;
 use tokio_util::sync::WaitForCancellationFutureOwned;
 
 use super::connection_limit::ConnectionSlot;
@@ -30,11 +31,8 @@ pub(crate) struct Socket {
     slot: Option<ConnectionSlot>,
 }
 
-#[derive(Debug)]
-enum Stream {
-    Plain(TcpStream),
-    Tls(Box<TlsStream<MovableStream>>),
-}
+/// A stream without TLS, or with it.
+type Stream = Either<TcpStream, Box<TlsStream<MovableStream>>>;
 
 /// The missing part of HTTP/2's connection preface.
 #[derive(Debug)]
@@ -67,7 +65,7 @@ impl Socket {
     pub(crate) fn new(stream: TcpStream) -> io::Result<Self> {
         // Small writes are sent at once, because a request waits for its answer.
         stream.set_nodelay(true)?;
-        Ok(Self::of(Stream::Plain(stream)))
+        Ok(Self::of(Either::Left(stream)))
     }
 
     /// Prepares a stream for a TLS connection.
@@ -78,7 +76,7 @@ impl Socket {
 
     /// Creates a socket from a TLS connection.
     pub(crate) fn secured(stream: TlsStream<MovableStream>) -> Self {
-        Self::of(Stream::Tls(Box::new(stream)))
+        Self::of(Either::Right(Box::new(stream)))
     }
 
     fn of(stream: Stream) -> Self {
@@ -99,15 +97,15 @@ impl Socket {
 
     /// The version of HTTP, if the TLS handshake has chosen one.
     pub(crate) fn http_version(&self) -> Option<Version> {
-        let Stream::Tls(stream) = &self.stream else { return None };
+        let Either::Right(stream) = &self.stream else { return None };
         stream.alpn().map(|name| if name == b"h2" { Version::HTTP_2 } else { Version::HTTP_11 })
     }
 
     /// The address of the other end.
     pub(crate) fn peer_addr(&self) -> io::Result<SocketAddr> {
         match &self.stream {
-            Stream::Plain(stream) => stream.peer_addr(),
-            Stream::Tls(stream) => stream.get_ref().peer_addr(),
+            Either::Left(stream) => stream.peer_addr(),
+            Either::Right(stream) => stream.get_ref().peer_addr(),
         }
     }
 }
@@ -119,10 +117,7 @@ impl AsyncRead for Socket {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
-        let polled = match &mut self.stream {
-            Stream::Plain(stream) => Pin::new(stream).poll_read(context, buffer),
-            Stream::Tls(stream) => Pin::new(stream).poll_read(context, buffer),
-        };
+        let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
         let Self { preface: Some(preface), slot: Some(slot), .. } = &mut *self else {
             return polled;
         };
@@ -144,24 +139,15 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        match &mut self.stream {
-            Stream::Plain(stream) => Pin::new(stream).poll_write(context, bytes),
-            Stream::Tls(stream) => Pin::new(stream).poll_write(context, bytes),
-        }
+        Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match &mut self.stream {
-            Stream::Plain(stream) => Pin::new(stream).poll_flush(context),
-            Stream::Tls(stream) => Pin::new(stream).poll_flush(context),
-        }
+        Pin::new(&mut self.stream).poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match &mut self.stream {
-            Stream::Plain(stream) => Pin::new(stream).poll_shutdown(context),
-            Stream::Tls(stream) => Pin::new(stream).poll_shutdown(context),
-        }
+        Pin::new(&mut self.stream).poll_shutdown(context)
     }
 
     // `is_write_vectored` keeps its default, false.
