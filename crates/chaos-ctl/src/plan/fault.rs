@@ -32,16 +32,16 @@ pub(crate) enum Fault {
     /// Every sync takes longer.
     SlowDisk(SlowDisk),
     /// The next sync fails, and the node exits. It is started again later.
-    DiskError(DiskFault),
+    DiskError(FileFault),
     /// Writes fail because the disk is full.
-    DiskFull(DiskFault),
+    DiskFull(FileFault),
     /// A flipped bit in the log of a stopped node.
     BitFlip(Flip),
     /// The wall clock jumps or runs at another rate.
     Clock(Clock),
     /// The node can open no more files.
     #[cfg_attr(test, schemars(rename = "fds"))]
-    FileDescriptors(FileDescriptors),
+    FileDescriptors(FileFault),
     /// The log output of the node is not read.
     BlockLog(LogPipe),
     /// The leader transfers leadership to another node.
@@ -204,11 +204,11 @@ pub(crate) struct SlowDisk {
     pub(crate) lasts: DurationRange,
 }
 
-/// See [`Fault::DiskError`] and [`Fault::DiskFull`].
+/// See [`Fault::DiskError`], [`Fault::DiskFull`] and [`Fault::FileDescriptors`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: target, for")]
-pub(crate) struct DiskFault {
+pub(crate) struct FileFault {
     #[serde(default = "any")]
     pub(crate) target: TargetSelector,
     /// How long the fault lasts.
@@ -238,18 +238,6 @@ pub(crate) struct Clock {
     /// The rate of the clock in percent. 100 is the normal rate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rate_percent: Option<u32>,
-    /// How long the fault lasts.
-    #[serde(rename = "for")]
-    pub(crate) lasts: DurationRange,
-}
-
-/// See [`Fault::FileDescriptors`].
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: target, for")]
-pub(crate) struct FileDescriptors {
-    #[serde(default = "any")]
-    pub(crate) target: TargetSelector,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
@@ -428,10 +416,11 @@ impl Fault {
             Self::Link(it) => (Some(&it.target), Some(&it.lasts)),
             Self::Swizzle(it) => (None, Some(&it.lasts)),
             Self::SlowDisk(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::DiskError(it) | Self::DiskFull(it) => (Some(&it.target), Some(&it.lasts)),
+            Self::DiskError(it) | Self::DiskFull(it) | Self::FileDescriptors(it) => {
+                (Some(&it.target), Some(&it.lasts))
+            }
             Self::BitFlip(it) => (Some(&it.target), None),
             Self::Clock(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::FileDescriptors(it) => (Some(&it.target), Some(&it.lasts)),
             Self::BlockLog(it) => (Some(&it.target), Some(&it.lasts)),
             Self::Transfer(it) => (Some(&it.target), None),
             Self::Membership(it) => (Some(&it.target), None),
@@ -448,10 +437,11 @@ impl Fault {
             Self::Link(it) => (Some(&mut it.target), Some(&mut it.lasts)),
             Self::Swizzle(it) => (None, Some(&mut it.lasts)),
             Self::SlowDisk(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::DiskError(it) | Self::DiskFull(it) => (Some(&mut it.target), Some(&mut it.lasts)),
+            Self::DiskError(it) | Self::DiskFull(it) | Self::FileDescriptors(it) => {
+                (Some(&mut it.target), Some(&mut it.lasts))
+            }
             Self::BitFlip(it) => (Some(&mut it.target), None),
             Self::Clock(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::FileDescriptors(it) => (Some(&mut it.target), Some(&mut it.lasts)),
             Self::BlockLog(it) => (Some(&mut it.target), Some(&mut it.lasts)),
             Self::Transfer(it) => (Some(&mut it.target), None),
             Self::Membership(it) => (Some(&mut it.target), None),

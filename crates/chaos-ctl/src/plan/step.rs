@@ -6,8 +6,8 @@ use raft_console::units::HumanDuration;
 use serde::{Deserialize, Serialize};
 
 use super::fault::{
-    Clock, DiskFault, Fault, FileDescriptors, Flip, Kill, Links, LogPipe, Membership, Partition,
-    Pause, Restart, SlowDisk, Swizzle, Transfer,
+    Clock, Fault, FileFault, Flip, Kill, Links, LogPipe, Membership, Partition, Pause, Restart,
+    SlowDisk, Swizzle, Transfer,
 };
 
 /// A fault with its time or its weight.
@@ -83,11 +83,11 @@ entry! {
     link: Link(Links),
     swizzle: Swizzle(Swizzle),
     slow_disk: SlowDisk(SlowDisk),
-    disk_error: DiskError(DiskFault),
-    disk_full: DiskFull(DiskFault),
+    disk_error: DiskError(FileFault),
+    disk_full: DiskFull(FileFault),
     bit_flip: BitFlip(Flip),
     clock: Clock(Clock),
-    fds: FileDescriptors(FileDescriptors),
+    fds: FileDescriptors(FileFault),
     block_log: BlockLog(LogPipe),
     transfer: Transfer(Transfer),
     membership: Membership(Membership),
