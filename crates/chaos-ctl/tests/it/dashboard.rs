@@ -61,9 +61,13 @@ impl Page {
 
     fn order(&self, act: &str, target: &str, more: &str) -> (u16, String) {
         let body = format!("{{\"do\":\"{act}\",\"target\":\"{target}\"}}");
-        let path = format!("POST /do?token={} HTTP/1.1", self.token);
+        self.post("/do", more, &body)
+    }
+
+    fn post(&self, path: &str, more: &str, body: &str) -> (u16, String) {
+        let path = format!("POST {path}?token={} HTTP/1.1", self.token);
         let head = format!("{path}\r\nContent-Type: application/json{more}");
-        self.ask(&head, &self.address.to_string(), &body)
+        self.ask(&head, &self.address.to_string(), body)
     }
 
     fn events(&self) -> BufReader<TcpStream> {
@@ -364,6 +368,7 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
 /// Links that the user cuts stay cut whatever the scenario does with links. At the end they are
 /// healed.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();

@@ -128,7 +128,8 @@ async fn a_follower_ends_the_stream() {
 /// had no effect, which the store's own count confirms.
 #[tokio::test]
 async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
-    let mut cluster = Cluster::new(3);
+    // With the usual timeout, a starved node could start an election that the old leader wins.
+    let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-3s}\n");
     cluster.start_all();
     let leader = cluster.leader().await;
     let (requests, mut answers) = stream(&cluster, leader).await;
