@@ -16,6 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use chaos_files::load_report::Cluster;
+use futures_util::FutureExt as _;
 use hdrhistogram::Histogram;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::task::JoinSet;
@@ -183,7 +184,12 @@ impl Bench {
 
     /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns
     /// the summary.
-    pub async fn run(mut self) -> Summary {
+    pub fn run(self) -> impl Future<Output = Summary> {
+        // The caller's crate would compile a future without a box, and perhaps not optimize it.
+        self.measure().boxed_local()
+    }
+
+    async fn measure(mut self) -> Summary {
         let RunState { plan, started, .. } = &*self.shared;
         let phase = Arc::new(Phase::new(&self.shared, *started, plan.requests, plan.duration));
         let workers = std::mem::take(&mut self.workers);

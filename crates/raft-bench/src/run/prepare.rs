@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use chaos_files::clock::monotonic_us;
 use chaos_files::load_report::Cluster;
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use raft_console::exit::Failure;
 use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
@@ -60,15 +61,23 @@ impl Bench {
     }
 
     /// Like [`Bench::prepare_with`], with further settings that name no clients. Internal.
+    /// The box has the same reason as that of [`Bench::run`].
     #[doc(hidden)]
-    pub async fn prepare_with_extras(
+    pub fn prepare_with_extras(
         options: Options,
         certificate: Option<ClientCertificate>,
         plan: Plan,
         extras: Extras,
         wait: Duration,
+    ) -> BoxFuture<'static, Result<Self, ClientError>> {
+        Box::pin(Self::connect(Setup::new(plan, extras, wait), options, certificate))
+    }
+
+    async fn connect(
+        setup: Setup,
+        options: Options,
+        certificate: Option<ClientCertificate>,
     ) -> Result<Self, ClientError> {
-        let setup = Setup::new(plan, extras, wait);
         let (witness, reads) = (Arc::clone(&setup.recorder), setup.plan.reads);
         let observer = Observer::new(move |attempt| {
             if attempt.fault.is_some() {
@@ -79,11 +88,11 @@ impl Bench {
             System::Raft => {
                 let options = Options { observer: Some(observer), ..options };
                 let raft = Raft { client: Client::with_certificate(options, certificate), reads };
-                (raft.ready(wait).await?, Target::Raft(raft))
+                (raft.ready(setup.wait).await?, Target::Raft(raft))
             }
             System::Etcd => {
                 let etcd = Box::new(Etcd::new(options, reads));
-                (etcd.ready(wait).await?, Target::Etcd(etcd))
+                (etcd.ready(setup.wait).await?, Target::Etcd(etcd))
             }
         };
         Ok(setup.start(target, cluster).await)
