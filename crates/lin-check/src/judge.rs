@@ -69,8 +69,9 @@ pub fn judge(history: &History, budget: Budget) -> Judgement {
     judge_within(history, budget, STEPS_MAX)
 }
 
-/// Does the work of [`judge`], with a budget for the certificate.
-fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
+/// Does the work of [`judge`], with a budget for the certificate. Internal.
+#[doc(hidden)]
+pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
     let (certificate, refusal) = match certify_within(history, steps_max) {
         Ok(certificate) => (Some(certificate), None),
         Err(unproven) => (None, unproven.is_certain.then_some(unproven.refusal)),
@@ -168,48 +169,4 @@ fn count(history: &History, certificate: Option<&Certificate>) -> Counts {
         certificate.order.iter().filter(unknown).count()
     });
     counts
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{Input, Output, Process};
-
-    /// Two unanswered puts of the same value, an answered put, a read that sees the value of the
-    /// unanswered puts, and more puts. The log indexes are right, but only a search can place the
-    /// unanswered puts. With `wrong`, the last put has the index of an operation that was answered
-    /// before the put was called.
-    fn history(puts: u64, wrong: bool) -> History {
-        let mut history = History::new();
-        for process in 1..3 {
-            history.invoke(Process(process), "k", Input::put("p"), 1);
-        }
-        let mut answered = |input, output, index: u64| {
-            let op = history.invoke(Process(3), "k", input, index * 10);
-            history.ok(op, output, index * 10 + 1);
-            history.place(op, index);
-        };
-        answered(Input::put("a"), Output::Put { replaced: true }, 1);
-        answered(Input::Get, Output::Value(Some("p".to_owned())), 2);
-        for place in 3..3 + puts {
-            answered(Input::put(format!("v{place}")), Output::Done, place);
-        }
-        if wrong {
-            let last = crate::OpId(history.operations().len() - 1);
-            history.place(last, 0);
-        }
-        history
-    }
-
-    #[test]
-    fn indexes_are_not_called_wrong_because_a_budget_ran_out() {
-        let judged = |steps_max| judge_within(&history(50, false), Budget::default(), steps_max);
-        let certified = judged(STEPS_MAX);
-        assert_eq!((certified.method, certified.wrong_hint()), (Method::Certificate, None));
-        let searched = judged(0);
-        assert_eq!((searched.method, searched.wrong_hint()), (Method::Search, None));
-        assert!(searched.verdict.is_pass() && searched.certificate.is_some());
-        let wrong = judge(&history(50, true), Budget::default());
-        assert!(wrong.verdict.is_pass() && wrong.wrong_hint().is_some(), "{wrong}");
-    }
 }

@@ -49,6 +49,6 @@ pub use certificate::{Certificate, Refusal, certify};
 pub use check::{Verdict, Violation, check};
 pub use history::{History, Malformed, OpId, Operation, Outcome, Process};
 pub use json::{FileError, ReadError};
-pub use judge::{Counts, Judgement, Method, judge, judge_twice};
+pub use judge::{Counts, Judgement, Method, judge, judge_twice, judge_within};
 pub use model::{Input, Model, Output, Register};
 pub use search::{Answer, Budget, Call, Found, search};

@@ -3,11 +3,48 @@
 
 use lin_check::{
     Budget, Certificate, Counts, FileError, History, Input, Judgement, Method, OpId, Output,
-    Process, Refusal, Verdict, judge, judge_twice,
+    Process, Refusal, Verdict, judge, judge_twice, judge_within,
 };
 
 fn value(value: &str) -> Output {
     Output::Value(Some(String::from(value)))
+}
+
+/// Two unanswered puts of the same value, an answered put, a read that sees the value of the
+/// unanswered puts, and more puts. The log indexes are right, but only a search can place the
+/// unanswered puts. With `wrong`, the last put has the index of an operation that was answered
+/// before the put was called.
+fn unanswered_puts(puts: u64, wrong: bool) -> History {
+    let mut history = History::new();
+    for process in 1..3 {
+        history.invoke(Process(process), "k", Input::put("p"), 1);
+    }
+    let mut answered = |input, output, index: u64| {
+        let op = history.invoke(Process(3), "k", input, index * 10);
+        history.ok(op, output, index * 10 + 1);
+        history.place(op, index);
+    };
+    answered(Input::put("a"), Output::Put { replaced: true }, 1);
+    answered(Input::Get, Output::Value(Some("p".to_owned())), 2);
+    for place in 3..3 + puts {
+        answered(Input::put(format!("v{place}")), Output::Done, place);
+    }
+    if wrong {
+        let last = OpId(history.operations().len() - 1);
+        history.place(last, 0);
+    }
+    history
+}
+
+#[test]
+fn indexes_are_not_called_wrong_because_a_budget_ran_out() {
+    let certified = judge(&unanswered_puts(50, false), Budget::default());
+    assert_eq!((certified.method, certified.wrong_hint()), (Method::Certificate, None));
+    let searched = judge_within(&unanswered_puts(50, false), Budget::default(), 0);
+    assert_eq!((searched.method, searched.wrong_hint()), (Method::Search, None));
+    assert!(searched.verdict.is_pass() && searched.certificate.is_some());
+    let wrong = judge(&unanswered_puts(50, true), Budget::default());
+    assert!(wrong.verdict.is_pass() && wrong.wrong_hint().is_some(), "{wrong}");
 }
 
 /// A run with three unanswered writes, of which a read saw one, and an unanswered read.

@@ -159,6 +159,28 @@ fn source_files_stay_within_the_line_limit() {
     }
 }
 
+/// A library without unit tests or examples turns them off, because cargo would compile it for each. Cargo would
+/// then leave out a new one in silence.
+#[test]
+fn no_manifest_turns_off_tests_that_exist() {
+    for (name, _) in IMPORTS {
+        let dir = root().join("crates").join(name);
+        let manifest = std::fs::read_to_string(dir.join("Cargo.toml")).expect("a manifest");
+        let lib = manifest.split("\n\n").find(|table| table.contains("[lib]")).unwrap_or_default();
+        // The client's command line belongs to its program.
+        let is_library = |path: &PathBuf| !path.to_string_lossy().contains("raft-client/src/cli");
+        for path in sources(&dir.join("src")).into_iter().filter(is_library) {
+            let source = std::fs::read_to_string(&path).expect("readable");
+            let comments = source.lines().map(str::trim).filter(|line| line.starts_with("//"));
+            let mut openings = comments.filter(|line| line.contains("```")).step_by(2);
+            let has_example = openings.any(|line| !line.ends_with("```text"));
+            assert!(!(has_example && lib.contains("doctest = false")), "{}", path.display());
+            let has_test = source.contains("test]");
+            assert!(!(has_test && lib.contains("\ntest = false")), "{}", path.display());
+        }
+    }
+}
+
 pub(super) fn sources(dir: &Path) -> Vec<PathBuf> {
     files(dir).into_iter().filter(|path| path.extension() == Some("rs".as_ref())).collect()
 }
