@@ -47,6 +47,7 @@ fn results(test_dir: &TestDir, dir: &str) -> Value {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_same_load_runs_with_faults_and_without() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
@@ -105,6 +106,7 @@ fn the_same_load_runs_with_faults_and_without() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn an_interrupted_calm_run_is_no_pass() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();

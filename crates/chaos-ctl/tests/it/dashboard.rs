@@ -420,10 +420,14 @@ fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
     await_boxes(&mut browser, ".entry.committed", "x=1", 3);
     browser.text(&tab, "#writes", |text| text.contains("has acknowledged it"));
 
+    // The leader steps down 8 s after the partition, and a starved browser may need longer for its next click.
+    let mut feed = page.events();
     browser.click(&tab, "[data-do=partition][data-target=leader]");
-    browser.text(&tab, "#nodes", |text| text.contains("cut off (leader)"));
-    browser.click(&tab, "#write");
+    next(&mut feed, |it| it["kind"] == "fault");
+    let (status, answer) = page.post("/write", "", "{}");
+    assert_eq!(status, 200, "{answer}");
     await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=2", 1);
+    browser.text(&tab, "#nodes", |text| text.contains("cut off ("));
     // Two candidates can split the votes, so there may be several elections. The timers change each second.
     let mut seen = String::new();
     let is_superseded = (0..2000).any(|_| {

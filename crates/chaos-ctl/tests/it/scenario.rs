@@ -2,6 +2,7 @@
 //! evidence, and no guarantee may be broken. The speed is not checked, because the machine may be
 //! busy.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
@@ -26,7 +27,10 @@ fn scenario(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
         .arg(test_dir.path("run"))
         .arg("--bin")
         .arg(built("raft-server"));
-    command.args(["--json", "--seed", "7", "-c", "4"]);
+    command.args(["--json", "-c", "4"]);
+    if !args.contains(&"--seed") {
+        command.args(["--seed", "7"]);
+    }
     let output = finish(command.spawn().unwrap());
     let results = serde_json::from_slice(&output.stdout);
     let results: Value = results.unwrap_or_else(|error| panic!("{error}: {output:?}"));
@@ -72,7 +76,7 @@ fn expect_nothing_left(test_dir: &TestDir) {
 }
 
 #[test]
-fn leaders_are_killed_and_each_one_is_accounted_for() {
+fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["kill-leader", "--rounds", "2"]);
     expect_pass(&output, &results);
@@ -98,6 +102,26 @@ fn leaders_are_killed_and_each_one_is_accounted_for() {
         faults(results).iter().map(|fault| fault["nodes"].clone()).collect()
     };
     assert_eq!(victims(&again), victims(&results));
+    expect_changes_detected(&test_dir, &results);
+}
+
+/// The short form of the long tests below.
+#[test]
+fn faults_of_processes_links_and_files_take_effect_in_one_run() {
+    let test_dir = TestDir::new();
+    let yaml = "version: 1\nname: mixed\nshows: Each fault takes effect.\nrounds: 5\nwarmup: 200ms\n\
+                guards: {max_down: all}\nload: {read_from: any}\nrandom:\n  every: 200ms\n  faults:\n    \
+                - kill: {target: all, downtime: 100ms}\n    - restart: {target: next}\n    \
+                - pause: {target: leader, for: 700ms}\n    - bit_flip: {target: follower}\n    \
+                - partition: {shape: isolate, target: leader, for: 1s}\n";
+    let file = test_dir.path("mixed.yaml");
+    std::fs::write(&file, yaml).unwrap();
+    // This seed draws each fault once.
+    let (output, results) = scenario(&test_dir, &[file.to_str().unwrap(), "--seed", "12"]);
+    expect_pass(&output, &results);
+    let kinds: BTreeSet<_> = faults(&results).iter().map(|fault| fault["kind"].as_str()).collect();
+    assert_eq!(kinds.len(), 5, "{results:#}");
+    expect_nothing_left(&test_dir);
 }
 
 /// Nobody sees the results of a run whose output is on a full disk, so the run ends early.
@@ -118,6 +142,7 @@ fn a_run_that_cannot_write_its_output_says_so() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn all_nodes_are_killed_at_once_and_nothing_is_lost() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["kill-all", "--rounds", "3"]);
@@ -130,6 +155,7 @@ fn all_nodes_are_killed_at_once_and_nothing_is_lost() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn every_node_is_restarted_in_turn() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["rolling-restart", "--rounds", "3"]);
@@ -141,6 +167,7 @@ fn every_node_is_restarted_in_turn() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_cluster_is_replaced_down_to_its_last_founder() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["replace-nodes"]);
@@ -157,6 +184,7 @@ fn a_cluster_is_replaced_down_to_its_last_founder() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn paused_leaders_serve_no_stale_reads() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["pause-leader", "--rounds", "3"]);
@@ -165,6 +193,7 @@ fn paused_leaders_serve_no_stale_reads() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_cluster_that_is_cut_in_two_has_one_history() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["minority-partition", "--rounds", "2"]);
@@ -223,11 +252,8 @@ fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
     (ours.status.code(), theirs.status.code(), said)
 }
 
-#[test]
-fn verify_detects_changed_files() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["kill-leader", "--rounds", "1"]);
-    expect_pass(&output, &results);
+/// `verify` accepts the files of a run, and detects each change to them.
+fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
     assert!(test_dir.path("run/report.html").is_file());
     let (ours, theirs, said) = verdicts(&test_dir.path("run"));
     assert_eq!((ours, theirs), (Some(0), Some(0)), "{said}");
@@ -273,7 +299,7 @@ fn verify_detects_changed_files() {
         ),
     ];
     for (what, change, expected) in changes {
-        let run = tampered(&test_dir, |lines| change(lines));
+        let run = tampered(test_dir, |lines| change(lines));
         let (ours, theirs, said) = verdicts(&run);
         assert_eq!(ours, Some(expected), "{what}: {said}");
         assert!(theirs.is_some_and(|code| code != 0), "{what}: {said}");
@@ -282,9 +308,9 @@ fn verify_detects_changed_files() {
         // The output must fit on a screen, so no line may list many operations.
         assert!(said.lines().all(|line| line.len() < 1000), "{what}: {said}");
     }
-    expect_other_files_judged(&test_dir);
-    expect_store_history_judged(&test_dir);
-    expect_missing_parts_found(&test_dir, &results);
+    expect_other_files_judged(test_dir);
+    expect_store_history_judged(test_dir);
+    expect_missing_parts_found(test_dir, results);
 }
 
 /// Changes one of the other files of the run, but not the history.
@@ -452,7 +478,7 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
 }
 
 #[test]
-fn a_refused_run_leaves_nothing() {
+fn a_refused_run_leaves_nothing_and_the_next_can_be_verified() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let config = test_dir.path("cluster.yaml");
@@ -478,24 +504,16 @@ fn a_refused_run_leaves_nothing() {
     drop(holder);
     let output = run();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-}
 
-/// The events of such a run are in the run directory of the cluster. `verify` must work without
-/// this directory.
-#[test]
-fn a_run_of_a_cluster_with_a_file_is_judged_again() {
-    let test_dir = TestDir::new();
-    let config = test_dir.path("cluster.yaml");
-    let args = ["kill-leader", "--rounds", "1", "--config", config.to_str().unwrap()];
-    let (output, results) = scenario(&test_dir, &args);
-    expect_pass(&output, &results);
-    let output = chaos(&["verify"]).arg(test_dir.path("run")).output().unwrap();
+    // The events of such a run are in the run directory of the cluster. `verify` must not need that directory.
+    let run = test_dir.path(".raft/run-power-loss");
+    let output = chaos(&["verify"]).arg(&run).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    let kills = of_kind(&events(&test_dir.path("run/events.jsonl")), "kill").len();
-    assert_eq!(kills, 1);
+    assert_eq!(of_kind(&events(&run.join("events.jsonl")), "begin").len(), 1);
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn power_loss_drops_only_unsynced_data() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["power-loss", "--rounds", "4"]);
@@ -508,6 +526,7 @@ fn power_loss_drops_only_unsynced_data() {
 
 /// After a failed sync, a node exits a moment later. By then, a short fault is over.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
     let test_dir = TestDir::new();
     let yaml = "version: 1\nname: short-errors\nshows: Nodes exit after short disk errors.\n\
@@ -525,6 +544,7 @@ fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_flipped_bit_is_found_and_its_node_replaced() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["bit-flip", "--rounds", "1", "--tls"]);

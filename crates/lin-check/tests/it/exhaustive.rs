@@ -219,6 +219,7 @@ fn compare(alphabet: &[Letter], count: usize) -> usize {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn all_histories_of_up_to_four_puts_and_gets() {
     let histories: usize = (1..=4).map(|count| compare(&puts_and_gets(), count)).sum();
     // The number of sequences times the number of interleavings, summed over all distributions.

@@ -36,6 +36,12 @@ fn batch(seeds: &[u64]) -> Sometimes {
 }
 
 #[test]
+fn a_few_seeds_hold_all_invariants() {
+    batch(&(201..=220).collect::<Vec<_>>());
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
 fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
     let seeds: Vec<u64> = (1..=200).collect();
     let sometimes = batch(&seeds);
