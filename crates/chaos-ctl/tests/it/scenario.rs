@@ -61,20 +61,6 @@ fn faults(results: &Value) -> Vec<&Value> {
     results["faults"].as_array().unwrap().iter().collect()
 }
 
-/// Expects that no process is left whose command line contains the directory of the run.
-fn expect_nothing_left(test_dir: &TestDir) {
-    let place = test_dir.path("run").display().to_string();
-    let mut left = Vec::new();
-    for entry in std::fs::read_dir("/proc").unwrap().flatten() {
-        let line = std::fs::read(entry.path().join("cmdline")).unwrap_or_default();
-        let line = String::from_utf8_lossy(&line).into_owned();
-        if line.contains(&place) {
-            left.push(line);
-        }
-    }
-    assert_eq!(left, Vec::<String>::new());
-}
-
 #[test]
 fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     let test_dir = TestDir::new();
@@ -88,7 +74,7 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
         assert!(!kill["election"].as_str().unwrap().is_empty(), "{kill:#}");
         assert!(kill["whole_us"].is_u64(), "{kill:#}");
     }
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
     // The executed faults can be repeated on the same nodes.
     let executed = std::fs::read_to_string(test_dir.path("run/executed.yaml")).unwrap();
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
@@ -121,7 +107,7 @@ fn faults_of_processes_links_and_files_take_effect_in_one_run() {
     expect_pass(&output, &results);
     let kinds: BTreeSet<_> = faults(&results).iter().map(|fault| fault["kind"].as_str()).collect();
     assert_eq!(kinds.len(), 5, "{results:#}");
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 /// Nobody sees the results of a run whose output is on a full disk, so the run ends early.
@@ -138,7 +124,7 @@ fn a_run_that_cannot_write_its_output_says_so() {
     let results = std::fs::read(test_dir.path("run/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     assert_eq!(results["code"], 1, "{results:#}");
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 #[test]
@@ -151,7 +137,7 @@ fn all_nodes_are_killed_at_once_and_nothing_is_lost() {
         assert_eq!(kill["nodes"].as_array().unwrap().len(), 3, "{kill:#}");
         assert!(kill["term_before"].as_u64() < kill["term_after"].as_u64(), "{kill:#}");
     }
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 #[test]
@@ -163,7 +149,7 @@ fn every_node_is_restarted_in_turn() {
     let whom: Vec<u64> =
         faults(&results).iter().map(|fault| fault["nodes"][0].as_u64().unwrap()).collect();
     assert_eq!(whom, [1, 2, 3]);
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 #[test]
@@ -180,7 +166,7 @@ fn a_cluster_is_replaced_down_to_its_last_founder() {
     ids.sort_unstable();
     assert_eq!(ids, [1, 2, 3, 4, 5]);
     assert!(results["hashes"].as_str().unwrap().starts_with("hash n6=n7=n8 @"), "{results:#}");
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 #[test]
@@ -189,7 +175,7 @@ fn paused_leaders_serve_no_stale_reads() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["pause-leader", "--rounds", "3"]);
     expect_pass(&output, &results);
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 #[test]
@@ -201,7 +187,7 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
     for fault in faults(&results) {
         assert!(fault["evidence"]["bytes held back"].as_u64().unwrap_or(0) > 0, "{fault:#}");
     }
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 /// A change to the lines of a history.
@@ -521,7 +507,7 @@ fn power_loss_drops_only_unsynced_data() {
     let dropped =
         |fault: &&Value| fault["evidence"]["unsynced bytes dropped"].as_u64().unwrap_or(0);
     assert!(faults(&results).iter().map(dropped).sum::<u64>() > 0, "{results:#}");
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 /// After a failed sync, a node exits a moment later. By then, a short fault is over.
@@ -552,7 +538,7 @@ fn a_flipped_bit_is_found_and_its_node_replaced() {
     let fault = faults(&results)[0];
     assert_eq!(fault["evidence"]["damage found at the start"], 1, "{fault:#}");
     assert_eq!(fault["evidence"]["members changed"], 1, "{fault:#}");
-    expect_nothing_left(&test_dir);
+    assert_eq!(test_dir.processes(), []);
 }
 
 #[test]

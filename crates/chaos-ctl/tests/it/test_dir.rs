@@ -60,6 +60,19 @@ impl TestDir {
         finish(self.command(args).spawn().unwrap())
     }
 
+    /// The processes that run in this directory or name it, with their command lines.
+    pub(crate) fn processes(&self) -> Vec<(Pid, String)> {
+        let place = self.dir.path();
+        let found = fs::read_dir("/proc").unwrap().flatten().filter_map(|entry| {
+            let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?);
+            let line = text(&fs::read(entry.path().join("cmdline")).ok()?);
+            let is_here =
+                fs::read_link(entry.path().join("cwd")).is_ok_and(|it| it.starts_with(place));
+            (is_here || line.contains(place.to_str()?)).then_some((pid, line))
+        });
+        found.collect()
+    }
+
     /// The pids that the scripts have written, one per line.
     pub(crate) fn pids(&self, count: usize) -> Vec<i32> {
         let file = self.path("pids");
@@ -68,6 +81,21 @@ impl TestDir {
             let pids: Vec<i32> = text.lines().map_while(|line| line.parse().ok()).collect();
             (count <= pids.len()).then_some(pids)
         })
+    }
+}
+
+/// After a failure, the files stay, and the processes that work on them end.
+impl Drop for TestDir {
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            return;
+        }
+        self.dir.disable_cleanup(true);
+        eprintln!("the files of the test are in {}", self.dir.path().display());
+        for (pid, _) in self.processes() {
+            // The process may have ended by itself.
+            kill(pid, Signal::SIGKILL).unwrap_or_default();
+        }
     }
 }
 
