@@ -80,8 +80,9 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
     let mut command = chaos(&["replay", "--executed", "--json"]);
     command.arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
-    let _permit = Permit::acquire();
+    let permit = Permit::acquire();
     let output = finish(command.spawn().unwrap());
+    drop(permit);
     let again: Value = serde_json::from_slice(&output.stdout).unwrap();
     expect_pass(&output, &again);
     let victims = |results: &Value| -> Vec<Value> {

@@ -11,8 +11,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use test_support::built;
 
-use super::test_dir::Permit;
-use super::test_dir::{TestDir, finish, text};
+use super::test_dir::{Permit, TestDir, finish, text};
 
 const SYSTEM: &str = r#"version: 1
 name: star
@@ -32,14 +31,13 @@ const RUN: [&str; 8] =
 /// A directory with the files of a system.
 struct Lab {
     test_dir: TestDir,
-    _permit: Permit,
 }
 
 impl Lab {
     /// Each change replaces a text of [`SYSTEM`].
     fn new(changes: &[(&str, &str)]) -> Self {
         built("raft-client");
-        let lab = Self { test_dir: TestDir::new(), _permit: Permit::acquire() };
+        let lab = Self { test_dir: TestDir::new() };
         fs::write(lab.test_dir.path("star.py"), include_str!("systems/star.py")).unwrap();
         lab.system(changes);
         lab
@@ -72,6 +70,8 @@ impl Lab {
 
     /// Waits for the expected exit code, and returns the output with single blanks between words.
     fn expect_of(&self, code: i32, program: &str, args: &[&str]) -> String {
+        let _permit =
+            args.iter().any(|it| ["short.yaml", "replay"].contains(it)).then(Permit::acquire);
         let output = finish(self.command(program, args).spawn().unwrap());
         let said = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{said}");

@@ -5,7 +5,7 @@ use std::fs;
 use nix::sys::signal::Signal;
 
 use super::{CHAOS_CTL, Lab, RUN};
-use crate::test_dir::{signal, wait_for};
+use crate::test_dir::{Permit, signal, wait_for};
 
 /// The names of the processes whose working directory is below that of the test.
 fn processes(lab: &Lab) -> Vec<String> {
@@ -24,6 +24,7 @@ fn end_during_a_pause(by: Signal) -> Option<i32> {
         ("client: exec", "client: setsid tail -f /dev/null >/dev/null & exec"),
     ]);
     lab.scenario(2, "pause: {target: n2, for: 5m}");
+    let _permit = Permit::acquire();
     let mut child = lab.command(CHAOS_CTL, &RUN).spawn().unwrap();
     wait_for("the pause", || {
         let events = fs::read_to_string(lab.test_dir.path("run/events.jsonl")).ok()?;
