@@ -62,7 +62,7 @@ impl TestDir {
 
     /// The processes that run in this directory or name it, with their command lines.
     pub(crate) fn processes(&self) -> Vec<(Pid, String)> {
-        let place = self.dir.path();
+        let place = &self.dir.path().canonicalize().unwrap();
         let found = fs::read_dir("/proc").unwrap().flatten().filter_map(|entry| {
             let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?);
             let line = text(&fs::read(entry.path().join("cmdline")).ok()?);

@@ -7,14 +7,6 @@ use nix::sys::signal::Signal;
 use super::{CHAOS_CTL, Lab, RUN};
 use crate::test_dir::{Permit, signal, wait_for};
 
-/// The names of the processes whose working directory is below that of the test.
-fn processes(lab: &Lab) -> Vec<String> {
-    let dir = lab.test_dir.path("").canonicalize().unwrap();
-    let all = fs::read_dir("/proc").unwrap().flatten().map(|entry| entry.path());
-    let ours = all.filter(|it| fs::read_link(it.join("cwd")).is_ok_and(|it| it.starts_with(&dir)));
-    ours.filter_map(|it| fs::read_to_string(it.join("comm")).ok()).collect()
-}
-
 /// Sends a signal to `chaos-ctl` while one of two nodes is paused, and returns the exit code. Each
 /// node has two background processes, and one of them has left its process group. Each client has
 /// such a process, too.
@@ -30,11 +22,11 @@ fn end_during_a_pause(by: Signal) -> Option<i32> {
         let events = fs::read_to_string(lab.test_dir.path("run/events.jsonl")).ok()?;
         events.contains("\"kind\":\"pause\"").then_some(())
     });
-    let running = processes(&lab);
+    let running = lab.test_dir.processes();
     signal(&child, by);
     let status = wait_for("the end of chaos-ctl", || child.try_wait().unwrap());
-    assert_eq!(running.iter().filter(|name| *name == "sleep\n").count(), 4, "{running:?}");
-    wait_for("the end of all processes", || processes(&lab).is_empty().then_some(()));
+    assert_eq!(running.iter().filter(|it| it.1.starts_with("sleep\0")).count(), 4, "{running:?}");
+    wait_for("the end of all processes", || lab.test_dir.processes().is_empty().then_some(()));
     status.code()
 }
 
