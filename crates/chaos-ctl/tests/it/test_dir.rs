@@ -28,6 +28,8 @@ impl TestDir {
         // No port stays reserved: `chaos-ctl` would take the test for a process that uses the port.
         let (ports, _) = free_ports(9);
         let mut yaml = cluster_yaml("test", &ports);
+        // With the usual size, each cluster would write 200 MB of zeros, and stall the syncs of the others.
+        yaml.push_str("storage: {segment: 1MiB}\n");
         yaml.push_str("runner: {ready_timeout: 50s, stop: {grace: 500ms}}\n");
         fs::write(test_dir.path("cluster.yaml"), yaml).unwrap();
         test_dir
