@@ -426,8 +426,8 @@ fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
     next(&mut feed, |it| it["kind"] == "fault");
     let (status, answer) = page.post("/write", "", "{}");
     assert_eq!(status, 200, "{answer}");
+    browser.text(&tab, "#nodes", |text| text.contains("cut off (leader)"));
     await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=2", 1);
-    browser.text(&tab, "#nodes", |text| text.contains("cut off ("));
     // Two candidates can split the votes, so there may be several elections. The timers change each second.
     let mut seen = String::new();
     let is_superseded = (0..2000).any(|_| {

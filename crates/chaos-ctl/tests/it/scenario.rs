@@ -92,7 +92,7 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     expect_changes_detected(&test_dir, &results);
 }
 
-/// The short form of the long tests below.
+/// The short form of the long tests of kills, restarts, pauses, partitions and flipped bits.
 #[test]
 fn faults_of_processes_links_and_files_take_effect_in_one_run() {
     let test_dir = TestDir::new();
@@ -465,7 +465,7 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
 }
 
 #[test]
-fn a_refused_run_leaves_nothing_and_the_next_can_be_verified() {
+fn a_refused_run_leaves_nothing() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let config = test_dir.path("cluster.yaml");
@@ -491,12 +491,21 @@ fn a_refused_run_leaves_nothing_and_the_next_can_be_verified() {
     drop(holder);
     let output = run();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
+}
 
-    // The events of such a run are in the run directory of the cluster. `verify` must not need that directory.
-    let run = test_dir.path(".raft/run-power-loss");
-    let output = chaos(&["verify"]).arg(&run).output().unwrap();
+/// The events of such a run are in the run directory of the cluster. `verify` must work without
+/// this directory.
+#[test]
+fn a_run_of_a_cluster_with_a_file_is_judged_again() {
+    let test_dir = TestDir::new();
+    let config = test_dir.path("cluster.yaml");
+    let args = ["kill-leader", "--rounds", "1", "--config", config.to_str().unwrap()];
+    let (output, results) = scenario(&test_dir, &args);
+    expect_pass(&output, &results);
+    let output = chaos(&["verify"]).arg(test_dir.path("run")).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert_eq!(of_kind(&events(&run.join("events.jsonl")), "begin").len(), 1);
+    let kills = of_kind(&events(&test_dir.path("run/events.jsonl")), "kill").len();
+    assert_eq!(kills, 1);
 }
 
 #[test]

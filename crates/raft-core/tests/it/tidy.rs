@@ -175,7 +175,7 @@ fn no_manifest_turns_off_tests_that_exist() {
             let mut openings = comments.filter(|line| line.contains("```")).step_by(2);
             let has_example = openings.any(|line| !line.ends_with("```text"));
             assert!(!(has_example && lib.contains("doctest = false")), "{}", path.display());
-            let has_test = source.contains("test]");
+            let has_test = source.contains("#[test]") || source.contains("#[tokio::test");
             assert!(!(has_test && lib.contains("\ntest = false")), "{}", path.display());
         }
     }

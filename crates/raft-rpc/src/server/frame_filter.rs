@@ -309,14 +309,8 @@ mod tests {
         expected[5] = frame(HEADERS, END_HEADERS | END_STREAM, b"\x83\x41\x02-x\x86");
         (expected[6], expected[7]) = (Vec::new(), Vec::new());
         expected[9] = repaired;
+        let (sent, expected) = (sent.concat(), expected.concat());
         for piece in (1..80).chain([4096, 1 << 20]) {
-            // The frame that is too large takes long in small pieces, so only some sizes get it.
-            let has_large = [1, 9, 10, 79].contains(&piece) || 80 < piece;
-            let joined = |frames: &[Vec<u8>]| {
-                let kept = frames.iter().filter(|frame| has_large || frame.len() < HEAD_MAX);
-                kept.flatten().copied().collect::<Vec<u8>>()
-            };
-            let (sent, expected) = (joined(&sent), joined(&expected));
             for buffer in [1, 7, 8192, 1 << 20] {
                 let (found, cancelled) = read(&sent, piece, buffer).await;
                 assert!(found == expected, "pieces of {piece}, read by {buffer}");
