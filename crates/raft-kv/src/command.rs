@@ -115,7 +115,11 @@ pub enum InvalidCommand {
 /// Checks whether the store would accept these bytes as a command. Call this before the command
 /// enters the log, because a later refusal costs a round of replication.
 pub fn validate(bytes: &[u8]) -> Result<(), String> {
-    CommandRef::parse_valid(bytes).map(drop).map_err(|error| error.to_string())
+    CommandRef::parse_valid(bytes).map(drop).map_err(|error| match error {
+        // The client may believe that the cluster runs another state machine.
+        InvalidCommand::Unreadable(why) => format!("not a command of the key-value store: {why}"),
+        other => other.to_string(),
+    })
 }
 
 const PUT: u8 = 1;

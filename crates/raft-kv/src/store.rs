@@ -188,7 +188,7 @@ impl Store {
     /// Answers an encoded query, and encodes the answer.
     pub fn query_bytes(&self, query: &[u8]) -> Result<Bytes, String> {
         let query = Query::decode(&Bytes::copy_from_slice(query))
-            .map_err(|error| format!("not a query: {error}"))?;
+            .map_err(|error| format!("not a query of the key-value store: {error}"))?;
         Ok(self.query(&query).encode())
     }
 

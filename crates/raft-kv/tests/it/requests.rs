@@ -110,6 +110,14 @@ fn image_has_each_version_of_the_history_once() {
     assert_eq!(Store::restore(&mut &image[..]).unwrap(), store);
 }
 
+#[test]
+fn a_request_for_another_state_machine_is_refused_by_name() {
+    let store = Store::new();
+    for refusal in [store.validate(b"{}").unwrap_err(), store.query_bytes(b"{}").unwrap_err()] {
+        assert!(refusal.ends_with("of the key-value store: unknown kind 123"), "{refusal}");
+    }
+}
+
 /// An older program must be able to apply the same log and to read the same snapshot.
 #[test]
 fn rules_1_know_no_requests() {
