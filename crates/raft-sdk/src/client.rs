@@ -52,7 +52,7 @@ pub async fn connect(
 }
 
 /// A handle on a cluster. Clones share the connections, the session and the known leader. [`Client::kv`] has the
-/// operations of the key-value store. The few of them that the client has too return a [`Receipt`].
+/// operations of the key-value store.
 ///
 /// The client sends its requests to the leader. If it cannot connect to the leader's address, any other
 /// node that it reaches forwards its writes and serves its reads, with the same guarantees.
@@ -68,8 +68,7 @@ pub async fn connect(
 ///     ..Options::new(["127.0.0.1:7101", "127.0.0.1:7102"])
 /// };
 /// let client = Client::new(options).connect().await?;
-/// let written = client.put("greeting".into(), "hello".into()).await?;
-/// println!("at index {} in term {}", written.receipt.index, written.receipt.term);
+/// client.kv().put("greeting", "hello").await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -79,9 +78,8 @@ pub async fn connect(
 /// ```no_run
 /// # use raft_sdk::{Client, ClientError};
 /// # async fn example(client: &Client) {
-/// match client.append("log".into(), "entry".into()).await {
-///     Ok(done) if done.receipt.duplicate => println!("an earlier attempt had done it"),
-///     Ok(done) => println!("the value has {} bytes now", done.value),
+/// match client.propose("add 5".into()).await {
+///     Ok(done) => println!("the log has it at index {}", done.receipt.index),
 ///     // No attempt of it will ever take effect: it may be repeated.
 ///     Err(ClientError::Failed(failed)) => {
 ///         for (addr, fault) in failed.reasons.iter() {

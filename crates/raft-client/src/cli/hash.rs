@@ -127,29 +127,40 @@ impl HashCommand {
     }
 }
 
+const APART: &str = "not compared: the nodes were never at the same index when they answered. `raft-client status` \
+                     shows whether a node lags. If none does, try again with less load, or with a longer --timeout";
+
 fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, ProgramExit) {
     let answered = seen.nodes.len();
     let if_all = |code| if answered == all { code } else { ProgramExit::Degraded };
     match finding {
         HashComparison::Nobody => (format!("0/{all} up"), ProgramExit::NotReady),
-        HashComparison::Alone if all == 1 => ("the cluster has only one node".to_owned(), ProgramExit::Done),
-        HashComparison::Alone => (format!("not compared: only one of {all} nodes answers"), ProgramExit::Degraded),
-        HashComparison::Nothing => {
-            ("not compared: no node has applied an entry yet".to_owned(), if_all(ProgramExit::Inconclusive))
+        HashComparison::Alone if all == 1 => {
+            ("the cluster has only one node".to_owned(), ProgramExit::Done)
         }
-        HashComparison::Equal { index } if answered == all => {
-            (format!("all {all} nodes applied the same entries with the same results up to index {index}"), ProgramExit::Done)
+        HashComparison::Alone => {
+            (format!("not compared: only one of {all} nodes answers"), ProgramExit::Degraded)
         }
-        HashComparison::Equal { index } => {
-            (format!("the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"), ProgramExit::Degraded)
-        }
-        HashComparison::Differ { index } => (format!("STATES DIFFER at index {index}"), ProgramExit::Unsafe),
-        HashComparison::Apart => (
-            "not compared: the nodes were never at the same index when they answered. Try again with less load, \
-             or with a longer --timeout"
-                .to_owned(),
-            ProgramExit::Inconclusive,
+        HashComparison::Nothing => (
+            "not compared: no node has applied an entry yet".to_owned(),
+            if_all(ProgramExit::Inconclusive),
         ),
+        HashComparison::Equal { index } if answered == all => (
+            format!(
+                "all {all} nodes applied the same entries with the same results up to index {index}"
+            ),
+            ProgramExit::Done,
+        ),
+        HashComparison::Equal { index } => (
+            format!(
+                "the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"
+            ),
+            ProgramExit::Degraded,
+        ),
+        HashComparison::Differ { index } => {
+            (format!("STATES DIFFER at index {index}"), ProgramExit::Unsafe)
+        }
+        HashComparison::Apart => (APART.to_owned(), ProgramExit::Inconclusive),
     }
 }
 
