@@ -60,9 +60,9 @@ pub async fn connect(
 /// ```no_run
 /// use std::time::Duration;
 ///
-/// use raft_sdk::{Client, ClientError, Options};
+/// use raft_sdk::{Client, Options};
 ///
-/// # async fn example() -> Result<(), ClientError> {
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 /// let options = Options {
 ///     operation_timeout: Duration::from_secs(2),
 ///     ..Options::new(["127.0.0.1:7101", "127.0.0.1:7102"])
