@@ -56,9 +56,12 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     assert_eq!(output.status.code(), Some(8), "{output:?}");
     assert!(said.contains("n2 answers, but is at index 0 of "), "{said}");
     assert!(said.contains("--join"), "{said}");
-    let status = test_dir.run(&["status"]);
-    assert_eq!(status.status.code(), Some(8), "{status:?}");
-    assert!(text(&status.stdout).contains(" leads (term "), "{status:?}");
+    // The majority needs both other nodes, so a short stall of either one causes an election.
+    wait_for("a leader", || {
+        let status = test_dir.run(&["status"]);
+        assert_eq!(status.status.code(), Some(8), "{status:?}");
+        text(&status.stdout).contains(" leads (term ").then_some(())
+    });
     assert_eq!(test_dir.run(&["down"]).status.code(), Some(0));
     expect_status_while_it_starts(&test_dir, server);
 }
