@@ -300,7 +300,7 @@ async fn stopping_leader_waits_for_a_majority() {
 #[tokio::test]
 async fn a_killed_leader_is_noticed_by_its_sockets() {
     // With a short timeout, a pause of the machine could start the election first.
-    for (fast, timeout) in [(true, "2s"), (false, "300-600ms")] {
+    for (fast, timeout) in [(true, "2-4s"), (false, "300-600ms")] {
         let more = format!("raft: {{fast_failover: {fast}, election_timeout: {timeout}}}\n");
         let mut cluster = Cluster::with(3, &more);
         cluster.start_all();

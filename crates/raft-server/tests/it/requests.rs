@@ -273,7 +273,7 @@ async fn shutdown_answers_open_requests() {
 #[tokio::test]
 async fn second_signal_ends_the_node_at_once() {
     // With this timeout, the leader does not step down before the signals arrive.
-    let mut cluster = Cluster::with(3, "raft: {election_timeout: 2s}\n");
+    let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-4s}\n");
     cluster.start_all();
     let leader = cluster.leader().await;
     let mut kv = cluster.kv(leader).await;
