@@ -113,6 +113,9 @@ impl SimulatedDisks {
         let place = self.place(node);
         let control = self.orders.entry(node).or_default();
         change(control);
+        // A disk restarts its random numbers with each file. With the same seed, it would treat the first
+        // write after each change alike, for example always write it back.
+        control.seed = control.seed.map(|seed| seed.wrapping_add(1 << 32));
         let generation = *control.generation.insert(control.generation.unwrap_or(0) + 1);
         let text = serde_json::to_string(control).expect("plain data becomes JSON");
         // Replace the file atomically, so that the node never reads a part of it.
@@ -200,6 +203,19 @@ mod tests {
             fs::write(disks.place(NodeId(1)).join("ledger.json"), ledger.to_string()).unwrap();
             assert_eq!(disks.holds_back(NodeId(1), 2), expected, "{ledger}");
         }
+    }
+
+    /// With the seeds 36095 and 155921, no attempt of a power loss found unsynced data.
+    #[test]
+    fn each_control_file_has_another_seed() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut disks = SimulatedDisks::prepare(dir.path(), &[2].into(), 155_921).unwrap();
+        let seeds = (0..20).map(|_| {
+            disks.order(NodeId(2), |control| control.sync_hangs ^= true).unwrap();
+            let text = fs::read(disks.place(NodeId(2)).join(CONTROL_FILE)).unwrap();
+            serde_json::from_slice::<Control>(&text).unwrap().seed.unwrap()
+        });
+        assert_eq!(seeds.collect::<BTreeSet<_>>().len(), 20);
     }
 
     #[test]

@@ -473,8 +473,8 @@ fn a_refused_run_leaves_nothing() {
     let client = yaml.split("client: ").nth(1).unwrap().split(',').next().unwrap();
     let holder = std::net::TcpListener::bind(client).unwrap();
     let run = || {
-        let mut command = chaos(&["run", "power-loss", "--rounds", "1", "--config"]);
-        command.arg(&config).arg("--bin").arg(built("raft-server"));
+        let mut command = chaos(&["run", "power-loss", "--rounds", "1", "--seed", "155921"]);
+        command.arg("--config").arg(&config).arg("--bin").arg(built("raft-server"));
         finish(command.current_dir(test_dir.path("")).spawn().unwrap())
     };
     let output = run();
