@@ -55,17 +55,9 @@ impl TargetSelector {
         match self {
             Self::One(target) => target.clone(),
             Self::Weighted(weights) => {
-                let weights: Vec<u32> = weights.values().copied().collect();
-                let place = weighted(&weights, random);
-                self.nth(place).unwrap_or(Target::Any)
+                let place = weighted(&weights.values().copied().collect::<Vec<_>>(), random);
+                place.and_then(|place| weights.keys().nth(place)).cloned().unwrap_or(Target::Any)
             }
-        }
-    }
-
-    fn nth(&self, place: Option<usize>) -> Option<Target> {
-        match self {
-            Self::One(target) => Some(target.clone()),
-            Self::Weighted(weights) => weights.keys().nth(place?).cloned(),
         }
     }
 

@@ -145,18 +145,12 @@ fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Pro
             "not compared: no node has applied an entry yet".to_owned(),
             if_all(ProgramExit::Inconclusive),
         ),
-        HashComparison::Equal { index } if answered == all => (
-            format!(
-                "all {all} nodes applied the same entries with the same results up to index {index}"
-            ),
-            ProgramExit::Done,
-        ),
-        HashComparison::Equal { index } => (
-            format!(
-                "the {answered} of {all} nodes that answer applied the same entries with the same results up to index {index}"
-            ),
-            ProgramExit::Degraded,
-        ),
+        HashComparison::Equal { index } => {
+            let some = || format!("the {answered} of {all} nodes that answer");
+            let who = if answered == all { format!("all {all} nodes") } else { some() };
+            let what = "applied the same entries with the same results";
+            (format!("{who} {what} up to index {index}"), if_all(ProgramExit::Done))
+        }
         HashComparison::Differ { index } => {
             (format!("STATES DIFFER at index {index}"), ProgramExit::Unsafe)
         }
