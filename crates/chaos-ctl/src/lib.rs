@@ -14,6 +14,7 @@ mod output;
 mod plan;
 pub mod process;
 mod scenario;
+mod store_load;
 mod supervisor;
 mod system;
 mod verdict;

@@ -14,7 +14,6 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
 use chaos_files::results::Results;
-use chaos_system::SystemFile;
 use raft_api::cluster::ClusterSpec;
 
 use self::clients::ClientSetup;
@@ -32,8 +31,8 @@ use crate::process::run_dir::Lock;
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
 use crate::supervisor::{COMPARE_MAX, EndReason, Recovery, Supervisor};
-use crate::system::node_of;
 use crate::system::raft::contents::{self, Contents};
+use crate::system::{SystemFile, node_of};
 use crate::verdict::check_text::ResultDetail;
 use crate::verdict::findings::{ClientResults, Findings, RunDescription};
 use crate::verdict::results::{write, write_results};

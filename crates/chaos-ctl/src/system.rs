@@ -1,6 +1,9 @@
 //! The system under test: its file, the places of its nodes, and what it can do. The other modules
 //! ask this one what a system can do, and never which system it is.
 
+pub(crate) mod channel;
+mod etcd;
+mod file;
 mod limits;
 pub(crate) mod raft;
 mod scripts;
@@ -14,9 +17,12 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use chaos_files::results::SystemKind;
-use chaos_system::{Builtin, ClientKind, EtcdClient, Operation, Place, SystemFile};
 use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 
+pub(crate) use self::etcd::EtcdClient;
+pub(crate) use self::file::{
+    BUILTIN, Builtin, ClientKind, Operation, Place, Promise, SystemFile, Templates, check_name,
+};
 pub(crate) use self::limits::fit_load;
 pub(crate) use self::scripts::{own_program, quoted};
 use crate::NodeId;

@@ -35,7 +35,7 @@ pub(super) struct InitArgs {
 /// Also accepts the name of the file, which `--system` of other commands takes.
 fn system_name(text: &str) -> Result<String, String> {
     let name = text.strip_suffix(".yaml").unwrap_or(text);
-    chaos_system::check_name(name).map(|()| name.to_owned())
+    crate::system::check_name(name).map(|()| name.to_owned())
 }
 
 /// Print the JSON Schema of a file, for editors

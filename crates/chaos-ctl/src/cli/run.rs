@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use chaos_files::check::CheckId;
 use chaos_files::fault::FaultKind;
 use chaos_files::results::Results;
-use chaos_system::{ClientKind, SystemFile};
 use clap::Args;
 use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_console::units::HumanDuration;
@@ -20,7 +19,7 @@ use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::process::programs;
 use crate::scenario;
-use crate::system::{self, PROGRAM, quoted};
+use crate::system::{self, ClientKind, PROGRAM, SystemFile, quoted};
 use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result
@@ -84,7 +83,7 @@ pub(super) struct RunArgs {
 }
 
 fn system_help() -> String {
-    let names: Vec<&str> = chaos_system::BUILTIN.iter().map(|(name, _)| *name).collect();
+    let names: Vec<&str> = system::BUILTIN.iter().map(|(name, _)| *name).collect();
     format!("A system file, or {}", names.join(" or "))
 }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
-use chaos_system::channel;
 use clap::Args;
 use raft_api::cluster::ClusterSpec;
 use raft_api::pb::Role;
@@ -25,6 +24,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::recorded_role;
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
+use crate::system::channel;
 
 /// Show the state of all nodes
 ///

@@ -2,14 +2,13 @@
 
 use std::path::PathBuf;
 
-use chaos_system::SystemFile;
 use clap::Args;
 
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, own_name};
 use crate::scenario::{self, check_system};
-use crate::system::quoted;
+use crate::system::{SystemFile, quoted};
 use crate::verdict::check_text::ResultDetail;
 
 /// Find errors in a system file and its client

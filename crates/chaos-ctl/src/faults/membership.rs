@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::future::Future;
 use std::time::{Duration, Instant};
 
-use chaos_system::channel;
 use raft_sdk::{ChangeError, Client, Member, MemberRole, Options, Refused};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -17,7 +16,7 @@ use crate::events::micros;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::status::View;
 use crate::plan::MembershipChange;
-use crate::system::node_of;
+use crate::system::{channel, node_of};
 
 /// How long a membership change may take, including kills of nodes.
 const CHANGE_MAX: Duration = Duration::from_mins(1);

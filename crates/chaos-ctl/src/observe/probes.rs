@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chaos_protocol::{Client, ClientError, Request};
-use chaos_system::Operation;
 use parking_lot::{Mutex, MutexGuard};
 use raft_api::cluster::ClusterSpec;
 use tokio::sync::watch;
@@ -16,7 +15,7 @@ use tokio::time::sleep_until;
 use super::probe_state::ProbeState;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::system::{System, client_log};
+use crate::system::{Operation, System, client_log};
 
 /// The time between two probes of a node.
 const INTERVAL: Duration = Duration::from_millis(100);

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use chaos_files::states;
-use chaos_system::{EtcdClient, channel};
 use futures_util::future::join_all;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -18,7 +17,7 @@ use super::probes::Probes;
 use crate::NodeId;
 use crate::events::Traces;
 use crate::exit::Failure;
-use crate::system::System;
+use crate::system::{EtcdClient, System, channel};
 
 /// The management client of a node.
 pub(crate) type ManagementClient = ManagementRpcClient<Channel>;

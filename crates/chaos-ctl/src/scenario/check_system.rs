@@ -4,7 +4,6 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chaos_files::fault::FaultOutcome;
-use chaos_system::{Operation, Promise};
 use raft_console::units::HumanDuration;
 use tokio::time::sleep;
 
@@ -18,7 +17,7 @@ use crate::faults::record::FaultRecord;
 use crate::output::{Output, TextWidth};
 use crate::plan::{Draw, Fault, Plan, Scenario};
 use crate::supervisor::EndReason;
-use crate::system::written_files;
+use crate::system::{Operation, Promise, written_files};
 
 /// The faults of the check. The slow disk shows whether the nodes sync below their data directory.
 const FAULTS: &str = "

@@ -10,16 +10,14 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use chaos_system::store_load::StoreLoad;
-use chaos_system::{ClientKind, EtcdClient, Operation};
-
 use crate::NodeId;
 use crate::events::counted;
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load};
+use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
-use crate::system::{System, client_log};
+use crate::system::{ClientKind, EtcdClient, Operation, System, client_log};
 use crate::verdict::findings::ClientResults;
 
 /// The running clients.

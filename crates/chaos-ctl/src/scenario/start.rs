@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use chaos_system::store_load;
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 
@@ -18,6 +17,7 @@ use crate::process::cpu_time::CpuTime;
 use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
+use crate::store_load;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{ReadyNodes, Supervisor};

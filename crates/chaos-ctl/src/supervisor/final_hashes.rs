@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use chaos_system::EtcdClient;
 use tokio::time::{sleep, timeout};
 
 use super::shutdown::ComparisonResult;
@@ -11,6 +10,7 @@ use super::{HashComparison, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::Event;
 use crate::observe::probes::ProbePhase;
+use crate::system::EtcdClient;
 
 /// How long a node may take to hash its data.
 const HASHING_MAX: Duration = Duration::from_secs(30);

@@ -4,7 +4,6 @@
 use std::time::{Duration, Instant};
 
 use chaos_protocol::{Answer, Client, Reply, Request};
-use chaos_system::Operation;
 use raft_console::units::HumanDuration;
 use tokio::time::{sleep, timeout};
 
@@ -12,7 +11,7 @@ use super::{Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::probes::{self, ProbePhase, Probes, wrong_client};
-use crate::system::{System, TRIAL_PREFIX};
+use crate::system::{Operation, System, TRIAL_PREFIX};
 
 /// How long a request is repeated until its answer is right. The reads of a system may lag.
 const TRYING_MAX: Duration = Duration::from_secs(10);

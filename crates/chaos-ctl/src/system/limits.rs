@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use chaos_system::{Operation, SystemFile};
 use raft_console::units::Count;
 
 use super::{System, is_managed};
 use crate::plan::{Condition, Draw, Fault, Requirement, Scenario, Target};
+use crate::system::{Operation, SystemFile};
 
 /// The maximum number of operations per second if client scripts send them, or if each sync is
 /// intercepted. With more, the laboratory would take the processors from the nodes.

@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use chaos_intercept::Launcher;
-use chaos_system::{ClientKind, Place, Templates};
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 
 use super::{PROGRAM, System, ports_of, template_client};
 use crate::exit::Failure;
+use crate::system::{ClientKind, Place, Templates};
 
 const SHELL: &str = "/bin/sh";
 const START: &str = "start.sh";
@@ -149,7 +149,7 @@ pub(crate) fn quoted(word: &str) -> String {
 mod tests {
     use std::process::Command;
 
-    use chaos_system::SystemFile;
+    use crate::system::SystemFile;
 
     use super::*;
 
@@ -170,8 +170,7 @@ mod tests {
         fs::write(&path, "version: 1\nnodes: [{id: 1}, {id: 2}]\n").unwrap();
         let config = ClusterSpec::load(&path).unwrap();
         let printed = [None, Some(path)].map(|path| {
-            let mut file = SystemFile::default();
-            file.path = path;
+            let file = SystemFile { path, ..SystemFile::default() };
             let system = System::new(file, &config, None).unwrap();
             let command = system.server_command(Path::new("/bin/echo"), &config, &config.nodes[1]);
             let (program, args) = command.unwrap();

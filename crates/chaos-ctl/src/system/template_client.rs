@@ -9,8 +9,6 @@ use std::io::{self, Write as _};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use chaos_system::Templates;
-use chaos_system::channel;
 use lin_check::list::PROBE_PREFIX;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::pb::{self, Consistency, Refusal, Role};
@@ -19,6 +17,7 @@ use tokio::time::timeout;
 use tonic::transport::Channel;
 
 use super::TRIAL_PREFIX;
+use crate::system::{Templates, channel};
 
 /// The first argument. The address of the node and the two templates follow.
 pub(super) const ARGUMENT: &str = "__client";

@@ -8,7 +8,6 @@ use chaos_files::fault::FaultResult;
 use chaos_files::outage::{Pauses, Spread};
 use chaos_files::results::{Results, SCHEMA};
 use chaos_report::without_name;
-use chaos_system::Operation;
 use serde_json::Value;
 
 use super::findings::{Evidence, Findings, RunDescription};
@@ -17,6 +16,7 @@ use super::store::StoreVerdict;
 use super::{checks, coverage, fault_results, foreign, lists};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit};
+use crate::system::Operation;
 
 impl Findings {
     /// Computes the results.

@@ -5,8 +5,6 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::fault::FaultResult;
 use chaos_files::load_report::LoadReport;
-use chaos_system::Operation;
-use chaos_system::store_load::StoreHistory;
 use raft_api::cluster::ClusterSpec;
 
 use super::history::CheckedHistory;
@@ -16,9 +14,10 @@ use crate::events::Summary;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::FaultRecord;
 use crate::plan::Scenario;
+use crate::store_load::StoreHistory;
 use crate::supervisor::HashComparison;
-use crate::system::System;
 use crate::system::raft::contents::Contents;
+use crate::system::{Operation, System};
 
 /// The reports of the clients. If one client was killed and has no report, the other report is
 /// still used.

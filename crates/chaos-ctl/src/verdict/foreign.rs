@@ -3,14 +3,13 @@
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::outage::Spread;
-use chaos_system::{EtcdClient, Promise};
 
 use super::checks;
 use super::findings::Evidence;
 use crate::events::{HumanMicros, counted};
 use crate::exit::ProgramExit;
 use crate::supervisor::HashComparison;
-use crate::system::{System, logs_of};
+use crate::system::{EtcdClient, Promise, System, logs_of};
 
 fn not_exercised(id: CheckId, why: &str) -> Check {
     Check::new(id, CheckResult::NotExercised, "not checked", why.to_owned())

@@ -36,7 +36,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     };
     let answered = Answered::of(history.operations(), first_ns, last_ns);
     let asked = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
-    let asked = asked.filter(|_| !system.offers(chaos_system::Operation::Append));
+    let asked = asked.filter(|_| !system.offers(crate::system::Operation::Append));
     let mut never = asked.filter(|(kind, _)| registers.answered(kind) == 0);
     let (verdict, evidence) = match answered.verdict(never.next().map(|(kind, _)| kind.as_str())) {
         (CheckResult::Pass, _) if evidence.is_calm() => {

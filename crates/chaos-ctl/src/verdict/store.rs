@@ -4,14 +4,14 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
+pub(crate) use crate::store_load::{FILE_NAME, OPERATIONS_MIN, TOLERANCE};
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::{StoreResult, StoreViolation};
-use chaos_system::store_load::StoreHistory;
-pub(crate) use chaos_system::store_load::{FILE_NAME, OPERATIONS_MIN, TOLERANCE};
 use lin_check::store::{Action, Audit, Checked, Record, Subject, audit};
 use serde_json::json;
 
 use crate::events::{counted, grouped};
+use crate::store_load::StoreHistory;
 
 /// Each check, with its method.
 const CHECKS: [(Subject, CheckId, &str); 4] = [

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use chaos_system::SystemFile;
 use raft_api::cluster::ClusterSpec;
 
 use super::tools::{refused, said};
@@ -44,8 +43,8 @@ fn new_system_passes_check_system() {
     let next = said(dir.path(), &["init", "--system", "my-db.yaml"]);
     assert!(next.contains("chaos-ctl check-system my-db.yaml\n"), "{next}");
     assert_eq!(names(dir.path()), ["my-db.yaml", "my-db_client.py", "my-db_server.py"]);
-    let system = SystemFile::load(dir.path().join("my-db.yaml").to_str().unwrap(), &[]).unwrap();
-    assert!(system.name == "my-db" && system.start.contains("/my-db_server.py"), "{system:?}");
+    let system = fs::read_to_string(dir.path().join("my-db.yaml")).unwrap();
+    assert!(system.contains("\nname: my-db\n") && system.contains("/my-db_server.py"), "{system}");
     let checked = said(dir.path(), &["check-system", "my-db.yaml"]);
     assert!(checked.contains("put and get work"), "{checked}");
 }

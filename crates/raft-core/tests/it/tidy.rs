@@ -7,7 +7,7 @@ use std::process::Command;
 
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
-const IMPORTS: [(&str, &[&str]); 23] = [
+const IMPORTS: [(&str, &[&str]); 22] = [
     ("test-support", &[]),
     ("raft-core", &[]),
     ("raft-console", &[]),
@@ -29,8 +29,7 @@ const IMPORTS: [(&str, &[&str]); 23] = [
     ("raft-sim", &["lin-check", "raft-core", "raft-kv", "raft-replica"]),
     ("raft-bench", &["chaos-protocol", "chaos-files", "lin-check", "raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-client", &["chaos-files", "raft-api", "raft-bench", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
-    ("chaos-system", &["chaos-files", "lin-check", "raft-api", "raft-console", "raft-sdk"]),
-    ("chaos-ctl", &["chaos-protocol", "chaos-intercept", "chaos-net", "chaos-report", "chaos-files", "chaos-system", "lin-check", "raft-api", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
+    ("chaos-ctl", &["chaos-protocol", "chaos-intercept", "chaos-net", "chaos-report", "chaos-files", "lin-check", "raft-api", "raft-console", "workspace-hack", "raft-kv", "raft-sdk"]),
 ];
 
 /// Libraries that a crate must not import directly. The inner crates have the longest lists.

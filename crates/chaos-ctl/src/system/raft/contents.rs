@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
-use chaos_system::channel;
 use raft_api::cluster::ClusterSpec;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::{Consistency, RangeRequest};
@@ -15,7 +14,7 @@ use tonic::transport::Channel;
 
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::system::node_of;
+use crate::system::{channel, node_of};
 
 /// The content of a node: the number of keys, and a hash of all keys and values in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

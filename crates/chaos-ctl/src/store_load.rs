@@ -23,14 +23,14 @@ use tokio::time::{sleep, timeout};
 use self::calls::{Caller, LoadPhase, LoadState};
 
 /// The name of the history in the directory of a run.
-pub const FILE_NAME: &str = "store.jsonl";
+pub(crate) const FILE_NAME: &str = "store.jsonl";
 
 /// All processes share one monotonic clock, which faults do not change. A new leader may extend a
 /// lease by ten seconds.
-pub const TOLERANCE: Tolerance = Tolerance { drift_percent: 1, expiry_delay_ms: 15_000 };
+pub(crate) const TOLERANCE: Tolerance = Tolerance { drift_percent: 1, expiry_delay_ms: 15_000 };
 
 /// With fewer checked transactions or events than this, their check cannot pass.
-pub const OPERATIONS_MIN: u64 = 20;
+pub(crate) const OPERATIONS_MIN: u64 = 20;
 
 /// How long the load may take to finish. It needs more than a few seconds only if a lease does not
 /// end, or the cluster does not answer.
@@ -40,7 +40,7 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// What became of the history of a run.
 #[derive(Clone, Debug, Default)]
-pub enum StoreHistory {
+pub(crate) enum StoreHistory {
     /// The cluster lacks etcd's API.
     #[default]
     NotOffered,
@@ -52,7 +52,7 @@ pub enum StoreHistory {
 
 /// The running load.
 #[derive(Debug)]
-pub struct StoreLoad {
+pub(crate) struct StoreLoad {
     state: Arc<LoadState>,
     /// At most one task. It returns whether the cluster offers the API.
     task: JoinSet<bool>,
@@ -62,8 +62,8 @@ pub struct StoreLoad {
 
 impl StoreLoad {
     /// Starts the load, which waits for [`StoreLoad::begin`]. `dir` is the directory of the run.
-    pub fn start(
-        builtin: crate::Builtin,
+    pub(crate) fn start(
+        builtin: crate::system::Builtin,
         config: &ClusterSpec,
         members: &[NodeId],
         seed: u64,
@@ -83,27 +83,27 @@ impl StoreLoad {
     }
 
     /// Directs later calls to these nodes.
-    pub fn set_members(&self, members: &[NodeId]) {
+    pub(crate) fn set_members(&self, members: &[NodeId]) {
         self.state.set_members(members);
     }
 
     /// Lets the clients begin their calls.
-    pub fn begin(&self) {
+    pub(crate) fn begin(&self) {
         self.state.enter(LoadPhase::Running);
     }
 
     /// Asks the load to finish. All faults must be over.
-    pub fn finish(&self) {
+    pub(crate) fn finish(&self) {
         self.state.enter(LoadPhase::Finishing);
     }
 
     /// Ends the load at once. Its calls in flight keep an unknown outcome.
-    pub fn abort(&self) {
+    pub(crate) fn abort(&self) {
         self.state.enter(LoadPhase::Aborted);
     }
 
     /// Waits until the load has ended.
-    pub async fn ended(&mut self) {
+    pub(crate) async fn ended(&mut self) {
         match self.task.join_next().await {
             Some(Ok(is_offered)) => self.is_offered = is_offered,
             Some(Err(error)) => std::panic::resume_unwind(error.into_panic()),
@@ -112,7 +112,7 @@ impl StoreLoad {
     }
 
     /// Writes the history. The load must have ended.
-    pub fn save(&self) -> StoreHistory {
+    pub(crate) fn save(&self) -> StoreHistory {
         if !self.is_offered {
             return StoreHistory::NotOffered;
         }

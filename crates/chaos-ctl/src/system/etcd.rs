@@ -14,12 +14,12 @@ use raft_api::etcd::{HashKvRequest, StatusRequest};
 use raft_api::pb;
 use tonic::transport::Channel;
 
-use crate::Builtin;
+use crate::system::Builtin;
 
 /// A built-in client of a system that lacks this project's management service. Clones share their
 /// connections and their knowledge.
 #[derive(Clone, Debug)]
-pub struct EtcdClient {
+pub(crate) struct EtcdClient {
     nodes: Arc<BTreeMap<u64, (SocketAddr, MaintenanceClient<Channel>)>>,
     members: Arc<Mutex<Members>>,
 }
@@ -34,16 +34,16 @@ struct Members {
 
 impl EtcdClient {
     /// The unit of [`EtcdClient::position`].
-    pub const POSITION: &str = "revision";
+    pub(crate) const POSITION: &str = "revision";
 
     /// The client for the nodes at these addresses. It connects when it is needed. `None` for this
     /// project's server.
-    pub fn new(builtin: Builtin, addresses: &BTreeMap<u64, SocketAddr>) -> Option<Self> {
+    pub(crate) fn new(builtin: Builtin, addresses: &BTreeMap<u64, SocketAddr>) -> Option<Self> {
         if builtin != Builtin::Etcd {
             return None;
         }
         let nodes = addresses.iter().map(|(&id, &address)| {
-            let endpoint = crate::channel::endpoint(&address.to_string());
+            let endpoint = crate::system::channel::endpoint(&address.to_string());
             let endpoint = endpoint.expect("a socket address is a valid authority");
             let channel = endpoint.connect_timeout(Duration::from_millis(500)).connect_lazy();
             (id, (address, MaintenanceClient::new(channel)))
@@ -56,13 +56,13 @@ impl EtcdClient {
     }
 
     /// The arguments with which `raft-client bench` reaches the nodes.
-    pub fn bench_args(&self) -> Vec<String> {
+    pub(crate) fn bench_args(&self) -> Vec<String> {
         let addresses: Vec<String> = self.nodes.values().map(|it| it.0.to_string()).collect();
         ["--target", "etcd", "--endpoints", &addresses.join(",")].map(str::to_owned).into()
     }
 
     /// The status of a node, without state hash, pid and first index of the log.
-    pub async fn status(&self, id: u64) -> Result<pb::StatusResponse, tonic::Status> {
+    pub(crate) async fn status(&self, id: u64) -> Result<pb::StatusResponse, tonic::Status> {
         let status = self.client(id).status(StatusRequest {}).await?.into_inner();
         let member = status.header.as_ref().map_or(0, |header| header.member_id);
         let mut members = self.members.lock();
@@ -82,13 +82,13 @@ impl EtcdClient {
     }
 
     /// The number of changes that a node has applied.
-    pub async fn position(&self, id: u64) -> Result<u64, tonic::Status> {
+    pub(crate) async fn position(&self, id: u64) -> Result<u64, tonic::Status> {
         let status = self.client(id).status(StatusRequest {}).await?.into_inner();
         Ok(status.header.and_then(|header| header.revision.try_into().ok()).unwrap_or(0))
     }
 
     /// The hash of all keys and values of a node up to a position.
-    pub async fn hash(&self, id: u64, position: u64) -> Result<u64, tonic::Status> {
+    pub(crate) async fn hash(&self, id: u64, position: u64) -> Result<u64, tonic::Status> {
         let request = HashKvRequest { revision: position.cast_signed() };
         let answer = self.client(id).hash_kv(request).await?.into_inner();
         // The hash does not cover compacted revisions. If members have compacted differently, the
@@ -98,13 +98,13 @@ impl EtcdClient {
     }
 
     /// The version of the nodes. Empty if no node has answered yet.
-    pub fn version(&self) -> String {
+    pub(crate) fn version(&self) -> String {
         self.members.lock().version.clone()
     }
 
     /// The leaders of each term, from the log files of the nodes. The status is not enough: it has
     /// the term of the last applied entry, so a new leader may report the term of its predecessor.
-    pub fn leaders(logs: &[(u64, PathBuf)]) -> Result<BTreeMap<u64, BTreeSet<u64>>, String> {
+    pub(crate) fn leaders(logs: &[(u64, PathBuf)]) -> Result<BTreeMap<u64, BTreeSet<u64>>, String> {
         let mut leaders: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
         for (id, log) in logs {
             let failed = |error: std::io::Error| format!("{}: {error}", log.display());

@@ -7,7 +7,7 @@ use raft_console::yaml::Part::{Item, Key};
 use raft_console::yaml::{ConfigError, Part, Source, Step};
 
 use super::{Builtin, ClientKind, Document, List, Operation, Templates};
-use crate::variables::{self, FIXED};
+use crate::system::file::variables::{self, FIXED};
 
 const NAME_LENGTH_MAX: usize = 40;
 const NODES_MAX: u16 = 9;
@@ -25,7 +25,7 @@ const OF_THE_SHELL: [&str; 16] = [
 
 /// Checks the name of a system, which becomes a part of paths and of command lines. The error is the
 /// rule for names.
-pub fn check_name(name: &str) -> Result<(), String> {
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
     let is_plain = name.starts_with(|it: char| it.is_ascii_alphanumeric())
         && name.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
     if is_plain && name.len() <= NAME_LENGTH_MAX {

@@ -9,7 +9,7 @@ use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};
 
 /// Reads the certificate of the client `admin` if the cluster uses TLS.
-pub fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertificate>, Failure> {
+pub(crate) fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertificate>, Failure> {
     let TlsMode::On(files) = &config.tls else { return Ok(None) };
     let read = ClientCertificate::read(&files.dir.join("admin.pem"));
     let certificate = read.map_err(|error| {
@@ -19,7 +19,7 @@ pub fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertificate>, Fa
 }
 
 /// The endpoint of a node at `host:port`.
-pub fn endpoint(address: &str) -> Result<Endpoint, String> {
+pub(crate) fn endpoint(address: &str) -> Result<Endpoint, String> {
     let endpoint = Endpoint::from_shared(format!("http://{address}"));
     // Each request that times out resets its stream. By default, the HTTP/2 library closes a connection
     // after too many resets.
@@ -29,7 +29,7 @@ pub fn endpoint(address: &str) -> Result<Endpoint, String> {
 }
 
 /// Returns a channel that connects when it is needed.
-pub fn lazy(endpoint: &Endpoint, certificate: Option<&ClientCertificate>) -> Channel {
+pub(crate) fn lazy(endpoint: &Endpoint, certificate: Option<&ClientCertificate>) -> Channel {
     let Some(certificate) = certificate.cloned() else { return endpoint.connect_lazy() };
     endpoint.connect_with_connector_lazy(tower::service_fn(move |uri: Uri| {
         let certificate = certificate.clone();

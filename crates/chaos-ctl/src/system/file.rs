@@ -1,5 +1,8 @@
 //! Finds and loads a system file, and applies the settings of the command line.
 
+mod document;
+mod variables;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -8,41 +11,43 @@ use std::time::Duration;
 use raft_console::exit::Failure;
 use raft_console::yaml::{ConfigError, Source};
 
-use crate::file::{ClientKind, Document, List, Operation, Promise};
+pub(crate) use self::document::{Builtin, ClientKind, Operation, Promise, Templates, check_name};
+use self::document::{Document, List};
+pub(crate) use self::variables::Place;
 
 /// The name and the file of each built-in system.
-pub const BUILTIN: &[(&str, &str)] = &[
-    ("raft", include_str!("../../../configs/systems/raft.yaml")),
-    ("etcd", include_str!("../../../configs/systems/etcd.yaml")),
+pub(crate) const BUILTIN: &[(&str, &str)] = &[
+    ("raft", include_str!("../../../../configs/systems/raft.yaml")),
+    ("etcd", include_str!("../../../../configs/systems/etcd.yaml")),
 ];
 
 /// A checked system file. The default is this project's server.
 #[derive(Clone, Debug)]
-pub struct SystemFile {
+pub(crate) struct SystemFile {
     /// Fit for a part of a path. A file may have the name of a built-in system.
-    pub name: String,
+    pub(crate) name: String,
     /// The absolute path of the file, or `None` for a built-in system.
-    pub path: Option<PathBuf>,
+    pub(crate) path: Option<PathBuf>,
     /// The number of nodes, or `None` if the scenario decides.
-    pub nodes: Option<u16>,
+    pub(crate) nodes: Option<u16>,
     /// The loopback address at which the nodes listen.
-    pub host: IpAddr,
+    pub(crate) host: IpAddr,
     /// The time until the cluster must be healthy, at the start and after a fault.
-    pub timeout: Duration,
+    pub(crate) timeout: Duration,
     /// The names of a node's ports.
-    pub ports: Vec<String>,
+    pub(crate) ports: Vec<String>,
     /// The settings, with the changes of the command line.
-    pub settings: BTreeMap<String, String>,
+    pub(crate) settings: BTreeMap<String, String>,
     /// The script that runs a node.
-    pub start: String,
+    pub(crate) start: String,
     /// How the laboratory talks to the nodes.
-    pub client: ClientKind,
+    pub(crate) client: ClientKind,
     /// The requests that the client answers.
-    pub operations: BTreeSet<Operation>,
+    pub(crate) operations: BTreeSet<Operation>,
     /// The guarantees whose violation fails a run.
-    pub promises: BTreeSet<Promise>,
+    pub(crate) promises: BTreeSet<Promise>,
     /// Whether a power loss also undoes unsynced changes of directories.
-    pub strict_names: bool,
+    pub(crate) strict_names: bool,
     pub(crate) lists: BTreeMap<String, List>,
 }
 
@@ -54,7 +59,7 @@ impl Default for SystemFile {
 
 impl SystemFile {
     /// Loads a built-in system or a file, and changes the settings in `set`.
-    pub fn load(name_or_path: &str, set: &[(String, String)]) -> Result<Self, Failure> {
+    pub(crate) fn load(name_or_path: &str, set: &[(String, String)]) -> Result<Self, Failure> {
         let path = Path::new(name_or_path);
         let mut system = match BUILTIN.iter().find(|(name, _)| *name == name_or_path) {
             Some((_, text)) => Self::parse(path, text)?,
@@ -74,7 +79,7 @@ impl SystemFile {
     }
 
     /// Reads a system that has no file. Errors contain `label` in place of a path.
-    pub fn parse(label: &Path, text: &str) -> Result<Self, ConfigError> {
+    pub(crate) fn parse(label: &Path, text: &str) -> Result<Self, ConfigError> {
         Ok(Self::of(Document::read(&Source::of_bytes(label, text.as_bytes())?)?, None))
     }
 

@@ -15,8 +15,8 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-pub use self::check::check_name;
-pub use self::templates::Templates;
+pub(crate) use self::check::check_name;
+pub(crate) use self::templates::Templates;
 
 /// How chaos-ctl starts the nodes of a system, and how it talks to them.
 #[derive(Debug, Deserialize)]
@@ -106,7 +106,7 @@ fn comma() -> String {
 
 /// How the laboratory talks to a system.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ClientKind {
+pub(crate) enum ClientKind {
     /// A script for `sh -eu` that speaks the client protocol.
     Script(String),
     /// A client that is compiled in. It connects to the port `CLIENT`.
@@ -117,7 +117,7 @@ pub enum ClientKind {
 
 impl ClientKind {
     /// Whether processes that speak the client protocol reach the nodes.
-    pub fn is_script(&self) -> bool {
+    pub(crate) fn is_script(&self) -> bool {
         !matches!(self, Self::Builtin(_))
     }
 }
@@ -126,7 +126,7 @@ impl ClientKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
-pub enum Builtin {
+pub(crate) enum Builtin {
     /// The client of this project's server.
     Raft,
     /// The client for etcd's API.
@@ -177,7 +177,7 @@ impl<'de> Visitor<'de> for ClientVisitor {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
-pub enum Operation {
+pub(crate) enum Operation {
     /// Writes the value of a key.
     Put,
     /// Reads the value of a key.
@@ -196,7 +196,7 @@ pub enum Operation {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
-pub enum Promise {
+pub(crate) enum Promise {
     /// No acknowledged write is lost.
     Durable,
     /// Each operation takes effect at one moment between its call and its answer.

@@ -5,7 +5,7 @@ use raft_console::yaml::{ConfigError, Source};
 
 use super::check::RAFT_PORTS;
 use super::{Document, List};
-use crate::variables::expand;
+use crate::system::file::variables::expand;
 
 /// The variable for the value in a command.
 const VALUE: &str = "VALUE";
@@ -23,21 +23,21 @@ exec "$PROGRAM" --id "$ID" --config cluster.yaml
 /// The texts that chaos-ctl sends to a server on this project's library. `$$` is a dollar sign.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
-pub struct Templates {
+pub(crate) struct Templates {
     /// The command that records the value `$VALUE`. It must always succeed.
-    pub append: String,
+    pub(crate) append: String,
     /// The query whose answer is a JSON array of all recorded values, oldest first.
-    pub list: String,
+    pub(crate) list: String,
 }
 
 impl Templates {
     /// The command for a value. The error is a reference to an unknown variable.
-    pub fn command(&self, value: &str) -> Result<String, &str> {
+    pub(crate) fn command(&self, value: &str) -> Result<String, &str> {
         expand(&self.append, |name| (name == VALUE).then_some(value))
     }
 
     /// The query. The error is a reference to a variable.
-    pub fn query(&self) -> Result<String, &str> {
+    pub(crate) fn query(&self) -> Result<String, &str> {
         expand(&self.list, |_| None)
     }
 

@@ -33,8 +33,8 @@ use tonic::{Code, Status};
 
 use super::monotonic_ns;
 use super::wire::{self, LockService};
-use crate::Builtin;
-use crate::channel;
+use crate::system::Builtin;
+use crate::system::channel;
 
 /// How long a client waits for an answer.
 const ANSWER_MAX: Duration = Duration::from_millis(1500);

@@ -3,7 +3,7 @@
 use raft_console::exit::ProgramExit;
 
 use super::*;
-use crate::{Builtin, Place};
+use crate::system::{Builtin, Place};
 
 const FILE: &str = r#"version: 1
 name: mine

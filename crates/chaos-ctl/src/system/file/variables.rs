@@ -3,27 +3,31 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::file::List;
-use crate::system::SystemFile;
+use super::SystemFile;
+use super::document::List;
 
 /// The variables of every system.
 pub(crate) const FIXED: [&str; 5] = ["ID", "DIR", "DATA", "HERE", "HOST"];
 
 /// The directories and ports of a node.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub(crate) struct Place {
     /// The working directory.
-    pub dir: PathBuf,
+    pub(crate) dir: PathBuf,
     /// The directory that a power loss affects.
-    pub data: PathBuf,
+    pub(crate) data: PathBuf,
     /// The ports, in the order of [`SystemFile::ports`].
-    pub ports: Vec<u16>,
+    pub(crate) ports: Vec<u16>,
 }
 
 impl SystemFile {
     /// The names and values of the variables of node `id`, which must be among `places`. For a
     /// built-in system, `HERE` is the same as `DIR`.
-    pub fn variables(&self, id: u64, places: &BTreeMap<u64, Place>) -> Vec<(String, String)> {
+    pub(crate) fn variables(
+        &self,
+        id: u64,
+        places: &BTreeMap<u64, Place>,
+    ) -> Vec<(String, String)> {
         let mut all = self.own_variables(id, &places[&id]);
         for (node, place) in places {
             let ports = self.ports.iter().zip(&place.ports);
