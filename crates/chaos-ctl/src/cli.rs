@@ -29,7 +29,7 @@ use raft_console::{exit, pages};
 
 use crate::exit::{Failure, ProgramExit};
 use crate::output;
-use crate::system::template_client;
+use crate::system::scripted::template_client;
 
 /// Runs a cluster on this machine, injects faults, and checks the result.
 #[derive(Debug, Parser)]

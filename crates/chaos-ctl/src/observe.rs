@@ -1,5 +1,364 @@
-//! Asks the nodes for their status, through a built-in client or through the client of a system file.
+//! Asks the nodes for their status, and concludes from their answers who leads and who keeps up.
 
-mod probe_state;
-pub(crate) mod probes;
-pub(crate) mod status;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use chaos_files::states;
+use futures_util::future::join_all;
+use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_api::pb::{Role, StatusResponse};
+use raft_api::status_warnings;
+use raft_sdk::health;
+use tokio::time::timeout;
+
+use crate::NodeId;
+use crate::events::Traces;
+use crate::exit::Failure;
+use crate::system::System;
+use crate::system::adapter::Observer;
+use crate::system::scripted::probes::Probes;
+
+/// Asks nodes for their status.
+#[derive(Clone, Debug)]
+pub(crate) struct StatusPoller {
+    nodes: BTreeSet<NodeId>,
+    pub(crate) observer: Arc<dyn Observer>,
+}
+
+impl StatusPoller {
+    /// Prepares to ask the nodes of a cluster. A connection is made when it is needed, and again
+    /// after it was lost.
+    pub(crate) fn new(config: &ClusterSpec, system: &System) -> Result<Self, Failure> {
+        let nodes = config.nodes.iter().map(|node| node.id).collect();
+        Ok(Self { nodes, observer: system.file.adapter().observer(system, config)? })
+    }
+
+    /// See [`Observer::probes`].
+    pub(crate) fn probes(&self) -> Option<&Probes> {
+        self.observer.probes()
+    }
+
+    /// Adds a node.
+    pub(crate) fn add(&mut self, node: &NodeConfig) -> Result<(), Failure> {
+        self.observer.add(node)?;
+        self.nodes.insert(node.id);
+        Ok(())
+    }
+
+    /// Removes a node.
+    pub(crate) fn remove(&mut self, id: NodeId) {
+        self.nodes.remove(&id);
+    }
+
+    /// Asks some nodes repeatedly, for this long. Each view contains a single answer. Under load,
+    /// nodes rarely have the same applied index at the same moment. But during the burst they often
+    /// pass the same index, so that their state hashes can be compared.
+    pub(crate) async fn poll_repeatedly(
+        &self,
+        who: impl Fn(NodeId) -> bool,
+        lasts: Duration,
+        time_limit: Duration,
+    ) -> Vec<View> {
+        let until = Instant::now() + lasts;
+        let asked = self.nodes.iter().filter(|id| who(**id));
+        let series = asked.map(async |id| {
+            let mut seen = Vec::new();
+            while Instant::now() < until {
+                let nodes = BTreeMap::from([(*id, self.ask(*id, time_limit).await)]);
+                seen.push(View { at: Instant::now(), nodes });
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+            seen
+        });
+        join_all(series).await.into_iter().flatten().collect()
+    }
+
+    /// Asks all nodes again and again for their commit index, until the future is dropped.
+    pub(crate) async fn follow_commits(&self, note: impl Fn(u64)) {
+        const PAUSE: Duration = Duration::from_millis(2);
+        const TIME_LIMIT: Duration = Duration::from_millis(100);
+        join_all(self.nodes.iter().map(async |id| {
+            let (mut index, mut grew) = (0, Instant::now());
+            loop {
+                let answer = self.ask(*id, TIME_LIMIT).await;
+                let latest = answer.map_or(index, |status| status.commit_index);
+                note(latest);
+                if index < latest {
+                    (index, grew) = (latest, Instant::now());
+                }
+                // A long outage is measured to a hundredth of its length.
+                tokio::time::sleep((grew.elapsed() / 100).clamp(PAUSE, TIME_LIMIT)).await;
+            }
+        }))
+        .await;
+    }
+
+    /// Asks all nodes at once, and waits for each answer up to `time_limit`.
+    pub(crate) async fn poll(&self, time_limit: Duration) -> View {
+        self.poll_nodes(|_all| true, time_limit).await
+    }
+
+    /// Asks some of the nodes for their traces.
+    pub(crate) async fn traces(
+        &self,
+        who: impl Fn(NodeId) -> bool,
+        time_limit: Duration,
+    ) -> Traces {
+        let asked = self.nodes.iter().filter(|id| who(**id));
+        let answers = asked.map(async |id| {
+            Some((*id, timeout(time_limit, self.observer.trace(*id)).await.ok()??))
+        });
+        join_all(answers).await.into_iter().flatten().collect()
+    }
+
+    /// Asks some of the nodes at once.
+    pub(crate) async fn poll_nodes(
+        &self,
+        who: impl Fn(NodeId) -> bool,
+        time_limit: Duration,
+    ) -> View {
+        let asked = self.nodes.iter().filter(|id| who(**id));
+        let answers = asked.map(async |id| (*id, self.ask(*id, time_limit).await));
+        let nodes = join_all(answers).await.into_iter().collect();
+        View { at: Instant::now(), nodes }
+    }
+
+    async fn ask(&self, id: NodeId, time_limit: Duration) -> Result<StatusResponse, String> {
+        match timeout(time_limit, self.observer.status(id)).await {
+            Ok(Ok(answer)) => Ok(answer),
+            Ok(Err(status)) if status.code() == tonic::Code::Unavailable => {
+                Err("not reachable".into())
+            }
+            Ok(Err(status)) => Err(status.message().to_owned()),
+            Err(_elapsed) => Err(format!("no answer in {} ms", time_limit.as_millis())),
+        }
+    }
+}
+
+/// The answers of several nodes at about the same time.
+#[derive(Clone, Debug)]
+pub(crate) struct View {
+    /// When the last answer arrived.
+    pub(crate) at: Instant,
+    /// The status of each node, or the reason why there is none.
+    pub(crate) nodes: BTreeMap<NodeId, Result<StatusResponse, String>>,
+}
+
+impl View {
+    /// The status of a node. `None` if the node did not answer.
+    pub(crate) fn of(&self, id: NodeId) -> Option<&StatusResponse> {
+        self.nodes.get(&id)?.as_ref().ok()
+    }
+
+    /// The role of a node, for events.
+    pub(crate) fn role_of(&self, id: NodeId) -> states::Role {
+        match self.of(id).map(recorded_role) {
+            Some(states::Role::Leader) if self.leader().is_some_and(|(leader, _)| leader == id) => {
+                states::Role::Leader
+            }
+            Some(states::Role::Leader) => states::Role::FormerLeader,
+            Some(role) => role,
+            None => states::Role::Silent,
+        }
+    }
+
+    /// The nodes that answered, with their status.
+    pub(crate) fn answers(&self) -> impl Iterator<Item = (NodeId, &StatusResponse)> {
+        self.nodes.iter().filter_map(|(id, answer)| Some((*id, answer.as_ref().ok()?)))
+    }
+
+    /// The leader. If several nodes call themselves leader, it is the node with the highest term.
+    /// The others have been replaced and do not know it yet.
+    pub(crate) fn leader(&self) -> Option<(NodeId, &StatusResponse)> {
+        let claims = self.answers().filter(|(_, status)| status.role() == Role::Leader);
+        claims.max_by_key(|(_, status)| status.term)
+    }
+
+    /// Whether a node says that it was removed from the cluster. Such a node need not follow the
+    /// leader.
+    pub(crate) fn is_removed(&self, id: NodeId) -> bool {
+        self.of(id).is_some_and(|status| status.removed)
+    }
+
+    /// Whether more than half of the nodes follow a leader that has committed an entry.
+    pub(crate) fn serves(&self) -> bool {
+        let Some((leader, claim)) = self.leader() else { return false };
+        let follows =
+            |status: &StatusResponse| status.leader_id == leader.0 && status.term == claim.term;
+        let voices = self.answers().filter(|(_, status)| follows(status)).count();
+        let nodes = self.nodes.keys().filter(|id| !self.is_removed(**id)).count();
+        claim.commit_index > 0 && nodes < 2 * voices
+    }
+
+    /// Whether all nodes answered and agree on the leader. Removed nodes must answer, but need not
+    /// agree.
+    pub(crate) fn is_agreed(&self) -> bool {
+        let Some((leader, claim)) = self.leader() else {
+            return false;
+        };
+        let follows =
+            |status: &StatusResponse| status.leader_id == leader.0 && status.term == claim.term;
+        let agrees = |status: &StatusResponse| status.removed || follows(status);
+        self.nodes.values().all(|answer| answer.as_ref().is_ok_and(agrees))
+    }
+
+    /// Describes the nodes that have not applied this index.
+    pub(crate) fn short_of(&self, index: u64) -> Vec<String> {
+        let short = self.nodes.iter().filter_map(|(id, answer)| match answer {
+            Ok(status) => {
+                let behind = health::behind(status, index)?;
+                Some(status_warnings::full_disk(status).unwrap_or_else(|| behind.to_string()))
+            }
+            Err(reason) => Some(format!("{id} does not answer: {reason}")),
+        });
+        short.collect()
+    }
+}
+
+/// Determines which nodes keep up. A node keeps up if it has recently applied all entries that the
+/// leader had committed in an earlier view. So a busy node keeps up, and a node that makes no
+/// progress does not.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CatchUp {
+    nodes: BTreeMap<NodeId, CatchUpProgress>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct CatchUpProgress {
+    goal: Option<u64>,
+    reached: Option<Instant>,
+}
+
+impl CatchUp {
+    /// A node that has not reached its goal for longer than this does not keep up. Views are a
+    /// second apart.
+    const REACHED_MAX: Duration = Duration::from_secs(3);
+
+    /// Takes in the answers of a view.
+    pub(crate) fn note(&mut self, view: &View) {
+        let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|it| *it > 0);
+        for (id, status) in view.answers() {
+            let node = self.nodes.entry(id).or_default();
+            let goal = node.goal.or(commit);
+            if goal.is_some_and(|goal| goal <= status.applied_index) {
+                *node = CatchUpProgress { goal: commit, reached: Some(view.at) };
+            } else {
+                node.goal = goal;
+            }
+        }
+    }
+
+    /// Whether a node keeps up.
+    pub(crate) fn keeps_up(&self, id: NodeId, now: Instant) -> bool {
+        let reached = self.nodes.get(&id).and_then(|node| node.reached);
+        reached.is_some_and(|reached| now.duration_since(reached) <= Self::REACHED_MAX)
+    }
+
+    /// Forgets a node.
+    pub(crate) fn forget(&mut self, id: NodeId) {
+        self.nodes.remove(&id);
+    }
+
+    /// Forgets all nodes. Each node must reach a new goal before it keeps up again.
+    pub(crate) fn restart(&mut self) {
+        self.nodes.clear();
+    }
+}
+
+/// The role in a status, as the files of a run record it.
+pub(crate) fn recorded_role(status: &StatusResponse) -> states::Role {
+    let Ok(role) = Role::try_from(status.role) else { return states::Role::Unknown };
+    match role {
+        Role::Follower => states::Role::Follower,
+        Role::PreCandidate => states::Role::PreCandidate,
+        Role::Candidate => states::Role::Candidate,
+        Role::Leader => states::Role::Leader,
+        Role::Learner => states::Role::Learner,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn status(role: Role, term: u64, leader_id: u64) -> StatusResponse {
+        StatusResponse { role: role.into(), term, leader_id, ..Default::default() }
+    }
+
+    fn view(nodes: impl IntoIterator<Item = StatusResponse>) -> View {
+        let nodes = (1..).map(NodeId).zip(nodes.into_iter().map(Ok)).collect();
+        View { at: Instant::now(), nodes }
+    }
+
+    #[test]
+    fn leader_has_the_highest_term() {
+        let stale = status(Role::Leader, 4, 1);
+        let fresh = status(Role::Leader, 5, 2);
+        let seen = view([stale, fresh, status(Role::Follower, 5, 2)]);
+        assert_eq!(seen.leader().map(|(id, _)| id), Some(NodeId(2)));
+        assert!(!seen.is_agreed(), "n1 does not know yet");
+    }
+
+    #[test]
+    fn agreement_needs_every_node() {
+        let led = || [status(Role::Leader, 5, 1), status(Role::Follower, 5, 1)];
+        assert!(view(led()).is_agreed());
+        let mut missing = view(led());
+        missing.nodes.insert(NodeId(3), Err("not reachable".to_owned()));
+        assert!(!missing.is_agreed());
+        assert!(!view([status(Role::Follower, 5, 2), status(Role::Follower, 5, 2)]).is_agreed());
+    }
+
+    /// A removed node need not follow the leader, and an unhealthy node does not keep the others
+    /// from serving.
+    /// A node with a full disk needs no advice about its data directory.
+    #[test]
+    fn a_full_disk_explains_why_a_node_is_behind() {
+        let disk_space = raft_api::pb::DiskSpace::Out.into();
+        let full = StatusResponse { node_id: 2, disk_space, ..StatusResponse::default() };
+        let short = view([status(Role::Leader, 5, 1), full]).short_of(7);
+        assert!(short[1].starts_with("n2 stores nothing: its disk is full"), "{short:?}");
+    }
+
+    #[test]
+    fn cluster_serves_with_missing_nodes() {
+        let led = |role, term| StatusResponse { commit_index: 3, ..status(role, term, 1) };
+        let removed = StatusResponse { removed: true, ..Default::default() };
+        let pair = view([led(Role::Leader, 5), led(Role::Follower, 5), removed]);
+        assert!(pair.is_agreed() && pair.serves() && pair.short_of(0).is_empty());
+        let stranger =
+            view([led(Role::Leader, 5), led(Role::Follower, 5), StatusResponse::default()]);
+        assert!(!stranger.is_agreed() && stranger.serves());
+        let alone = view([led(Role::Leader, 5), StatusResponse::default()]);
+        assert!(!alone.serves());
+    }
+
+    /// A view of a leader and a follower with these applied indexes.
+    fn pair(led: u64, follows: u64) -> View {
+        let leader =
+            StatusResponse { commit_index: led, applied_index: led, ..status(Role::Leader, 2, 1) };
+        let follower = status(Role::Follower, 2, 1);
+        let (commit_index, applied_index) = (follows, follows);
+        let last_index = follows;
+        view([leader, StatusResponse { commit_index, applied_index, last_index, ..follower }])
+    }
+
+    #[test]
+    fn catch_up_needs_progress_under_load() {
+        let (mut pace, n2) = (CatchUp::default(), NodeId(2));
+        pace.note(&pair(10, 8));
+        assert!(!pace.keeps_up(n2, Instant::now()), "not yet");
+        pace.note(&pair(20, 12));
+        pace.note(&pair(30, 21));
+        let now = Instant::now();
+        assert!(pace.keeps_up(n2, now), "what was committed a look ago is applied");
+        assert!(!pace.keeps_up(n2, now + 2 * CatchUp::REACHED_MAX), "that was long ago");
+        pace.restart();
+        for _look in 0..3 {
+            pace.note(&pair(30, 0));
+        }
+        assert!(!pace.keeps_up(n2, Instant::now()));
+        assert!(pace.keeps_up(NodeId(1), Instant::now()));
+    }
+}

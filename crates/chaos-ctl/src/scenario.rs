@@ -10,6 +10,7 @@ mod opening;
 mod start;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
@@ -31,7 +32,6 @@ use crate::process::run_dir::Lock;
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
 use crate::supervisor::{COMPARE_MAX, EndReason, Recovery, Supervisor};
-use crate::system::raft::contents::{self, Contents};
 use crate::system::{SystemFile, node_of};
 use crate::verdict::check_text::ResultDetail;
 use crate::verdict::findings::{ClientResults, Findings, RunDescription};
@@ -142,7 +142,6 @@ impl Run {
     ) -> Result<EndedRun, Failure> {
         let healed = engine.faults.end_all_faults().await;
         let acted = acted.and(healed);
-        let is_managed = engine.faults.capabilities.system.is_managed();
         let since = SystemTime::now();
         let (recovery, unable) = recover(&mut engine.faults, acted.as_ref().err()).await;
         let debug_build =
@@ -150,15 +149,8 @@ impl Run {
         let (clients, unreported) = end_clients(&mut engine, recovery).await;
         engine.faults.capabilities.note_writes_outside_disks(since);
         let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
-        let contents = if is_managed {
-            contents::read(
-                engine.faults.supervisor.cluster().config(),
-                &engine.faults.supervisor.members(),
-            )
-            .await
-        } else {
-            Contents::default()
-        };
+        let observer = Arc::clone(&engine.faults.supervisor.poller().observer);
+        let contents = observer.contents(&engine.faults.supervisor.members()).await;
         // If the disk is full, some evidence cannot be written. The run still has a verdict. It
         // contains the findings and the reason why they are incomplete.
         let not_written = engine
@@ -172,9 +164,8 @@ impl Run {
         engine.faults.stop_proxies().await;
         let others_percent = cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
-        let until = engine.faults.supervisor.compared_at();
-        let (logs, entries) =
-            if is_managed { read_logs(&engine.faults.supervisor) } else { Default::default() };
+        let has_known_log = engine.faults.capabilities.system.features().has_known_log;
+        let logs = has_known_log.then(|| read_logs(&engine.faults.supervisor));
         let not_written = not_written.err().map(|it| Failure { code: ProgramExit::Internal, ..it });
         let halts = [acted.err(), unable, unreported, not_written].into_iter().flatten().collect();
         let run = RunDescription {
@@ -188,7 +179,8 @@ impl Run {
             debug_build,
             others_percent,
             system: engine.faults.capabilities.system.clone(),
-            has_terms: engine.faults.supervisor.has_terms(),
+            has_terms: observer.has_terms(),
+            version: observer.version(),
             config: engine.faults.supervisor.cluster().config().clone(),
         };
         let findings = Findings {
@@ -203,8 +195,7 @@ impl Run {
             nodes: engine.faults.supervisor.cluster().ids(),
             contents,
             logs,
-            until: until.filter(|_| is_managed && self.config.is_none()),
-            entries,
+            until: engine.faults.supervisor.compared_at().filter(|_| self.config.is_none()),
         };
         Ok(conclude(findings, engine, dir))
     }
@@ -281,15 +272,15 @@ async fn recover(
     faults: &mut FaultInjector,
     halt: Option<&Failure>,
 ) -> (Recovery, Option<Failure>) {
-    let system = &faults.capabilities.system;
+    let file = &faults.capabilities.system.file;
     let recovery = match halt.map(|halt| halt.code) {
         Some(ProgramExit::Interrupted) => Ok(Recovery::Unknown),
-        _ if system.is_managed() => faults.recover().await,
+        _ if file.features().has_known_times => faults.recover().await,
         // With a wrong client or with damaged files, a cluster cannot recover, and is not to blame.
         Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
         // The cluster has had its time already.
         Some(ProgramExit::NotRecovered) => faults.recover_within(Duration::ZERO).await,
-        _ => faults.recover_within(system.file.timeout).await,
+        _ => faults.recover_within(file.timeout).await,
     };
     recovery.map_or_else(|failure| (Recovery::Unknown, Some(failure)), |done| (done, None))
 }
@@ -306,8 +297,8 @@ async fn end_clients(engine: &mut Engine, recovery: Recovery) -> (ClientResults,
     let reading = async {
         loop {
             match faults.drive(clients.ended()).await {
-                // After a power loss, the remaining nodes of another system may show lost writes.
-                Ok(EndReason::GaveUp) if !faults.capabilities.system.is_managed() => {
+                // Without the Raft logs, only the remaining nodes can show lost writes.
+                Ok(EndReason::GaveUp) if !faults.capabilities.system.features().has_known_log => {
                     faults.supervisor.go_on_without_crashed_nodes();
                 }
                 ended => return ended,

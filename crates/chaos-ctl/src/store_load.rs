@@ -63,13 +63,13 @@ pub(crate) struct StoreLoad {
 impl StoreLoad {
     /// Starts the load, which waits for [`StoreLoad::begin`]. `dir` is the directory of the run.
     pub(crate) fn start(
-        builtin: crate::system::Builtin,
+        promises: crate::system::adapter::StorePromises,
         config: &ClusterSpec,
         members: &[NodeId],
         seed: u64,
         dir: &Path,
     ) -> Result<Self, Failure> {
-        let state = Arc::new(LoadState::new(builtin, config, seed)?);
+        let state = Arc::new(LoadState::new(promises, config, seed)?);
         state.set_members(members);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| {

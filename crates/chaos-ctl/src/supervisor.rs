@@ -31,11 +31,11 @@ use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::probes::Probes;
-use crate::observe::status::{CatchUp, StatusPoller, View, recorded_role};
+use crate::observe::{CatchUp, StatusPoller, View, recorded_role};
 use crate::output::Output;
 use crate::process::node_process::Exit;
 use crate::process::signals::Signals;
+use crate::system::scripted::probes::Probes;
 
 pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
@@ -180,7 +180,7 @@ impl Supervisor {
         format: Format,
     ) -> Result<Self, Failure> {
         let signals = Signals::listen().context("could not listen for signals")?;
-        let watch = StatusPoller::of(&config, &setup.system)?;
+        let watch = StatusPoller::new(&config, &setup.system)?;
         let cluster = Cluster::prepare(config, setup).await?;
         let events = cluster.run_dir().events();
         let journal = Journal::open(&events, format, Output::live()).map_err(|error| {
@@ -236,7 +236,7 @@ impl Supervisor {
 
     /// Whether the terms come from the nodes. Otherwise they only number the claims to lead.
     pub(crate) fn has_terms(&self) -> bool {
-        self.watch.probes().is_none_or(|probes| probes.state().has_terms())
+        self.watch.observer.has_terms()
     }
 
     /// A term as the files of the run record it: 0 if the nodes report none.
@@ -399,7 +399,7 @@ impl Supervisor {
         }
         let file = self.cluster.config().path.display();
         let hint = format!("if it needs more time, increase runner.ready_timeout in {file}");
-        let hint = self.cluster.system().is_managed().then_some(hint);
+        let hint = self.cluster.system().file.own_timeout().is_none().then_some(hint);
         Failure::new(self.failed_start(), lines.join("\n")).maybe_hint(hint)
     }
 

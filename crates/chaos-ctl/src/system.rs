@@ -1,27 +1,29 @@
 //! The system under test: its file, the places of its nodes, and what it can do. The other modules
-//! ask this one what a system can do, and never which system it is.
+//! ask this one what a system can do, and never which system it is. `adapter.rs` has the questions.
 
+pub(crate) mod adapter;
 pub(crate) mod channel;
 mod etcd;
 mod file;
 mod limits;
 pub(crate) mod raft;
+pub(crate) mod scripted;
 mod scripts;
-pub(crate) mod template_client;
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use chaos_files::results::SystemKind;
 use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 
-pub(crate) use self::etcd::EtcdClient;
+use self::adapter::{Adapter, Features};
+use self::file::Builtin;
 pub(crate) use self::file::{
-    BUILTIN, Builtin, ClientKind, Operation, Place, Promise, SystemFile, Templates, check_name,
+    BUILTIN, ClientKind, Operation, Place, Promise, SystemFile, Templates, check_name,
 };
 pub(crate) use self::limits::fit_load;
 pub(crate) use self::scripts::{own_program, quoted};
@@ -50,14 +52,40 @@ pub(crate) struct System {
     pub(crate) file: SystemFile,
     /// The directories and ports of the nodes. Empty if the cluster file alone describes them.
     places: BTreeMap<u64, Place>,
-    /// The built-in client of a system that is not managed.
-    pub(crate) builtin: Option<EtcdClient>,
 }
 
-/// Whether the nodes are this project's servers. They have a management service, read the cluster
-/// file, and bring their own means for faults of links, disks and clocks.
-pub(crate) fn is_managed(file: &SystemFile) -> bool {
-    file.client == ClientKind::Builtin(Builtin::Raft)
+impl SystemFile {
+    /// The kind of the system, which follows from its client.
+    pub(crate) fn adapter(&self) -> &'static dyn Adapter {
+        match self.client {
+            ClientKind::Builtin(Builtin::Raft) => &raft::Raft,
+            ClientKind::Builtin(Builtin::Etcd) => &etcd::Etcd,
+            ClientKind::Script(_) | ClientKind::Templates(_) => &scripted::Scripted,
+        }
+    }
+
+    pub(crate) fn features(&self) -> Features {
+        self.adapter().features()
+    }
+
+    /// Whether this is the system of a run without `--system`.
+    pub(crate) fn is_default(&self) -> bool {
+        self.features().reads_cluster_file && self.path.is_none()
+    }
+
+    /// The time that the cluster gets to start, to recover and to stop. `None` if the times of the
+    /// cluster file and of the scenario apply.
+    pub(crate) fn own_timeout(&self) -> Option<Duration> {
+        (!self.features().has_known_times).then_some(self.timeout)
+    }
+
+    /// The server program, if the nodes read the cluster file and the setting is not the usual one.
+    pub(crate) fn other_server(&self) -> Option<PathBuf> {
+        let program = self.settings.get(PROGRAM).filter(|_| self.features().reads_cluster_file)?;
+        let is_usual = Self::default().settings.get(PROGRAM) == Some(program);
+        let found = || programs::find(Path::new(program), None).unwrap_or_else(|| program.into());
+        (!is_usual).then(found)
+    }
 }
 
 /// The number of node ids whose ports the nodes of a system need.
@@ -73,7 +101,7 @@ impl System {
         config: &ClusterSpec,
         bin: Option<&Path>,
     ) -> Result<Self, Failure> {
-        if is_managed(&file) {
+        if file.features().reads_cluster_file {
             return Ok(Self { file, ..Self::default() });
         }
         find_program(&mut file, bin)?;
@@ -83,22 +111,11 @@ impl System {
             let ports = ports_of(&file, config, node.id)?;
             places.insert(node.id.0, Place { data: dir.join("data"), dir, ports });
         }
-        let mut system = Self { file, places, builtin: None };
-        if let ClientKind::Builtin(builtin) = system.file.client {
-            system.builtin = EtcdClient::new(builtin, &system.client_addresses());
-        }
-        Ok(system)
+        Ok(Self { file, places })
     }
 
-    /// See [`is_managed`].
-    pub(crate) fn is_managed(&self) -> bool {
-        is_managed(&self.file)
-    }
-
-    /// Whether the client is a script of the user, or follows the user's templates. Its answers may be
-    /// wrong.
-    pub(crate) fn has_client_script(&self) -> bool {
-        self.file.client.is_script()
+    pub(crate) fn features(&self) -> Features {
+        self.file.features()
     }
 
     /// Whether the client offers this operation.
@@ -108,22 +125,22 @@ impl System {
 
     /// Whether the nodes tell which of them leads.
     pub(crate) fn reports_leader(&self) -> bool {
-        !self.has_client_script() || self.offers(Operation::Status)
+        !self.features().has_user_client || self.offers(Operation::Status)
     }
 
     /// The system as the results record it.
     pub(crate) fn kind(&self) -> SystemKind {
         match SystemKind::named(&self.file.name) {
-            _ if self.is_managed() => SystemKind::Raft,
+            _ if self.features().reads_cluster_file => SystemKind::Raft,
             SystemKind::Raft => SystemKind::named("raft-with-script"),
             other @ SystemKind::Other(_) => other,
         }
     }
 
-    /// The server program of a system that is not managed, or else its file.
+    /// The server program that launchers run, or else the system file. `None` without launchers.
     pub(crate) fn program(&self) -> Option<PathBuf> {
         let program = self.file.settings.get(PROGRAM).map(PathBuf::from);
-        program.or_else(|| self.file.path.clone()).filter(|_| !self.is_managed())
+        program.or_else(|| self.file.path.clone()).filter(|_| !self.places.is_empty())
     }
 
     /// The address of each node for the port at this position of the file.
@@ -172,7 +189,15 @@ impl System {
         Ok(())
     }
 
-    /// The directories and ports of the nodes of a system that is not managed.
+    /// Removes the log files that the launchers and clients of an earlier run have left, because the run
+    /// reads these files at the end.
+    pub(crate) fn clear_logs(&self, config: &ClusterSpec) -> Result<(), Failure> {
+        let logs = self.places.keys().flat_map(|id| logs_of(config, NodeId(*id)));
+        let of_clients = self.places.first_key_value().map(|_| client_log(config));
+        logs.chain(of_clients).try_for_each(|path| remove(&path))
+    }
+
+    /// The directories and ports of the nodes that launchers run.
     pub(crate) fn places(&self) -> &BTreeMap<u64, Place> {
         &self.places
     }
@@ -220,19 +245,13 @@ pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, Co
 }
 
 /// The log files of a node, whether they exist or not. A long log is renamed when the node starts.
-pub(crate) fn logs_of(config: &ClusterSpec, id: NodeId) -> [PathBuf; 2] {
+fn logs_of(config: &ClusterSpec, id: NodeId) -> [PathBuf; 2] {
     ["log.1", "log"].map(|extension| config.runner.logs_dir.join(format!("{id}.{extension}")))
 }
 
 /// The file to which the clients of a system write their standard error.
-pub(crate) fn client_log(config: &ClusterSpec) -> PathBuf {
+fn client_log(config: &ClusterSpec) -> PathBuf {
     config.runner.logs_dir.join("client.log")
-}
-
-/// Removes the log files of an earlier run, because the run reads these files at the end.
-pub(crate) fn clear_logs(config: &ClusterSpec) -> Result<(), Failure> {
-    let logs = config.nodes.iter().flat_map(|node| logs_of(config, node.id));
-    logs.chain([client_log(config)]).try_for_each(|path| remove(&path))
 }
 
 /// The files below a directory that were written since this time.

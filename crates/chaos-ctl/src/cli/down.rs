@@ -10,12 +10,13 @@ use raft_api::cluster::ClusterSpec;
 use super::cluster_args::ClusterArgs;
 use crate::events::{HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::status::StatusPoller;
+use crate::observe::StatusPoller;
 use crate::output::Output;
 use crate::process::node_process::end_groups;
 use crate::process::procfs::ProcessIdentity;
 use crate::process::run_dir::RunDir;
 use crate::supervisor::left_over;
+use crate::system::System;
 
 /// Stop the cluster, even if it was started in another terminal
 #[derive(Debug, Args)]
@@ -74,7 +75,7 @@ impl DownArgs {
 /// Describes running nodes of this cluster that chaos-ctl did not start. The command reports them,
 /// but does not end them.
 async fn strangers(config: &ClusterSpec) -> Result<Option<String>, Failure> {
-    let view = StatusPoller::new(config)?.poll(Duration::from_secs(1)).await;
+    let view = StatusPoller::new(config, &System::default())?.poll(Duration::from_secs(1)).await;
     let of_this = view.answers().filter(|(id, status)| {
         status.node_id == id.0 && (status.cluster.is_empty() || status.cluster == config.name)
     });

@@ -17,9 +17,8 @@ use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
-use crate::process::programs;
 use crate::scenario;
-use crate::system::{self, ClientKind, PROGRAM, SystemFile, quoted};
+use crate::system::{self, ClientKind, SystemFile, quoted};
 use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result
@@ -296,7 +295,7 @@ impl RunArgs {
     /// Reads the system file, and checks that the other options suit it.
     fn system(&self) -> Result<SystemFile, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
-        if self.tls && !system::is_managed(&system) {
+        if self.tls && !system.features().reads_cluster_file {
             return Err(Failure::usage("--tls works only with the servers of this project"));
         }
         if let Some((name, _)) =
@@ -306,7 +305,7 @@ impl RunArgs {
             let what = format!("--env cannot change {name}, which is a setting of the system file");
             return Err(Failure::usage(what).hint("use --set"));
         }
-        if self.which.consistency.is_some() && system.client.is_script() {
+        if self.which.consistency.is_some() && system.features().has_user_client {
             let hint = matches!(system.client, ClientKind::Script(_))
                 .then(|| "give the client a setting, and change it with --set".to_owned());
             let what = "--consistency works only with `client: {builtin: ...}`";
@@ -361,7 +360,7 @@ impl RunArgs {
             seed,
             dir,
             config,
-            bin: self.bin.or_else(|| server_setting(&system)),
+            bin: self.bin.or_else(|| system.other_server()),
             system,
             tls: self.tls,
             env: self.env,
@@ -383,18 +382,10 @@ impl RunArgs {
     }
 }
 
-/// The server program of a managed system, if its setting names another one than the usual.
-fn server_setting(system: &SystemFile) -> Option<PathBuf> {
-    let program = system.settings.get(PROGRAM).filter(|_| system::is_managed(system))?;
-    let is_usual = SystemFile::default().settings.get(PROGRAM) == Some(program);
-    (!is_usual).then(|| programs::find(Path::new(program), None).unwrap_or_else(|| program.into()))
-}
-
 /// The default directory of a run. If an earlier run in it has failed, that run is kept under
 /// another name.
 fn usual_dir(scenario: &str, system: &SystemFile, output: Format) -> Result<PathBuf, Failure> {
-    let is_usual = system::is_managed(system) && system.path.is_none();
-    let whose = if is_usual { String::new() } else { format!("-{}", system.name) };
+    let whose = if system.is_default() { String::new() } else { format!("-{}", system.name) };
     let dir = PathBuf::from(format!(".raft/run-{scenario}{whose}"));
     if let Some(kept) = archive(&dir)?
         && output.is_text()
@@ -466,7 +457,7 @@ impl ReplayArgs {
             seed,
             dir,
             config: None,
-            bin: self.bin.or_else(|| server_setting(&system)),
+            bin: self.bin.or_else(|| system.other_server()),
             system,
             tls: uses_tls(&self.run),
             env: Vec::new(),

@@ -21,7 +21,7 @@ use super::status_text;
 use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::status::recorded_role;
+use crate::observe::recorded_role;
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
 use crate::system::channel;

@@ -165,7 +165,7 @@ impl Feed {
         let title = system_title(&system.file.name, &system.file.settings);
         let mut shared = self.shared.lock();
         shared.board.cluster.has_proxies = !faults.capabilities.nets.is_empty();
-        shared.board.cluster.foreign = (!system.is_managed()).then_some(title);
+        shared.board.cluster.foreign = (!system.features().has_full_status).then_some(title);
         shared.board.cluster.hides_leader = !system.reports_leader();
         shared.board.fault.hides_leader = !system.reports_leader();
         drop(shared);

@@ -52,12 +52,15 @@ impl OwnLoad {
         let run = self.feed.attached().await;
         let load = Load {
             client: find_program(Path::new("raft-client"), &run.config)?,
-            config: Some(run.config.path.clone()),
-            events: None,
+            events: run.run_dir.events(),
             concurrency: CLIENTS,
             value_bytes: None,
             gaps_from: None,
-            more: vec![OsString::from("--no-files")],
+            more: vec![
+                OsString::from("--no-files"),
+                "--config".into(),
+                run.config.path.clone().into(),
+            ],
         };
         let spawner = Spawner::start(Handle::current()).map_err(anyhow::Error::from)?;
         let bench = load.start(&spawner, Some(LASTS), &run.run_dir.dir().join(FILES)).await?;

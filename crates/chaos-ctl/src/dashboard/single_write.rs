@@ -13,7 +13,7 @@ use super::feed::Feed;
 use super::slow_motion::WriteAnswer;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::observe::status::StatusPoller;
+use crate::system::raft::management_client;
 
 /// How long the client waits for its answer.
 const ANSWER_MAX: Duration = Duration::from_mins(2);
@@ -33,7 +33,7 @@ pub(super) async fn start(feed: &Feed, writes: &Mutex<JoinSet<()>>) -> Result<St
 }
 
 async fn write(config: &ClusterSpec, node: NodeId, number: u64) -> Option<WriteAnswer> {
-    let mut client = StatusPoller::new(config).ok()?.client(config.node(node)?).ok()?;
+    let mut client = management_client(config, config.node(node)?).ok()?;
     let data = Command::Put { key: "x".into(), value: number.to_string().into() }.encode();
     let answer = client.propose(ProposeRequest { data, session: None }).await;
     let answer = answer.ok()?.into_inner();

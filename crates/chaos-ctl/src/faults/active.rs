@@ -16,7 +16,7 @@ use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{HumanMicros, monotonic_us};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::{Condition, Draw, Fault, Requirement};
 
 /// The planned end of a membership change. A change normally ends earlier, because it has a time
@@ -163,7 +163,7 @@ impl FaultInjector {
 
     /// Why this run cannot inject the fault. `None` if it can.
     fn why_impossible(&self, fault: &Fault) -> Option<String> {
-        if let Some(why) = self.capabilities.system.cannot(fault) {
+        if let Some(why) = self.capabilities.system.file.adapter().cannot(fault) {
             return Some(why.to_owned());
         }
         match fault.needs() {

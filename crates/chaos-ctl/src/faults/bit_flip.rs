@@ -13,7 +13,7 @@ use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::MembershipChange;
 use crate::process::exit_report::ExitKind;
 use crate::process::node_process::Exit;

@@ -23,6 +23,9 @@ use crate::system::{System, node_of, own_program};
 pub(crate) struct Capabilities {
     /// The proxies of the links, for each port at which the nodes reach each other.
     pub(crate) nets: Vec<Net>,
+    /// Whether launchers intercept the connections and syncs. A node may then send over any connection,
+    /// and need not use each link.
+    pub(super) is_intercepted: bool,
     /// The delay of every link, with or without a fault.
     pub(crate) delay: Duration,
     /// The simulated disks, if the nodes have them.
@@ -53,7 +56,7 @@ impl Capabilities {
     ) -> Result<Self, Failure> {
         let mut capabilities = Self { system, ..Self::default() };
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
-        if !capabilities.system.is_managed() {
+        if !capabilities.system.features().reads_cluster_file {
             capabilities.add_interception(scenario, &ids, seed, dir).await?;
             return Ok(capabilities);
         }
@@ -133,6 +136,7 @@ impl Capabilities {
         seed: u64,
         dir: &Path,
     ) -> Result<(), Failure> {
+        self.is_intercepted = true;
         let [needs_net, needs_disk] =
             [Requirement::Net, Requirement::Disk].map(|it| scenario.needs(it));
         if !needs_net && !needs_disk {

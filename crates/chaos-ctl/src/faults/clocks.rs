@@ -18,7 +18,7 @@ use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::Clock;
 use crate::process::procfs;
 

@@ -20,7 +20,7 @@ use crate::NodeId;
 use crate::control::{Answer, CommandSocket, ControlCommand, PendingCommand};
 use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
-use crate::observe::status::{View, recorded_role};
+use crate::observe::{View, recorded_role};
 use crate::plan::{Choice, Target};
 use crate::supervisor::{EndedNode, ExitCause, PATIENCE, Shutdown, Supervisor};
 

@@ -20,7 +20,7 @@ use crate::control::{Answer, ControlCommand, KillSignal, PendingCommand};
 use crate::events::cost::{PauseSource, SourceKind};
 use crate::events::{Event, monotonic_us};
 use crate::exit::Failure;
-use crate::observe::status::StatusPoller;
+use crate::observe::StatusPoller;
 use crate::plan::down_max;
 
 /// How long the commit index is observed before the fault.

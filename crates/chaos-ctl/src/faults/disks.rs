@@ -15,7 +15,7 @@ use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::events::{HumanMicros, micros};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::Fault;
 use crate::supervisor::Supervisor;
 

@@ -14,7 +14,7 @@ use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{HumanMicros, id_list, micros};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::{self, Draw, Fault, Links, LinksOf, Mode, Partition, down_max};
 
 /// The faults of links that begin and end together.
@@ -86,7 +86,7 @@ impl FaultInjector {
     ) -> Result<Undo, Failure> {
         let touched = shapes.keys().chain(steps.iter().map(|(_, link, _)| link));
         let mut touched: BTreeSet<Link> = touched.copied().collect();
-        if !self.capabilities.system.is_managed() {
+        if self.capabilities.is_intercepted {
             touched.extend(touched.clone().into_iter().map(reverse));
         }
         let mut before = BTreeMap::new();
@@ -142,8 +142,8 @@ impl FaultInjector {
         let delayed = |it: Shape| Shape { delay: it.delay + self.capabilities.delay, ..it };
         let wanted = |link| delayed(wanted.get(&link).copied().unwrap_or_default());
         self.supervisor.note_cuts(|from, to| wanted(Link::new(from, to)).cut != Cut::None);
-        // A managed node sends only over the connections that it has dialled.
-        let is_one_way = self.capabilities.system.is_managed();
+        // A node with its own proxies sends only over the connections that it has dialled.
+        let is_one_way = !self.capabilities.is_intercepted;
         let shape =
             |it| if is_one_way { wanted(it) } else { two_way(wanted(it), wanted(reverse(it))) };
         for net in &self.capabilities.nets {
@@ -175,7 +175,7 @@ impl FaultInjector {
             let Some(now) = self.capabilities.nets[*place].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
                 // A link counts a refusal when it dials itself. Other systems may never use the link.
-                let counts = *counter != "refusals_seen" || self.capabilities.system.is_managed();
+                let counts = *counter != "refusals_seen" || !self.capabilities.is_intercepted;
                 if let Some(words) = evidence(counter).filter(|_| counts) {
                     record.count(words, now.saturating_sub(*then));
                 }

@@ -19,7 +19,7 @@ use crate::NodeId;
 use crate::control::{ControlCommand, Direction, DiskEffect, LinkEffect, Scope};
 use crate::events::{Event, HumanMicros, counted, grouped, monotonic_us};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Target};
 use crate::supervisor::{Shutdown, Supervisor};
 

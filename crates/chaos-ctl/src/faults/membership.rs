@@ -14,7 +14,7 @@ use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::events::micros;
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::plan::MembershipChange;
 use crate::system::{channel, node_of};
 

@@ -10,7 +10,7 @@ use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros};
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
 use crate::supervisor::ExpectedExit;
@@ -18,8 +18,9 @@ use crate::supervisor::ExpectedExit;
 impl FaultInjector {
     /// The server process of a running node. Below a launcher, it must be the only process.
     fn server_pid(&self, id: NodeId) -> Option<i32> {
-        let node = self.supervisor.cluster().process(id).identity()?;
-        if self.capabilities.system.is_managed() {
+        let process = self.supervisor.cluster().process(id);
+        let node = process.identity()?;
+        if !process.is_launcher() {
             return Some(node.pid);
         }
         let mut below = node.group_members().into_iter().filter(|pid| *pid != node.pid);
@@ -44,9 +45,9 @@ impl FaultInjector {
             if let Some(old) = procfs::limit_files(pid, open) {
                 before.insert(id, old);
                 // A node may exit if it cannot open a file that it needs.
-                let report = self.supervisor.cluster().process(id).exit_report();
-                // Another system writes no such report.
-                let has_report = self.capabilities.system.is_managed();
+                let process = self.supervisor.cluster().process(id);
+                // The server below a launcher writes no such report.
+                let (report, has_report) = (process.exit_report(), !process.is_launcher());
                 let exit = ExpectedExit::new(Duration::from_secs(1), move |exit| {
                     !has_report || report.confirms(exit, ExitKind::OPEN_FILES)
                 });

@@ -15,7 +15,7 @@ use super::simulated_disks::HANG_MAX;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
 
 /// How long the kernel may take to report a node as stopped.
@@ -50,7 +50,7 @@ impl FaultInjector {
         // fault may keep all writes away from their nodes.
         let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
         self.hang_syncs(&record.nodes, time_limit).await?;
-        if !self.capabilities.system.is_managed() {
+        if self.capabilities.is_intercepted {
             // A system that seldom syncs has noticed nothing before the last attempt.
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(HANG_MAX)));
         }

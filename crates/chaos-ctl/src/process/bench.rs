@@ -23,10 +23,8 @@ use crate::exit::{Failure, ProgramExit};
 pub(crate) struct Load {
     /// The path of the client program.
     pub(crate) client: PathBuf,
-    /// The cluster file. `None` if other options tell the bench how to reach the cluster.
-    pub(crate) config: Option<PathBuf>,
-    /// The event log of the run, if the bench cannot find it by the cluster file.
-    pub(crate) events: Option<PathBuf>,
+    /// The event log of the run.
+    pub(crate) events: PathBuf,
     /// The number of concurrent writes.
     pub(crate) concurrency: usize,
     /// The size of each value. `None` for the default of the bench.
@@ -34,7 +32,7 @@ pub(crate) struct Load {
     /// The report and the log list intervals without an acknowledged write from this length on. `None`
     /// for the default of the bench, which lists them only in the report.
     pub(crate) gaps_from: Option<Duration>,
-    /// More arguments for the bench.
+    /// More arguments for the bench, among them those that say how it reaches the cluster.
     pub(crate) more: Vec<OsString>,
 }
 
@@ -78,13 +76,9 @@ impl Load {
         if let Some(from) = self.gaps_from {
             add("--gaps-from", ms(from).into());
         }
-        if let Some(config) = &self.config {
-            add("--config", config.clone().into_os_string());
-        }
         let live = self.gaps_from.map(|_| (GAPS_VARIABLE.to_owned(), "1".to_owned()));
-        let events =
-            self.events.iter().map(|it| (EVENTS_VARIABLE.to_owned(), it.display().to_string()));
-        let (program, env) = (self.client.clone(), events.chain(live).collect());
+        let events = (EVENTS_VARIABLE.to_owned(), self.events.display().to_string());
+        let (program, env) = (self.client.clone(), [events].into_iter().chain(live).collect());
         let (stdout, stderr) = (Stdio::from(report), Stdio::from(log));
         let launch = Launch { program, args, env, stdout, stderr };
         let child = spawner.spawn(launch).await;

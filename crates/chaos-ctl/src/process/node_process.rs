@@ -144,6 +144,11 @@ impl Process {
         Self { is_launcher: true, ..Self::new(id, launch_spec) }
     }
 
+    /// Whether the process is a launcher, and the server runs below it.
+    pub(crate) fn is_launcher(&self) -> bool {
+        self.is_launcher
+    }
+
     /// The id of the node.
     pub fn id(&self) -> NodeId {
         self.id

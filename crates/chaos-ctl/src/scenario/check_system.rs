@@ -86,7 +86,7 @@ fn say(result: &str, text: &str) {
 fn operations(faults: &FaultInjector) -> String {
     let (system, supervisor) = (&faults.capabilities.system, &faults.supervisor);
     let mut text = match (system.offers(Operation::Append), system.offers(Operation::Cas)) {
-        _ if !system.has_client_script() => "the built-in client reaches the nodes",
+        _ if !system.features().has_user_client => "the built-in client reaches the nodes",
         (true, _) => "append and list work",
         (false, true) => "put, get and cas work",
         (false, false) => "put and get work",
@@ -147,7 +147,7 @@ fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Re
         Some(id) => say("note", &format!("{id} wrote no file in $DATA")),
         None if has_synced => say("ok", "the nodes write and sync files in $DATA"),
         // A built-in client sends no writes here.
-        None if !system.has_client_script() => say("ok", "the nodes have their files"),
+        None if !system.features().has_user_client => say("ok", "the nodes have their files"),
         None => say("note", "the nodes write files in $DATA, but did not sync them meanwhile"),
     }
     system.write_outside_data(since).inspect(|text| say("note", text));

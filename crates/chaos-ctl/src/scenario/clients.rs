@@ -17,7 +17,7 @@ use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load};
 use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
-use crate::system::{ClientKind, EtcdClient, Operation, System, client_log};
+use crate::system::{Operation, System};
 use crate::verdict::findings::ClientResults;
 
 /// The running clients.
@@ -48,7 +48,7 @@ pub(crate) const GAPS_FROM: Duration = Duration::from_millis(2);
 /// a single node. So each node gets a worker of the second kind, and a writer and a reader of the first.
 fn workers(plan: &LoadPlan, system: &System, nodes: usize) -> [usize; 2] {
     let all = usize::from(plan.concurrency);
-    let least = if system.has_client_script() { nodes } else { 0 };
+    let least = if system.features().has_user_client { nodes } else { 0 };
     let half = (all / 2).max(1);
     [all.saturating_sub(half).max(1).max(2 * least), half.max(least)]
 }
@@ -57,10 +57,11 @@ fn workers(plan: &LoadPlan, system: &System, nodes: usize) -> [usize; 2] {
 pub(super) fn load_text(plan: &LoadPlan, system: &System, nodes: usize) -> String {
     let (keys, mix) = (plan.keys.0, plan.mix_text());
     let [shared, others] = workers(plan, system, nodes);
-    let writes = if system.is_managed() { "append to lists" } else { "write each key once" };
+    let writes =
+        if system.features().has_sessions { "append to lists" } else { "write each key once" };
     if system.offers(Operation::Append) {
         format!("{} append to one list", counted(shared, "client"))
-    } else if system.has_client_script() {
+    } else if system.features().has_user_client {
         let clients = counted(shared + others, "client");
         format!("{clients}: {shared} use {keys} keys ({mix}), {others} {writes}")
     } else {
@@ -82,25 +83,14 @@ impl ClientSetup {
         })?;
         let (cluster, members) = (supervisor.cluster(), supervisor.members());
         let (config, system) = (cluster.config(), cluster.system());
-        let store = match system.file.client {
-            ClientKind::Builtin(it) => {
-                Some(StoreLoad::start(it, config, &members, self.seed, run_dir)?)
-            }
-            ClientKind::Script(_) | ClientKind::Templates(_) => None,
-        };
-        let mut target: Vec<OsString> = Vec::new();
-        target.extend(system.builtin.iter().flat_map(EtcdClient::bench_args).map(Into::into));
-        for command in system.client_commands()?.into_values() {
-            target.extend(["--client".into(), command.into()]);
-        }
-        if system.has_client_script() {
-            target.extend(["--client-log".into(), client_log(config).into()]);
-        }
+        let store = system.features().store;
+        let store = store.map(|it| StoreLoad::start(it, config, &members, self.seed, run_dir));
+        let (store, target) =
+            (store.transpose()?, system.file.adapter().bench_args(system, config)?);
         let start = async |name: &str, concurrency: usize, args: Vec<OsString>| {
             let load = Load {
                 client: self.program.clone(),
-                config: system.is_managed().then(|| config.path.clone()),
-                events: (!system.is_managed()).then(|| cluster.run_dir().events()),
+                events: cluster.run_dir().events(),
                 concurrency,
                 value_bytes: Some(self.plan.value.0),
                 gaps_from: Some(GAPS_FROM),
@@ -120,8 +110,11 @@ impl ClientSetup {
         }
         let mut registers =
             start("registers", shared, self.registers(system, members.len())).await?;
-        let writes: &[&str] =
-            if system.is_managed() { &["--append", "--verify"] } else { &["--write-once"] };
+        let writes: &[&str] = if system.features().has_sessions {
+            &["--append", "--verify"]
+        } else {
+            &["--write-once"]
+        };
         let args = writes.iter().chain(&["--no-files"]).map(Into::into).chain(self.pace(1));
         match start("lists", others, args.collect()).await {
             Ok(lists) => Ok(Clients { registers: Some(registers), lists, store }),
@@ -138,7 +131,7 @@ impl ClientSetup {
         let mut add = |option: &str, value: &str| args.extend([option.into(), value.into()]);
         add("--mix", &plan.mix_text());
         add("--keys", &plan.keys.0.to_string());
-        if !system.has_client_script() {
+        if !system.features().has_user_client {
             add("--read-from", &plan.read_from);
             add("--consistency", &plan.consistency);
         } else if plan.mix.get("get").is_some_and(|share| *share > 0) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::NodeId;
-use crate::observe::status::View;
+use crate::observe::View;
 
 /// How many elections each process has started, by cause.
 #[derive(Clone, Debug, Default)]

@@ -70,8 +70,8 @@ impl Engine {
     ) -> Self {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
-        let is_managed = faults.capabilities.system.is_managed();
-        faults.awaits_effects = !is_managed && scenario.guards.healthy_first;
+        let has_known_times = faults.capabilities.system.features().has_known_times;
+        faults.awaits_effects = !has_known_times && scenario.guards.healthy_first;
         let list_log = clients.list_log();
         Self {
             faults,
@@ -95,7 +95,7 @@ impl Engine {
     /// when this returns.
     pub(crate) async fn act(&mut self) -> Result<(), Failure> {
         self.warm_up().await?;
-        if self.faults.capabilities.system.has_client_script() {
+        if self.faults.capabilities.system.features().has_user_client {
             // A bench first starts its clients. Its findings and the faults should use one clock.
             self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
         }
@@ -131,7 +131,7 @@ impl Engine {
 
     /// Whether the load has done enough since the commit index was `before`.
     async fn is_warm(&mut self, before: u64) -> bool {
-        if self.faults.capabilities.system.has_client_script() {
+        if self.faults.capabilities.system.features().has_user_client {
             let costs = &self.faults.supervisor.journal().costs;
             return self.clients.benches() <= costs.benches_with(WARM_ANSWERS);
         }
@@ -140,8 +140,7 @@ impl Engine {
 
     /// How long the cluster may take to recover from a fault.
     fn recovery_max(&self) -> Duration {
-        let system = &self.faults.capabilities.system;
-        if system.is_managed() { RECOVERY_MAX } else { system.file.timeout }
+        self.faults.capabilities.system.file.own_timeout().unwrap_or(RECOVERY_MAX)
     }
 
     fn not_whole(&self) -> Failure {

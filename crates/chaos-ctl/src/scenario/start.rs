@@ -21,8 +21,7 @@ use crate::store_load;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{ReadyNodes, Supervisor};
-use crate::system::raft::contents;
-use crate::system::{self, System};
+use crate::system::{self, System, SystemFile};
 use crate::verdict::results::write;
 
 /// A run whose cluster is ready.
@@ -43,8 +42,7 @@ pub(super) struct StartedRun {
 impl Run {
     /// Starts the cluster, with the proxies, disks and clocks that the faults of `prepared_for` need.
     pub(super) async fn start(&self, prepared_for: &Scenario) -> Result<StartedRun, Failure> {
-        let (is_managed, nodes) = (system::is_managed(&self.system), prepared_for.nodes);
-        let ids = if is_managed { highest_id(prepared_for) } else { nodes };
+        let (ids, nodes) = (highest_id(prepared_for, &self.system), prepared_for.nodes);
         let dir = std::path::absolute(&self.dir).context("there is no current directory")?;
         self.check_system_is_outside(&dir)?;
         let new_files = self.new_files(&dir);
@@ -71,9 +69,7 @@ impl Run {
         // From here on, this run can begin. Before, the files of an earlier run in the directory
         // stay intact.
         new_files.into_iter().for_each(NewFiles::keep);
-        if !is_managed {
-            system::clear_logs(supervisor.cluster().config())?;
-        }
+        setup.system.clear_logs(supervisor.cluster().config())?;
         self.write_scenario(&dir)?;
         begin_events(&mut supervisor, &dir)?;
         let mut faults = FaultInjector::new(supervisor, capabilities);
@@ -81,14 +77,13 @@ impl Run {
         if let Some(feed) = &self.feed {
             feed.attach(&mut faults);
             faults.accept_commands();
-        } else if setup.system.has_client_script() {
+        } else if setup.system.features().has_user_client {
             faults.listen_to_benches();
         }
         let cpu = CpuTime::now();
         let took = faults.supervisor.start(Some(self.seed), ReadyNodes::All).await?;
-        if let Some((leader, _)) = faults.supervisor.leader().filter(|_| is_managed)
-            && let Err(failure) =
-                contents::check_is_store(faults.supervisor.cluster().config(), leader).await
+        if let Some((leader, _)) = faults.supervisor.leader()
+            && let Err(failure) = faults.supervisor.poller().observer.check_load(leader).await
         {
             faults.supervisor.stop("the load does not fit the server").await?;
             return Err(failure);
@@ -150,9 +145,9 @@ impl Run {
         // The snapshot thresholds are reached within seconds. So nodes recover both from snapshots
         // and from the log, and old log is dropped during the run. All other settings have their
         // defaults. Other systems get the time of their file for a start and for a stop.
-        let timeout = HumanDuration(self.system.timeout);
-        let times = format!("  stop: {{grace: {timeout}}}\n  ready_timeout: {timeout}\n");
-        let stop = if system::is_managed(&self.system) { "" } else { &times };
+        let stop = self.system.own_timeout().map(HumanDuration).map_or_else(String::new, |time| {
+            format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")
+        });
         let yaml = format!(
             "version: 1\ncluster: {{name: NAME, host: 127.0.0.1, base_port: BASE_PORT}}\nnodes: \
              [{nodes}]\nraft:\n  snapshot: {{entries: {entries}, bytes: 8MiB, trailing: {trailing}}}\nstorage: \
@@ -184,11 +179,12 @@ impl Run {
 }
 
 /// The highest node id that a run of the scenario may need.
-fn highest_id(scenario: &Scenario) -> u16 {
+fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     let mut ids = scenario.nodes;
     // A run with a duration has any number of rounds.
     let rounds = scenario.rounds.and_then(|it| u16::try_from(it).ok()).unwrap_or(u16::MAX);
     let more = |fault: &Fault| match fault {
+        _ if system.adapter().cannot(fault).is_some() => 0,
         Fault::Membership(it) => match it.change {
             MembershipChange::Grow => 2,
             MembershipChange::Replace => 1,

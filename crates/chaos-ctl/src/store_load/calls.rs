@@ -33,7 +33,7 @@ use tonic::{Code, Status};
 
 use super::monotonic_ns;
 use super::wire::{self, LockService};
-use crate::system::Builtin;
+use crate::system::adapter::StorePromises;
 use crate::system::channel;
 
 /// How long a client waits for an answer.
@@ -66,7 +66,7 @@ type Member = (NodeId, Channel);
 pub(super) struct LoadState {
     config: ClusterSpec,
     certificate: Option<ClientCertificate>,
-    builtin: Builtin,
+    promises: StorePromises,
     seed: u64,
     /// Tells the keys and leases of this run from those of earlier runs on the same cluster.
     run: u32,
@@ -88,11 +88,15 @@ struct Recording {
 }
 
 impl LoadState {
-    pub(super) fn new(builtin: Builtin, config: &ClusterSpec, seed: u64) -> Result<Self, Failure> {
+    pub(super) fn new(
+        promises: StorePromises,
+        config: &ClusterSpec,
+        seed: u64,
+    ) -> Result<Self, Failure> {
         Ok(Self {
             config: config.clone(),
             certificate: channel::certificate(config)?,
-            builtin,
+            promises,
             seed,
             run: rand::random::<u32>() >> 1,
             phase: watch::Sender::new(LoadPhase::Waiting),
@@ -395,7 +399,7 @@ impl<'a> Caller<'a> {
         let reply = match reply.await {
             // A leader of etcd that was replaced does not know the leases of its successor. Its
             // answer does not show that the lease has ended.
-            Reply::Done(None) if self.state.builtin == Builtin::Etcd => Reply::Failed,
+            Reply::Done(None) if self.state.promises == StorePromises::Documented => Reply::Failed,
             reply => reply,
         };
         let is_confirmed = matches!(reply, Reply::Done(Some(_)));
@@ -406,7 +410,7 @@ impl<'a> Caller<'a> {
     /// Asks for the time that a lease has left. Returns false if the client needs another answer.
     pub(super) async fn ask_for_time(&mut self, lease: i64) -> bool {
         // The rule is a promise of `raft-server`. etcd's documentation does not make it.
-        if self.state.builtin == Builtin::Etcd {
+        if self.state.promises == StorePromises::Documented {
             return true;
         }
         let mut term = 0;
@@ -457,7 +461,7 @@ impl<'a> Caller<'a> {
         let service = if self.pick(0..2) == 0 { LockService::Lock } else { LockService::Election };
         let deadline = Duration::from_millis(self.pick(1..50));
         // A call of etcd that fails deletes the key, even if a repeated call holds the lock with it.
-        let repeats = self.state.builtin != Builtin::Etcd && self.pick(0..4) > 0;
+        let repeats = self.state.promises == StorePromises::Strict && self.pick(0..4) > 0;
         // A cancellation can reach its member late. Then both calls wait until one has succeeded.
         let first_lasts = if repeats && self.pick(0..2) == 0 { deadline } else { ANSWER_MAX };
         let first = self.random.next_u32() as usize / 2;

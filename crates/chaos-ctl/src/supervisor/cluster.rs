@@ -75,7 +75,7 @@ pub(crate) struct ExtraLaunchOptions {
     pub(crate) env: Vec<(String, String)>,
     /// Whether the log goes through a pipe that the supervisor can block.
     pub(crate) piped: bool,
-    /// What the launcher of a node intercepts. A managed node has no launcher.
+    /// What the launcher of a node intercepts.
     pub(crate) launcher: Launcher,
 }
 
@@ -300,7 +300,8 @@ fn process(
     node: &NodeConfig,
     extra: Option<&ExtraLaunchOptions>,
 ) -> Result<Process, Failure> {
-    let (program, mut args) = if system.is_managed() {
+    let reads_cluster_file = system.features().reads_cluster_file;
+    let (program, mut args) = if reads_cluster_file {
         system.server_command(program, config, node)?
     } else {
         let launcher = extra.map(|extra| extra.launcher.clone()).unwrap_or_default();
@@ -319,7 +320,7 @@ fn process(
     }
     let piped = extra.is_some_and(|extra| extra.piped);
     let launch_spec = LaunchSpec { program, args, env, log, piped, ends_by_signal: false };
-    let process = if system.is_managed() { Process::new } else { Process::of_launcher };
+    let process = if reads_cluster_file { Process::new } else { Process::of_launcher };
     Ok(process(node.id, launch_spec))
 }
 

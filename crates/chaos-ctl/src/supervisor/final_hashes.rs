@@ -1,4 +1,4 @@
-//! Compares the nodes of a system that is not managed, when the load has ended and they are at rest.
+//! Compares the states of nodes that have a common position only when the load has ended.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -9,8 +9,8 @@ use super::shutdown::ComparisonResult;
 use super::{HashComparison, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::Event;
-use crate::observe::probes::ProbePhase;
-use crate::system::EtcdClient;
+use crate::system::adapter::Hashes;
+use crate::system::scripted::probes::ProbePhase;
 
 /// How long a node may take to hash its data.
 const HASHING_MAX: Duration = Duration::from_secs(30);
@@ -18,30 +18,21 @@ const HASHING_MAX: Duration = Duration::from_secs(30);
 /// After this time without writes, the status that a probe has last received includes all of them.
 const AT_REST: Duration = Duration::from_millis(500);
 
-/// The position at which all nodes are, and their hashes.
-type Hashes = (u64, BTreeMap<NodeId, u64>);
-
 impl Supervisor {
     /// Waits until all nodes are at the same position, and compares their hashes there.
     pub(super) async fn compare_at_rest(&mut self, time_limit: Duration) -> HashComparison {
-        if let Some(probes) = self.watch.probes() {
-            probes.enter(ProbePhase::StatusOnly);
-            if !probes.state().has_hashes() {
-                let caught_up = true; // The recovery has shown this.
-                self.compared =
-                    ComparisonResult { index: None, caught_up, is_without_hashes: true };
-                return HashComparison::NotReported;
-            }
+        self.watch.probes().inspect(|probes| probes.enter(ProbePhase::StatusOnly));
+        let Hashes::AtRest { unit, is_in_status } = self.watch.observer.hashes() else {
+            let caught_up = true; // The recovery has shown this.
+            self.compared = ComparisonResult { index: None, caught_up, is_without_hashes: true };
+            return HashComparison::NotReported;
+        };
+        if is_in_status {
             sleep(AT_REST).await;
         }
-        let (deadline, builtin) =
-            (Instant::now() + time_limit, self.cluster.system().builtin.clone());
+        let deadline = Instant::now() + time_limit;
         let (index, hashes) = loop {
-            let found = match &builtin {
-                Some(client) => self.computed_hashes(client).await,
-                None => self.reported_hashes().await,
-            };
-            match found {
+            match self.common_hashes().await {
                 Some(found) => break found,
                 None if deadline < Instant::now() || self.signals.has_arrived() => {
                     return HashComparison::NotCompared;
@@ -65,27 +56,18 @@ impl Supervisor {
         if self.journal.summary().diverged > 0 {
             return HashComparison::Different;
         }
-        let unit = builtin.map_or("index", |_| EtcdClient::POSITION);
         HashComparison::Equal { nodes: hashes.into_keys().collect(), unit, position: index }
     }
 
-    /// The hashes in the status of the nodes, if all nodes are at the same position.
-    async fn reported_hashes(&self) -> Option<Hashes> {
-        let view = self.watch.poll(TIME_LIMIT).await;
-        let positions = view.nodes.keys().map(|id| Some(view.of(*id)?.applied_index));
-        let position = common(&positions.collect::<Option<Vec<u64>>>()?)?;
-        Some((position, view.answers().map(|(id, status)| (id, status.state_hash)).collect()))
-    }
-
-    /// The hashes that the nodes compute on request, if all nodes are at the same position.
-    async fn computed_hashes(&self, client: &EtcdClient) -> Option<Hashes> {
-        let mut positions = Vec::new();
+    /// The position of the nodes and their hashes, if all nodes are at the same position.
+    async fn common_hashes(&self) -> Option<(u64, BTreeMap<NodeId, u64>)> {
+        let (observer, mut positions) = (&self.watch.observer, Vec::new());
         for id in self.members() {
-            positions.push(timeout(TIME_LIMIT, client.position(id.0)).await.ok()?.ok()?);
+            positions.push(timeout(TIME_LIMIT, observer.position(id)).await.ok()??);
         }
         let (position, mut hashes) = (common(&positions)?, BTreeMap::new());
         for id in self.members() {
-            hashes.insert(id, timeout(HASHING_MAX, client.hash(id.0, position)).await.ok()?.ok()?);
+            hashes.insert(id, timeout(HASHING_MAX, observer.hash(id, position)).await.ok()??);
         }
         Some((position, hashes))
     }

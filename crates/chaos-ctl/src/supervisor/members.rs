@@ -9,8 +9,10 @@ use super::{MemberStatus, Node, Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::Failure;
-use crate::observe::status::{ManagementClient, StatusPoller, View};
+use crate::observe::{StatusPoller, View};
 use crate::system::node_of;
+use crate::system::raft::ManagementClient;
+use crate::system::raft::management_client;
 
 impl Supervisor {
     /// All nodes of the supervisor: members, new nodes and removed nodes.
@@ -110,6 +112,7 @@ impl Supervisor {
 
     /// The management client of a node.
     pub(crate) fn client_of(&self, id: NodeId) -> Result<ManagementClient, Failure> {
-        self.watch.client(&node_of(self.cluster.config(), id)?)
+        let config = self.cluster.config();
+        management_client(config, &node_of(config, id)?)
     }
 }

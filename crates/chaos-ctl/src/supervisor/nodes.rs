@@ -12,9 +12,10 @@ use super::{Election, ExpectedExit, MemberStatus, Node, Phase, Supervisor, TIME_
 use crate::NodeId;
 use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::process::node_process::Exit;
 use crate::process::procfs::Stat;
+use crate::system::adapter::Hashes;
 
 /// A node that crashes more often than this in a minute is not started again.
 const CRASHES_MAX: usize = 5;
@@ -374,11 +375,10 @@ impl Supervisor {
     }
 
     pub(super) fn compare_hashes(&mut self, view: &View) {
-        // A built-in client of another system has hashes only at the end.
-        let reports = match self.watch.probes() {
-            Some(probes) => probes.state().has_hashes(),
-            None => self.cluster.system().is_managed(),
-        };
+        let reports = matches!(
+            self.watch.observer.hashes(),
+            Hashes::Always | Hashes::AtRest { is_in_status: true, .. }
+        );
         for (_, status) in view.answers().filter(|_| reports) {
             let Some(found) = self.hashes.record(status) else { continue };
             let ((node, hash), (other, other_hash)) = (found.one, found.other);
@@ -409,7 +409,7 @@ impl Supervisor {
         }
         let known = self.leader.map_or(0, |(_, term)| term);
         // Another system may lose its terms with its data, and then uses them again.
-        let terms_rise = self.cluster.system().is_managed();
+        let terms_rise = self.cluster.system().features().has_full_status;
         if self.leader == Some(seen) && self.election.is_none() || terms_rise && seen.1 < known {
             return;
         }

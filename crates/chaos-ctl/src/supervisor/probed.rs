@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 use super::{Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::probes::{self, ProbePhase, Probes, wrong_client};
+use crate::system::scripted::probes::{self, ProbePhase, Probes, wrong_client};
 use crate::system::{Operation, System, TRIAL_PREFIX};
 
 /// How long a request is repeated until its answer is right. The reads of a system may lag.

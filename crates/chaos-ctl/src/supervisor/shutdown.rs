@@ -13,9 +13,10 @@ use crate::NodeId;
 use crate::events::Summary;
 use crate::events::{Event, HumanMicros, grouped, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::probes::ProbePhase;
-use crate::observe::status::View;
+use crate::observe::View;
 use crate::process::node_process::Exit;
+use crate::system::adapter::Hashes;
+use crate::system::scripted::probes::ProbePhase;
 
 /// How long to search for an index at which all nodes can be compared.
 pub(crate) const COMPARE_MAX: Duration = Duration::from_secs(15);
@@ -144,7 +145,7 @@ impl Supervisor {
     /// be below the commit index at the start of the search. If two nodes differ,
     /// this is also recorded as an event.
     pub(crate) async fn compare(&mut self, time_limit: Duration) -> HashComparison {
-        if !self.cluster.system().is_managed() {
+        if self.watch.observer.hashes() != Hashes::Always {
             return self.compare_at_rest(time_limit).await;
         }
         let nodes = self.members();
@@ -213,8 +214,8 @@ impl Supervisor {
         self.watch.probes().inspect(|probes| probes.enter(ProbePhase::Ended));
         let names = self.nodes_with_process();
         // How long another system takes to shut down is its own choice, and no part of the verdict.
-        let is_managed = self.cluster.system().is_managed();
-        self.cluster.signal_all(if is_managed { Signal::SIGTERM } else { Signal::SIGKILL });
+        let is_judged = self.cluster.system().features().has_known_times;
+        self.cluster.signal_all(if is_judged { Signal::SIGTERM } else { Signal::SIGKILL });
         // A suspended node cannot handle SIGTERM before it is resumed.
         self.cluster.signal_all(Signal::SIGCONT);
         let grace = begun + self.cluster.config().runner.stop_grace;

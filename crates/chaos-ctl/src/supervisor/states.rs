@@ -13,7 +13,7 @@ use chaos_files::step::{ElectionStep, StepKind};
 use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Traces, monotonic_us};
-use crate::observe::status::{View, recorded_role};
+use crate::observe::{View, recorded_role};
 
 /// The file with the states, as lines of JSON.
 #[derive(Debug)]

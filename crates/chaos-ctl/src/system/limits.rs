@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_console::units::Count;
 
-use super::{System, is_managed};
+use super::System;
 use crate::plan::{Condition, Draw, Fault, Requirement, Scenario, Target};
 use crate::system::{Operation, SystemFile};
 
@@ -20,8 +20,8 @@ const WITHOUT_CONDITION: Duration = Duration::from_secs(5);
 
 /// Adapts the load of a scenario to a system.
 pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
-    let is_script = file.client.is_script();
-    let has_slow_syncs = !is_managed(file) && scenario.needs(Requirement::Disk);
+    let is_script = file.features().has_user_client;
+    let has_slow_syncs = !file.features().reads_cluster_file && scenario.needs(Requirement::Disk);
     let load = &mut scenario.load;
     if is_script || has_slow_syncs {
         load.rate = Some(Count(load.rate.map_or(RATE_MAX, |rate| rate.0.min(RATE_MAX))));
@@ -34,23 +34,6 @@ pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
 }
 
 impl System {
-    /// The reason why this fault cannot be injected into this system. `None` if it can be.
-    pub(crate) fn cannot(&self, fault: &Fault) -> Option<&'static str> {
-        let why = match fault {
-            Fault::BitFlip(_) => "the format of the system's files is unknown",
-            Fault::Transfer(_) => "the client has no operation that transfers leadership",
-            Fault::Membership(_) => "the client has no operation that changes members",
-            Fault::DiskFull(_) => "only the disk inside raft-server can be full",
-            Fault::Clock(_) => "only raft-server shows that its clock was changed",
-            Fault::FileDescriptors(_) if self.has_client_script() => {
-                "the server among the node's processes is unknown"
-            }
-            Fault::BlockLog(_) => "only raft-server can be made to log enough to fill a pipe",
-            _ => return None,
-        };
-        (!self.is_managed()).then_some(why)
-    }
-
     /// Replaces an end condition that the nodes do not report.
     pub(crate) fn fit_fault(&self, mut draw: Draw) -> Draw {
         if draw.until.take_if(|until| !self.reports(*until)).is_some() {
@@ -62,7 +45,7 @@ impl System {
 
     fn reports(&self, condition: Condition) -> bool {
         match condition {
-            Condition::SnapshotNeeded => self.is_managed(),
+            Condition::SnapshotNeeded => self.features().has_full_status,
             Condition::NewLeader => self.reports_leader(),
         }
     }
@@ -76,11 +59,11 @@ impl System {
             targets.any(|it| it.may_be(&Target::Leader) || it.may_be(&Target::Follower));
         let parts = [
             (
-                !self.is_managed(),
+                !self.features().has_sessions,
                 "retries of writes: clients do not repeat a write whose outcome is unknown",
             ),
             (
-                !self.is_managed() && conditions.any(|until| until == Condition::SnapshotNeeded),
+                conditions.any(|it| it == Condition::SnapshotNeeded && !self.reports(it)),
                 "whether a snapshot was needed: the nodes do not report the start of their logs",
             ),
             (

@@ -1,3 +1,109 @@
-//! Asks nodes of `raft-server` for their contents.
+//! `raft-server` as the system under test. The laboratory uses the RPCs that every operator can use.
 
 pub(crate) mod contents;
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_api::pb::management_rpc_client::ManagementRpcClient;
+use raft_api::pb::{GetTraceRequest, GetTraceResponse, StatusRequest, StatusResponse};
+use raft_sdk::ClientCertificate;
+use tonic::transport::Channel;
+
+use self::contents::Contents;
+use super::adapter::{Adapter, Features, Hashes, Observer, StorePromises};
+use super::{System, channel};
+use crate::NodeId;
+use crate::exit::Failure;
+use crate::plan::Fault;
+
+/// The management client of a node.
+pub(crate) type ManagementClient = ManagementRpcClient<Channel>;
+
+pub(super) struct Raft;
+
+impl Adapter for Raft {
+    fn features(&self) -> Features {
+        Features {
+            reads_cluster_file: true,
+            has_known_times: true,
+            has_known_log: true,
+            has_sessions: true,
+            has_full_status: true,
+            has_user_client: false,
+            store: Some(StorePromises::Strict),
+        }
+    }
+
+    fn cannot(&self, _fault: &Fault) -> Option<&'static str> {
+        None
+    }
+
+    fn observer(&self, _: &System, config: &ClusterSpec) -> Result<Arc<dyn Observer>, Failure> {
+        let certificate = channel::certificate(config)?;
+        let observer =
+            RaftObserver { config: config.clone(), certificate, channels: Mutex::default() };
+        config.nodes.iter().try_for_each(|node| observer.add(node))?;
+        Ok(Arc::new(observer))
+    }
+
+    fn bench_args(&self, _: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure> {
+        Ok(vec!["--config".into(), config.path.clone().into()])
+    }
+}
+
+/// Creates the management client of a node. It makes the connection when it needs it.
+pub(crate) fn management_client(
+    config: &ClusterSpec,
+    node: &NodeConfig,
+) -> Result<ManagementClient, Failure> {
+    connect(node, channel::certificate(config)?.as_ref()).map(ManagementRpcClient::new)
+}
+
+fn connect(node: &NodeConfig, certificate: Option<&ClientCertificate>) -> Result<Channel, Failure> {
+    let endpoint = channel::endpoint(&node.client).map_err(Failure::usage)?;
+    Ok(channel::lazy(&endpoint.connect_timeout(Duration::from_millis(500)), certificate))
+}
+
+#[derive(Debug)]
+struct RaftObserver {
+    config: ClusterSpec,
+    /// The certificate for the connections, if the cluster uses TLS.
+    certificate: Option<ClientCertificate>,
+    channels: Mutex<BTreeMap<NodeId, Channel>>,
+}
+
+impl Observer for RaftObserver {
+    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<StatusResponse, tonic::Status>> {
+        let mut client = ManagementRpcClient::new(self.channels.lock()[&id].clone());
+        Box::pin(async move { Ok(client.status(StatusRequest::default()).await?.into_inner()) })
+    }
+
+    fn hashes(&self) -> Hashes {
+        Hashes::Always
+    }
+
+    fn trace(&self, id: NodeId) -> BoxFuture<'_, Option<GetTraceResponse>> {
+        let mut client = ClusterRpcClient::new(self.channels.lock()[&id].clone());
+        Box::pin(async move { Some(client.get_trace(GetTraceRequest {}).await.ok()?.into_inner()) })
+    }
+
+    fn contents<'a>(&'a self, members: &'a [NodeId]) -> BoxFuture<'a, Option<Contents>> {
+        Box::pin(async { Some(contents::read(&self.config, members).await) })
+    }
+
+    fn check_load(&self, leader: NodeId) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(contents::check_is_store(&self.config, leader))
+    }
+
+    fn add(&self, node: &NodeConfig) -> Result<(), Failure> {
+        self.channels.lock().insert(node.id, connect(node, self.certificate.as_ref())?);
+        Ok(())
+    }
+}

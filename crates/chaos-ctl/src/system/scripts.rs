@@ -10,7 +10,8 @@ use anyhow::Context as _;
 use chaos_intercept::Launcher;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 
-use super::{PROGRAM, System, ports_of, template_client};
+use super::scripted::template_client;
+use super::{PROGRAM, System, ports_of};
 use crate::exit::Failure;
 use crate::system::{ClientKind, Place, Templates};
 
@@ -49,8 +50,8 @@ impl System {
         Ok(())
     }
 
-    /// The command that starts a node which is not managed. The launcher ends all processes of the
-    /// node when this program ends.
+    /// The command that starts a node below a launcher, which ends all processes of the node when this
+    /// program ends.
     pub(crate) fn launcher_command(
         &self,
         id: u64,
@@ -60,7 +61,7 @@ impl System {
         Ok((own_program()?, launcher.args(&[SHELL.into(), script.into()])))
     }
 
-    /// The command that starts a managed node with this server program. Further flags may follow.
+    /// The command that starts a node that reads the cluster file. Further flags may follow.
     pub(crate) fn server_command(
         &self,
         program: &Path,
@@ -107,7 +108,7 @@ impl System {
 
     /// The shell command that starts a client of each node. Empty for a built-in client.
     pub(crate) fn client_commands(&self) -> Result<BTreeMap<u64, String>, Failure> {
-        let places = self.places.iter().filter(|_| self.has_client_script());
+        let places = self.places.iter().filter(|_| self.features().has_user_client);
         let commands = places.map(|(id, place)| {
             let args = Launcher::default().args(&[SHELL.into(), place.dir.join(CLIENT).into()]);
             let words = [own_program()?.into_os_string()].into_iter().chain(args);

@@ -1,6 +1,5 @@
 //! The checks of a run. Each check has a name, a method, a result, and the evidence for the result.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
@@ -13,48 +12,39 @@ use raft_console::units::HumanDuration;
 use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
-use super::{coverage, foreign, load};
+use super::{coverage, load};
 use crate::events::{HumanMicros, counted, grouped, micros};
 use crate::exit::ProgramExit;
+use crate::supervisor::HashComparison;
+use crate::system::adapter::Leaders;
 
 /// All checks, the most important first.
 pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<Check> {
-    let mut checks = if evidence.findings.run.system.is_managed() {
-        vec![
-            linearizable(evidence),
-            nothing_lost(evidence),
-            nothing_twice(evidence),
-            one_leader(evidence.dir),
-            equal_states(evidence),
-            logs_agree(evidence),
-        ]
-    } else {
-        vec![
-            linearizable(evidence),
-            foreign::nothing_lost(evidence),
-            foreign::nothing_twice(),
-            foreign::one_leader(evidence),
-            foreign::equal_states(evidence),
-            foreign::logs_agree(),
-        ]
-    };
-    checks.extend([
+    let mut checks = vec![
+        linearizable(evidence),
+        nothing_lost(evidence),
+        nothing_twice(evidence),
+        one_leader(evidence),
+        equal_states(evidence),
+        logs_agree(evidence),
         no_crash(evidence),
         recovered(evidence),
         coverage::faults_took_effect(evidence),
         load::enough_load(evidence),
-    ]);
+    ];
     checks.extend(load::fast_enough(evidence, pauses));
-    if !evidence.findings.run.system.is_managed() {
-        checks.iter_mut().for_each(foreign::describe_method);
-    }
     checks
+}
+
+/// A check for which the system gives no evidence.
+pub(super) fn not_exercised(id: CheckId, why: &str) -> Check {
+    Check::new(id, CheckResult::NotExercised, "not checked", why.to_owned())
 }
 
 fn linearizable(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::Linearizable;
-    let how = "checks all operations on shared keys: the order of the servers' indexes must \
-               explain every answer and its time; otherwise the checker searches for such an order";
+    let how = "searches for an order of all operations on shared keys that explains every answer and \
+               its time; if the answers have indexes, it tries their order first";
     let (verdict, evidence) = match evidence.judged {
         CheckedHistory::Missing(why) => (CheckResult::Unknown, why.clone()),
         CheckedHistory::Checked(judgement, _) => (judgement.result(), judgement.sentence()),
@@ -63,7 +53,13 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
 }
 
 fn nothing_lost(evidence: &Evidence<'_>) -> Check {
-    lost_of(evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()))
+    let check = lost_of(evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()));
+    if evidence.findings.run.system.features().has_sessions {
+        return check;
+    }
+    let how = "writes keys once each; after the last fault, a key whose write was acknowledged is lost \
+               if three reads miss it";
+    Check { how: how.to_owned(), ..check }
 }
 
 /// The number of acknowledged writes that are missing. `None` if the writes were not read back.
@@ -103,6 +99,10 @@ pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
 }
 
 fn nothing_twice(evidence: &Evidence<'_>) -> Check {
+    if !evidence.findings.run.system.features().has_sessions {
+        let why = "clients do not repeat writes with an unknown outcome";
+        return not_exercised(CheckId::NoWriteTwice, why);
+    }
     let lists = evidence.findings.clients.lists.as_ref();
     twice_of(lists.and_then(|it| it.verify.as_ref()), lists.map_or(0, |it| it.retries))
 }
@@ -128,12 +128,32 @@ pub(super) fn twice_of(verify: Option<&Verification>, retries: u64) -> Check {
     Check::new(id, verdict, how, evidence)
 }
 
+fn one_leader(evidence: &Evidence<'_>) -> Check {
+    let (run, id) = (&evidence.findings.run, CheckId::OneLeader);
+    if !run.has_terms {
+        return not_exercised(id, "the client reports no `term`");
+    }
+    let (verdict, evidence) = match run.system.file.adapter().logged_leaders(&run.config) {
+        None => return one_leader_of(evidence.dir),
+        Some(Err(why)) => (CheckResult::Unknown, why),
+        Some(Ok(leaders)) if leaders.is_empty() => {
+            (CheckResult::Unknown, "the logs contain no won election".to_owned())
+        }
+        Some(Ok(leaders)) => {
+            let terms = counted(leaders.len(), "term");
+            let passed = format!("{terms} with one leader each, according to the logs");
+            two_leaders(&leaders).unwrap_or((CheckResult::Pass, passed))
+        }
+    };
+    Check::new(id, verdict, "reads all won elections from the logs of the nodes", evidence)
+}
+
 /// The check for one leader per term, from the answers of the nodes in `states.jsonl`.
-pub(super) fn one_leader(dir: &Path) -> Check {
+pub(super) fn one_leader_of(dir: &Path) -> Check {
     let id = CheckId::OneLeader;
     let how = "asks every node for its role and term at least ten times a second";
     let path = dir.join("states.jsonl");
-    let mut leaders: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
+    let mut leaders = Leaders::new();
     let mut answers = 0_u64;
     let unknown = |evidence| Check::new(id, CheckResult::Unknown, how, evidence);
     let file = match std::fs::File::open(&path) {
@@ -172,7 +192,7 @@ pub(super) fn one_leader(dir: &Path) -> Check {
 }
 
 /// The failed result if a term has several leaders.
-pub(super) fn two_leaders(leaders: &BTreeMap<u64, BTreeSet<u64>>) -> Option<(CheckResult, String)> {
+fn two_leaders(leaders: &Leaders) -> Option<(CheckResult, String)> {
     let (term, nodes) = leaders.iter().find(|(_, nodes)| nodes.len() > 1)?;
     let names: Vec<String> = nodes.iter().map(|id| format!("n{id}")).collect();
     Some((CheckResult::Fail, format!("{} were all leaders in term {term}", names.join(" and "))))
@@ -183,8 +203,9 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
     let how = "compares the hashes of the nodes' states at the same index, during the run and at \
                its end, and then all keys and values of every node";
     let findings = evidence.findings;
-    let contents_read: Vec<_> = findings.contents.values().collect();
-    let unread = findings.contents.iter().find_map(|(id, read)| Some((id, read.as_ref().err()?)));
+    let Some(contents) = &findings.contents else { return equal_hashes(evidence) };
+    let contents_read: Vec<_> = contents.values().collect();
+    let unread = contents.iter().find_map(|(id, read)| Some((id, read.as_ref().err()?)));
     let differ = contents_read.windows(2).any(|pair| pair[0] != pair[1]);
     let keys =
         contents_read.first().and_then(|read| read.as_ref().ok()).map_or(0, |content| content.keys);
@@ -202,6 +223,21 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
     };
     let evidence = format!("{}; {contents}", findings.hashes);
     Check::new(id, verdict, how, evidence)
+}
+
+/// The check for equal states, if only the hashes of the nodes are known.
+fn equal_hashes(evidence: &Evidence<'_>) -> Check {
+    let (findings, id) = (evidence.findings, CheckId::EqualStates);
+    let verdict = match findings.hashes {
+        _ if findings.cluster == ProgramExit::Unsafe => CheckResult::Fail,
+        HashComparison::NotReported => {
+            return not_exercised(id, "the client reports no `applied` and `hash`");
+        }
+        HashComparison::Equal { .. } => CheckResult::Pass,
+        HashComparison::Different | HashComparison::NotCompared => CheckResult::Unknown,
+    };
+    let how = "compares the hashes of the nodes' states at the same position";
+    Check::new(id, verdict, how, findings.hashes.to_string())
 }
 
 /// The result of reading all keys and values from every node.
@@ -225,7 +261,10 @@ fn alike(cluster: ProgramExit, compared: bool, read: ContentComparison) -> Check
 }
 
 fn logs_agree(evidence: &Evidence<'_>) -> Check {
-    logs_agree_of(&evidence.findings.logs)
+    match &evidence.findings.logs {
+        Some((logs, _)) => logs_agree_of(logs),
+        None => not_exercised(CheckId::LogsAgree, "the format of the system's log is unknown"),
+    }
 }
 
 pub(super) fn logs_agree_of(logs: &Logs) -> Check {
@@ -260,7 +299,8 @@ fn no_crash(evidence: &Evidence<'_>) -> Check {
 /// SIGTERM.
 pub(super) fn no_crash_of(crashes: u64, hung: u64) -> Check {
     let id = CheckId::NoCrash;
-    let how = "a process may exit only because of a fault, and must exit within 5 s after SIGTERM";
+    let how =
+        "a process may exit only because of a fault, and must exit in time if it gets SIGTERM";
     let verdict = if crashes + hung == 0 { CheckResult::Pass } else { CheckResult::Fail };
     let killed = match hung {
         0 => String::new(),
@@ -276,7 +316,8 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
         evidence.findings.cluster == ProgramExit::NotRecovered || halted(ProgramExit::NotRecovered);
     let times: Vec<u64> = evidence.lines.iter().filter_map(|line| line.whole_us).collect();
     let run = &evidence.findings.run;
-    let bound = run.scenario.expect.recovered_within.filter(|_| run.system.is_managed());
+    let bound =
+        run.scenario.expect.recovered_within.filter(|_| run.system.features().has_known_times);
     let check = recovered_of(late, &times, bound);
     if halted(ProgramExit::Crashed) && check.verdict == CheckResult::Pass {
         let evidence = "the run ended early, because a node exited by itself".to_owned();
@@ -296,8 +337,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
 /// until the cluster was healthy again.
 fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
     let id = CheckId::Recovered;
-    let how = "after each fault, or after the last one, all nodes must run, have caught up, and know the \
-         leader";
+    let how = "after each fault, or after the last one, all nodes must run and serve again";
     let (verdict, evidence, code) = match (late, times.iter().copied().max()) {
         (true, _) => (
             CheckResult::Fail,

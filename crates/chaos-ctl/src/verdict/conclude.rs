@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::findings::{Evidence, Findings, RunDescription};
 use super::history::{self, CheckedHistory};
 use super::store::StoreVerdict;
-use super::{checks, coverage, fault_results, foreign, lists};
+use super::{checks, coverage, fault_results, lists, promises};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit};
 use crate::system::Operation;
@@ -23,8 +23,10 @@ impl Findings {
     pub(crate) fn conclude(mut self, dir: &Path) -> Results {
         let (judged, of_lists) = self.judge_history(dir);
         self.halts.extend(judged.wrong_client());
-        if let CheckedHistory::Checked(_, history) = &judged {
-            self.entries.look_up(history, &mut self.logs);
+        if let CheckedHistory::Checked(_, history) = &judged
+            && let Some((logs, entries)) = &mut self.logs
+        {
+            entries.look_up(history, logs);
         }
         let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
         let lines = fault_results::of(&self.records, write_pauses.as_ref());
@@ -54,7 +56,7 @@ impl Findings {
             found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&lines, &checks)));
         let (code, why) = interfered(exit, why, self.summary.orders);
         let coverage = coverage::of(&self);
-        let logs = self.until.map(|until| self.logs.summary(until));
+        let logs = self.until.zip(self.logs.as_ref()).map(|(until, (logs, _))| logs.summary(until));
         let described = self.description();
         let mut results = Results {
             hint,
@@ -85,7 +87,7 @@ impl Findings {
     /// The part of the results that describes the run.
     fn description(&self) -> Results {
         let RunDescription { scenario, system, .. } = &self.run;
-        let is_usual = system.is_managed() && system.file.path.is_none();
+        let is_usual = system.file.is_default();
         Results {
             schema: SCHEMA.to_owned(),
             scenario: scenario.name.clone(),
@@ -111,7 +113,7 @@ impl Findings {
         let system = &self.run.system;
         let missing = self.clients.missing(system);
         if !system.offers(Operation::Append) {
-            return (history::judge(dir, missing, system.has_client_script()), None);
+            return (history::judge(dir, missing, system.features().has_user_client), None);
         }
         let found = lists::judge(dir, missing);
         (found.judged, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
@@ -121,10 +123,10 @@ impl Findings {
     /// nodes, and this returns the advice for the client.
     fn apply_system(&self, checks: &mut [Check]) -> Option<String> {
         let system = &self.run.system;
-        foreign::apply_promises(system, checks);
+        promises::apply_promises(system, checks);
         let mut wrong = self.halts.iter().filter(|halt| halt.code == ProgramExit::Usage);
-        let wrong = wrong.next().filter(|_| system.has_client_script())?;
-        foreign::distrust_client(checks);
+        let wrong = wrong.next().filter(|_| system.features().has_user_client)?;
+        promises::distrust_client(checks);
         wrong.hint.clone()
     }
 
@@ -186,8 +188,8 @@ impl Findings {
             ("load", read("/proc/loadavg")),
             ("version", env!("CARGO_PKG_VERSION").to_owned()),
         ]);
-        if let Some(client) = &self.run.system.builtin {
-            environment.insert(&self.run.system.file.name, client.version());
+        if let Some(version) = &self.run.version {
+            environment.insert(&self.run.system.file.name, version.clone());
         }
         if let Some(others) = self.run.others_percent {
             environment.insert("other_programs", format!("{others} % of the processor time"));

@@ -67,6 +67,8 @@ pub(crate) struct RunDescription {
     pub(crate) system: System,
     /// Whether the nodes have reported their terms.
     pub(crate) has_terms: bool,
+    /// The version that the nodes have reported, if it is not the version of this program.
+    pub(crate) version: Option<String>,
     pub(crate) config: ClusterSpec,
 }
 
@@ -85,13 +87,13 @@ pub(crate) struct Findings {
     pub(crate) missing: BTreeMap<&'static str, String>,
     pub(crate) clients: ClientResults,
     pub(crate) nodes: Vec<NodeId>,
-    /// The content of every member at the end, and the result of reading the logs.
-    pub(crate) contents: Contents,
-    pub(crate) logs: Logs,
+    /// The content of every member at the end, if the system lets a client read it.
+    pub(crate) contents: Option<Contents>,
+    /// The result of reading the Raft logs, if their format is known.
+    pub(crate) logs: Option<(Logs, LogEntries)>,
     /// The highest index up to which the logs were read. `None` if the logs are not in the
     /// directory of the run.
     pub(crate) until: Option<u64>,
-    pub(crate) entries: LogEntries,
 }
 
 /// The evidence that the checks use.

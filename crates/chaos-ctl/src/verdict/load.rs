@@ -6,8 +6,8 @@ use chaos_files::load_report::LoadReport;
 use chaos_files::outage::{Spread, Window};
 use lin_check::{Operation, Outcome as Ending};
 
+use super::checks::not_exercised;
 use super::findings::{Evidence, NO_FAULTS};
-use super::foreign;
 use super::history::CheckedHistory;
 use crate::events::{HumanMicros, counted, micros};
 use crate::plan::Expect;
@@ -96,8 +96,16 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
     let how = "the longest times without an acknowledged write, during each fault and between \
                faults, and without an answered read since the first fault";
     let [during, leader, later] = pauses;
-    if !findings.run.system.is_managed() {
-        return Some(foreign::not_expected(id, during));
+    if !findings.run.system.features().has_known_times {
+        let words = during.map_or_else(String::new, |gaps| {
+            format!(
+                "; median {}, longest {}",
+                HumanMicros(gaps.median_us),
+                HumanMicros(gaps.max_us)
+            )
+        });
+        let why = format!("the limits for these times apply only to raft-server{words}");
+        return Some(not_exercised(id, &why));
     }
     let (registers, lists) = (&findings.clients.registers, &findings.clients.lists);
     let unmeasured = || {

@@ -25,7 +25,7 @@ pub(crate) fn recheck(dir: &Path, results: &Results, from_history: &[Check]) -> 
     repeated.extend(logs.map(|kept| checks::logs_agree_of(&logs::read_again(kept, dir))));
     // The built-in client of a foreign system takes the elections from the logs, not from the states.
     if !results.is_foreign() || results.judgement.as_ref().is_some_and(|it| it.is_script) {
-        repeated.push(checks::one_leader(dir));
+        repeated.push(checks::one_leader_of(dir));
     }
     repeated.push(match crashes(dir) {
         Ok((crashes, hung)) => checks::no_crash_of(crashes, hung),

@@ -115,13 +115,6 @@ pub(crate) enum ClientKind {
     Templates(Templates),
 }
 
-impl ClientKind {
-    /// Whether processes that speak the client protocol reach the nodes.
-    pub(crate) fn is_script(&self) -> bool {
-        !matches!(self, Self::Builtin(_))
-    }
-}
-
 /// A client that is compiled in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -16,11 +16,10 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 use tonic::transport::Channel;
 
-use super::TRIAL_PREFIX;
-use crate::system::{Templates, channel};
+use crate::system::{TRIAL_PREFIX, Templates, channel};
 
 /// The first argument. The address of the node and the two templates follow.
-pub(super) const ARGUMENT: &str = "__client";
+pub(crate) const ARGUMENT: &str = "__client";
 
 /// How long a node may take for a command or its status, and for a query.
 const CALL_MAX: Duration = Duration::from_secs(1);

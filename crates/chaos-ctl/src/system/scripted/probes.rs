@@ -48,12 +48,9 @@ pub(crate) enum ProbePhase {
 }
 
 impl Probes {
-    /// Prepares the probes. `None` if the client of the system is built in.
-    pub(super) fn of(system: &System, config: &ClusterSpec) -> Result<Option<Self>, Failure> {
+    /// Prepares the probes.
+    pub(super) fn of(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
         let clients = clients(system, config)?;
-        if clients.is_empty() {
-            return Ok(None);
-        }
         let has_status = system.offers(Operation::Status);
         let shared = Arc::new(SharedProbes {
             state: Mutex::new(ProbeState::new(clients.keys().copied(), has_status, Instant::now())),
@@ -65,7 +62,7 @@ impl Probes {
             let probe = NodeProbe { id, client, has_status, appends, shared: Arc::clone(&shared) };
             tasks.spawn(probe.run());
         }
-        Ok(Some(Self { shared, _tasks: Arc::new(tasks) }))
+        Ok(Self { shared, _tasks: Arc::new(tasks) })
     }
 
     pub(crate) fn enter(&self, phase: ProbePhase) {
