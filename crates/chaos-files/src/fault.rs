@@ -131,6 +131,9 @@ pub struct FaultResult {
     pub outcome: FaultOutcome,
     /// Why it was skipped, or why its outcome is uncertain.
     pub reason: String,
+    /// What each file kept that lost only a part of its unsynced changes in a power loss.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub torn: Vec<String>,
     /// The evidence that it took effect, as counters with their names.
     pub evidence: BTreeMap<String, Value>,
 }

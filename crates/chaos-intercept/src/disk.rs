@@ -6,7 +6,7 @@
 //! | name | meaning |
 //! |---|---|
 //! | `copies/ID` | the durable content of the file with this [`FileId`] |
-//! | `copies/ID.exempt` | a mark that the file or directory loses nothing |
+//! | `copies/ID.MARK` | a [`Mark`] of this file or directory |
 //! | `copies/names` | the durable names, if they are strict |
 //! | `complete` | The copies are complete. Its time is that of the last sync of everything. |
 //! | `refusal` | why the copies are not complete |
@@ -16,9 +16,11 @@
 mod content;
 mod faults;
 mod files;
+mod mappings;
 mod names;
+mod open;
 mod running;
-mod sync_open;
+mod torn;
 
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, Permissions};
@@ -27,6 +29,8 @@ use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use rand::SeedableRng as _;
+use rand::rngs::ChaCha8Rng;
 use rustix::fs::{IFlags, ioctl_getflags};
 use rustix::time::{ClockId, clock_gettime};
 
@@ -35,6 +39,9 @@ pub(crate) use running::RunningDisk;
 
 /// How often a sync of everything looks for files that were renamed meanwhile.
 const PASSES_MAX: usize = 5;
+
+/// A file that changed within this time shows that a node under load writes to it.
+const NEW_DATA: Duration = Duration::from_secs(2);
 
 /// The simulated disk of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,13 +54,36 @@ pub struct Disk {
     pub strict_names: bool,
 }
 
-/// The unsynced data that a power loss destroyed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// What a power loss did to the unsynced data.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lost {
     /// Bytes that were changed, added or cut off. Preallocated space does not count.
     pub bytes: u64,
     /// Names of files that were removed or brought back.
     pub names: u64,
+    /// For each file that lost only a part of its changes, a sentence that says what it kept.
+    pub torn: Vec<String>,
+    /// Whether the node has just written to a file with `O_SYNC`, which has nothing to lose.
+    pub has_synchronous_data: bool,
+    /// Why a file kept changes that may be unsynced.
+    pub doubt: Option<String>,
+}
+
+/// A fact about a file or directory, beside its copy.
+#[derive(Clone, Copy, Debug)]
+enum Mark {
+    /// It loses nothing.
+    Exempt,
+    /// The node has opened it with `O_SYNC` or `O_DSYNC`.
+    Synchronous,
+    /// The node could also write to it without these flags.
+    Mixed,
+    /// The node has truncated it since its last sync. The mark contains the shortest length.
+    Truncated,
+}
+
+impl Mark {
+    const ALL: [Self; 4] = [Self::Exempt, Self::Synchronous, Self::Mixed, Self::Truncated];
 }
 
 /// Why a power loss was not simulated.
@@ -76,8 +106,9 @@ impl Disk {
         kept.inspect_err(|error| self.refuse_after(error))
     }
 
-    /// Drops the unsynced data. The launcher must have exited.
-    pub fn lose_power(&self) -> Result<Lost, PowerLossError> {
+    /// Drops the unsynced data. With a seed, a random part of it reaches the disk first. The launcher
+    /// must have exited.
+    pub fn lose_power(&self, seed: Option<u64>) -> Result<Lost, PowerLossError> {
         let Some(complete) = if_found(fs::metadata(self.complete()))? else {
             let reason = fs::read_to_string(self.refusal()).ok().filter(|text| !text.is_empty());
             let unknown = || "the copies of the node's durable data are incomplete".to_owned();
@@ -88,10 +119,23 @@ impl Disk {
         let is_old = |id: FileId| id.born() < all_synced && !self.copy_of(id).exists();
         let tree = Tree::read(&self.data)?;
         let names = self.strict_names.then(|| self.names_after_loss(&tree, is_old)).transpose()?;
-        let mut lost = Lost::default();
+        let (mut lost, mut random) = (Lost::default(), seed.map(ChaCha8Rng::seed_from_u64));
         for (path, file) in tree.paths() {
-            if !self.is_exempt(file.id) && !is_old(file.id) {
-                lost.bytes += self.restore(&path, file)?;
+            let name = path.strip_prefix(&self.data).unwrap_or(&path).display();
+            if self.has(Mark::Mixed, file.id) {
+                lost.doubt = Some(format!(
+                    "$DATA/{name} lost nothing: it is open both with and without O_SYNC or O_DSYNC, so \
+                     its durable content is unknown"
+                ));
+            } else if self.has(Mark::Synchronous, file.id) {
+                let age = fs::metadata(&path)?.modified()?.elapsed().unwrap_or_default();
+                lost.has_synchronous_data |= age < NEW_DATA;
+            } else if !self.is_exempt(file.id) && !is_old(file.id) {
+                let (bytes, kept) = self.restore(&path, file, random.as_mut())?;
+                lost.bytes += bytes;
+                if bytes > 0 && !kept.is_empty() {
+                    lost.torn.push(format!("$DATA/{name} kept {}", kept.join(" and ")));
+                }
             }
         }
         if let Some(names) = names {
@@ -116,8 +160,20 @@ impl Disk {
         self.copies().join(id.to_string())
     }
 
-    fn exemption_of(&self, id: FileId) -> PathBuf {
-        self.copies().join(format!("{id}.exempt"))
+    fn path_of(&self, mark: Mark, id: FileId) -> PathBuf {
+        self.copies().join(format!("{id}.{mark:?}"))
+    }
+
+    fn has(&self, mark: Mark, id: FileId) -> bool {
+        self.path_of(mark, id).exists()
+    }
+
+    fn set(&self, mark: Mark, id: FileId) -> io::Result<File> {
+        own_file().create(true).open(self.path_of(mark, id))
+    }
+
+    fn clear(&self, mark: Mark, id: FileId) -> io::Result<()> {
+        if_found(fs::remove_file(self.path_of(mark, id))).map(drop)
     }
 
     fn complete(&self) -> PathBuf {
@@ -129,7 +185,7 @@ impl Disk {
     }
 
     fn is_exempt(&self, id: FileId) -> bool {
-        self.exemption_of(id).exists()
+        self.has(Mark::Exempt, id)
     }
 
     /// Refuses power losses until the next start. The first reason stays. The node gets the space of
@@ -157,7 +213,7 @@ impl Disk {
         let began = self.copy_all()?;
         let present: BTreeSet<_> = Tree::read(&self.data)?.files.values().map(|it| it.id).collect();
         for id in self.recorded()? {
-            if_found(fs::remove_file(self.exemption_of(id)))?;
+            Mark::ALL.into_iter().try_for_each(|mark| self.clear(mark, id))?;
             if !present.contains(&id) {
                 if_found(fs::remove_file(self.copy_of(id)))?;
             }
@@ -165,7 +221,7 @@ impl Disk {
         own_file().create(true).open(self.complete())?.set_modified(began)
     }
 
-    /// The files that have a copy or an exemption.
+    /// The files that have a copy or a mark.
     fn recorded(&self) -> io::Result<BTreeSet<FileId>> {
         let mut ids = BTreeSet::new();
         for entry in fs::read_dir(self.copies())? {
@@ -187,7 +243,7 @@ impl Disk {
                 }
                 is_final = false;
                 if let Some(file) = if_found(Handle::open(&path))?.filter(Handle::is_file) {
-                    self.copy(&file)?;
+                    self.copy(&file, |_, _| true)?;
                     copied.insert(file.id());
                 }
             }
@@ -202,13 +258,33 @@ impl Disk {
         Ok(began)
     }
 
-    /// Makes the present content of a file durable.
-    fn copy(&self, file: &Handle) -> io::Result<()> {
+    /// Makes the length of a file durable, and the blocks that `is_synced` selects by their content and
+    /// offset.
+    fn copy(&self, file: &Handle, is_synced: impl FnMut(&[u8], u64) -> bool) -> io::Result<()> {
         let original = file.read()?;
         let copy = own_file().create(true).open(self.copy_of(file.id()))?;
         // Otherwise one sync could overwrite the newer data of another.
         copy.lock()?;
-        content::make_equal(&original, &copy).map(drop)
+        // A block that the sync leaves out must not show what the file had before a truncation.
+        copy.set_len(copy.metadata()?.len().min(self.shortest_length(file.id())?))?;
+        self.clear(Mark::Truncated, file.id())?;
+        content::update(&original, &copy, is_synced).map(drop)
+    }
+
+    /// Records that the node is about to truncate a file.
+    fn note_truncation(&self, id: FileId, length: u64) -> io::Result<()> {
+        let Some(copy) = if_found(File::open(self.copy_of(id)))? else { return Ok(()) };
+        copy.lock()?;
+        if length < copy.metadata()?.len().min(self.shortest_length(id)?) {
+            self.set(Mark::Truncated, id)?.write_all(&length.to_le_bytes())?;
+        }
+        Ok(())
+    }
+
+    /// The shortest length to which the node has truncated a file since its last sync, or the maximum.
+    fn shortest_length(&self, id: FileId) -> io::Result<u64> {
+        let bytes = if_found(fs::read(self.path_of(Mark::Truncated, id)))?.unwrap_or_default();
+        Ok(bytes.try_into().map_or(u64::MAX, u64::from_le_bytes))
     }
 
     /// The durable content of a file, which is empty before its first sync.
@@ -216,16 +292,30 @@ impl Disk {
         if_found(File::open(self.copy_of(id)))?.map_or_else(|| File::open("/dev/null"), Ok)
     }
 
-    /// Gives a file its durable content, and returns the number of lost bytes.
-    fn restore(&self, path: &Path, file: FileInfo) -> io::Result<u64> {
+    /// Gives a file its durable content, and with `random` a part of its changes. Returns the number of
+    /// lost bytes, and descriptions of the changes that the file has kept.
+    fn restore(
+        &self,
+        path: &Path,
+        file: FileInfo,
+        random: Option<&mut ChaCha8Rng>,
+    ) -> io::Result<(u64, Vec<String>)> {
         const OWNER_READS_AND_WRITES: u32 = 0o600;
         let write = || {
             let original = own_file().open(path)?;
             // `chattr +S` makes all writes synchronous.
             if ioctl_getflags(&original).is_ok_and(|flags| flags.contains(IFlags::SYNC)) {
-                return Ok(0);
+                return Ok((0, Vec::new()));
             }
-            content::make_equal(&self.durable(file.id)?, &original)
+            let mut kept = Vec::new();
+            // A file without changes may have the mark of a truncation that failed.
+            if let Some(random) = random
+                && content::difference(&original, &self.durable(file.id)?)? > 0
+            {
+                let copy = own_file().create(true).open(self.copy_of(file.id))?;
+                kept = torn::write_back(&original, &copy, self.shortest_length(file.id)?, random)?;
+            }
+            Ok((content::make_equal(&self.durable(file.id)?, &original)?, kept))
         };
         if file.mode & OWNER_READS_AND_WRITES == OWNER_READS_AND_WRITES {
             return write();

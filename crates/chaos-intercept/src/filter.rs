@@ -15,13 +15,15 @@ use crate::sys::Listener;
 pub(crate) enum Call {
     /// The creation of an `io_uring`, whose operations no filter sees.
     IoUring,
+    /// The creation of a context for asynchronous I/O, which can sync without a call.
+    AioSetup,
     Connect,
     /// A send that connects by TCP Fast Open.
     FastOpen,
     Disk(DiskCall),
 }
 
-/// The kinds of calls that make data durable.
+/// The kinds of calls that make data durable, or that truncate a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskCall {
     Fsync,
@@ -30,6 +32,10 @@ pub(crate) enum DiskCall {
     Syncfs,
     #[cfg(target_arch = "x86_64")]
     Open,
+    #[cfg(target_arch = "x86_64")]
+    Creat,
+    Truncate,
+    Ftruncate,
     Openat,
     Openat2,
     /// The launcher cannot tell which data this named interface makes durable.
@@ -42,6 +48,7 @@ type Rule = (libc::c_long, Call, Option<(u8, &'static [i32])>);
 
 /// `O_SYNC` contains the bit of `O_DSYNC`.
 const SYNCHRONOUS: &[i32] = &[libc::O_DSYNC];
+const OPEN_FLAGS: &[i32] = &[libc::O_DSYNC, libc::O_TRUNC];
 
 const RULES: &[Rule] = &[
     (libc::SYS_io_uring_setup, Call::IoUring, None),
@@ -55,11 +62,15 @@ const RULES: &[Rule] = &[
     (libc::SYS_sync, Call::Disk(DiskCall::Sync), None),
     (libc::SYS_syncfs, Call::Disk(DiskCall::Syncfs), None),
     #[cfg(target_arch = "x86_64")]
-    (libc::SYS_open, Call::Disk(DiskCall::Open), Some((1, SYNCHRONOUS))),
-    (libc::SYS_openat, Call::Disk(DiskCall::Openat), Some((2, SYNCHRONOUS))),
+    (libc::SYS_open, Call::Disk(DiskCall::Open), Some((1, OPEN_FLAGS))),
+    #[cfg(target_arch = "x86_64")]
+    (libc::SYS_creat, Call::Disk(DiskCall::Creat), None),
+    (libc::SYS_truncate, Call::Disk(DiskCall::Truncate), None),
+    (libc::SYS_ftruncate, Call::Disk(DiskCall::Ftruncate), None),
+    (libc::SYS_openat, Call::Disk(DiskCall::Openat), Some((2, OPEN_FLAGS))),
     // The flags of this call are in memory, which a filter cannot read.
     (libc::SYS_openat2, Call::Disk(DiskCall::Openat2), None),
-    (libc::SYS_io_submit, Call::Disk(DiskCall::Unsupported("asynchronous I/O (io_submit)")), None),
+    (libc::SYS_io_setup, Call::AioSetup, None),
     (
         libc::SYS_pwritev2,
         Call::Disk(DiskCall::Unsupported("pwritev2 with RWF_SYNC or RWF_DSYNC")),
@@ -82,7 +93,7 @@ impl Call {
         match self {
             Self::IoUring => true,
             Self::Connect | Self::FastOpen => !launcher.redirects.is_empty(),
-            Self::Disk(_) => launcher.disk.is_some(),
+            Self::AioSetup | Self::Disk(_) => launcher.disk.is_some(),
         }
     }
 }

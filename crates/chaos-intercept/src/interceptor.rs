@@ -86,7 +86,7 @@ impl Interceptor {
     fn on_call(&self, call: Option<Call>, caller: &Caller<'_>) -> Reply {
         match (call, &self.disk) {
             // Programs know both errors from kernels without these functions, and use other calls.
-            (Some(Call::IoUring), _) => Reply::Fail(Errno::NOSYS),
+            (Some(Call::IoUring | Call::AioSetup), _) => Reply::Fail(Errno::NOSYS),
             (Some(Call::FastOpen), _) => Reply::Fail(Errno::OPNOTSUPP),
             (Some(Call::Connect), _) => self.redirects.on_connect(caller),
             (Some(Call::Disk(call)), Some(disk)) => disk.on_call(call, caller),

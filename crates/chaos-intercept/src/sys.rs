@@ -2,6 +2,7 @@
 
 #![expect(unsafe_code, reason = "nix, rustix and seccompiler have no seccomp notifications")]
 
+use std::fs::File;
 use std::os::fd::{AsRawFd as _, BorrowedFd, FromRawFd as _, OwnedFd, RawFd};
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
@@ -81,6 +82,18 @@ impl Listener {
 
 fn checked(result: i32) -> io::Result<i32> {
     if result < 0 { Err(io::Error::last_os_error()) } else { Ok(result) }
+}
+
+/// Whether the page cache has changes of this part of a file that are not on the disk yet. False
+/// before Linux 6.5, and on a file system that does not tell.
+pub(crate) fn is_dirty(file: &File, offset: u64, length: u64) -> bool {
+    const CACHESTAT: libc::c_long = 451;
+    // The numbers of pages that are cached, dirty, being written, evicted and recently evicted.
+    let (range, mut pages) = ([offset, length], [0_u64; 5]);
+    // SAFETY: both arrays have the layout of the kernel's structures, which it uses only during the call.
+    let result =
+        unsafe { libc::syscall(CACHESTAT, file.as_raw_fd(), &raw const range, &raw mut pages, 0) };
+    result == 0 && pages[1] + pages[2] > 0
 }
 
 /// Lets a command begin without blocked signals, and die with the thread that starts it.

@@ -142,7 +142,7 @@ impl FaultInjector {
                 let extension = self.effect_of(draw, &record.nodes).map(|_| EXTENSION_MAX);
                 self.kill(record, time.saturating_add(extension.unwrap_or_default()), view).await?
             }
-            Fault::PowerLoss(_) => self.lose_power(record, time, view).await?,
+            Fault::PowerLoss(_) => self.lose_power(record, draw, view).await?,
             Fault::Restart(_) => return self.restart(record, view).await,
             Fault::Pause(_) => self.pause(record, time, view).await?,
             Fault::Partition(_) | Fault::Link(_) | Fault::Swizzle(_) => {

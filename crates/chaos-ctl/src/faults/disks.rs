@@ -23,6 +23,8 @@ use crate::supervisor::Supervisor;
 const SETTLE_MAX: Duration = Duration::from_secs(10);
 /// In this time, a node reads its control file more than once.
 const BETWEEN_HANGS: Duration = Duration::from_millis(25);
+/// In this time, a node can repeat a failed sync, and acknowledge its writes.
+const AFTER_FAILED_SYNC: Duration = Duration::from_millis(500);
 /// How long a scenario waits until a node needs space on its full disk.
 const NEEDS_SPACE_MAX: Duration = Duration::from_secs(30);
 
@@ -222,6 +224,14 @@ impl FaultInjector {
         record: &mut FaultRecord,
         faults: &DiskFaults,
     ) -> Result<(), Failure> {
+        // Without a power loss, a node that ignores the error keeps its data in the page cache, and a node
+        // that rightly refuses further writes never serves again.
+        let loses_power = faults.effect == DiskEffect::IoError && self.capabilities.is_intercepted;
+        // Every second fault first lets the nodes repeat their syncs.
+        let is_abrupt = loses_power && record.number.unwrap_or(0).is_multiple_of(2);
+        if is_abrupt {
+            self.cut_power_briefly(&record.nodes).await?;
+        }
         let generations = self.control_disks(&record.nodes, |control| match faults.effect {
             DiskEffect::SlowFsync(_) => control.slow_sync_ms = None,
             DiskEffect::Full => control.full = false,
@@ -237,12 +247,28 @@ impl FaultInjector {
         };
         self.supervisor.wait_until(SETTLE_MAX, is_settled).await?;
         self.measure_disks(record, faults);
+        if loses_power {
+            if !is_abrupt {
+                let are_down = |it: &Supervisor| !record.nodes.iter().any(|id| it.is_running(*id));
+                self.supervisor.wait_until(AFTER_FAILED_SYNC, are_down).await?;
+                self.cut_power_briefly(&record.nodes).await?;
+            }
+            record.doubt = record.evidence.is_empty().then(|| "no sync has failed".to_owned());
+            record.what.push_str(", and a power loss follows");
+            self.drop_unsynced(record, None)?;
+        }
         if faults.effect == DiskEffect::IoError {
             for &id in &record.nodes {
                 self.supervisor.end_expected_exit(id);
             }
         }
         Ok(())
+    }
+
+    /// Kills nodes. They start again when the supervisor next runs.
+    async fn cut_power_briefly(&mut self, nodes: &BTreeSet<NodeId>) -> Result<(), Failure> {
+        let view = self.supervisor.observe().await;
+        self.cut_power(nodes, Some(Duration::ZERO), &view).await.map(drop)
     }
 
     /// Makes syncs hang until there is unsynced data. Without this, a power loss would often drop

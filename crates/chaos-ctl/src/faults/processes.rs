@@ -9,13 +9,14 @@ use chaos_intercept::PowerLossError;
 use nix::sys::signal::Signal;
 
 use super::FaultInjector;
-use super::active::Undo;
+use super::active::{Undo, lasts};
 use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord};
 use super::simulated_disks::HANG_MAX;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
+use crate::plan::Draw;
 use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
 
 /// How long the kernel may take to report a node as stopped.
@@ -42,7 +43,7 @@ impl FaultInjector {
     pub(super) async fn lose_power(
         &mut self,
         record: &mut FaultRecord,
-        downtime: Duration,
+        draw: &Draw,
         view: &View,
     ) -> Result<Undo, Failure> {
         record.what = format!("power loss {}", with_roles(&record.nodes, view));
@@ -54,19 +55,34 @@ impl FaultInjector {
             // A system that seldom syncs has noticed nothing before the last attempt.
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(HANG_MAX)));
         }
-        let ended = self.cut_power(&record.nodes, Some(downtime), view).await?;
+        let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
         count_kills(record, &ended)?;
+        // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
+        let is_torn = self.has_dropped_data && !(draw.random_bits >> 32).is_multiple_of(4);
+        self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
+        Ok(Undo::Kill)
+    }
+
+    /// Drops the unsynced data of the nodes of a fault, which are down. With a seed, a part of it may stay.
+    pub(super) fn drop_unsynced(
+        &mut self,
+        record: &mut FaultRecord,
+        seed: Option<u64>,
+    ) -> Result<(), Failure> {
         for id in record.nodes.clone() {
             let Some(disks) = &self.capabilities.disks else { break };
-            let has_new_data = disks.has_new_data(id);
-            match disks.lose_power(id) {
+            match disks.lose_power(id, seed) {
                 Ok(None) => (),
-                Ok(Some([bytes, names])) => {
-                    self.has_dropped_data |= bytes > 0 || has_new_data;
-                    record.count(ALL_DURABLE, (bytes == 0 && has_new_data).into());
-                    record.count(BYTES_DROPPED, bytes);
-                    record.count("unsynced names dropped", names);
+                Ok(Some(lost)) => {
+                    let is_durable = lost.bytes == 0 && lost.has_synchronous_data;
+                    self.has_dropped_data |= lost.bytes > 0 || is_durable;
+                    record.count(ALL_DURABLE, is_durable.into());
+                    record.count(BYTES_DROPPED, lost.bytes);
+                    record.count("unsynced names dropped", lost.names);
                     record.count("disks that held back what was not synced", 1);
+                    record.torn.extend(lost.torn.iter().map(|file| format!("{id}: {file}")));
+                    record.doubt =
+                        record.doubt.take().or(lost.doubt.map(|it| format!("{id}: {it}")));
                 }
                 Err(PowerLossError::Refused(why)) => {
                     record.doubt = Some(format!("{id} was only killed: {why}"));
@@ -79,7 +95,7 @@ impl FaultInjector {
                 }
             }
         }
-        Ok(Undo::Kill)
+        Ok(())
     }
 
     /// Kills nodes whose syncs hang. The syncs of their next processes work.

@@ -55,6 +55,8 @@ pub(crate) struct FaultRecord {
     pub(crate) is_blocked: bool,
     /// Why the fault proves nothing, whatever its evidence says.
     pub(crate) doubt: Option<String>,
+    /// What each file kept that lost only a part of its unsynced changes.
+    pub(crate) torn: Vec<String>,
     /// Whether the terms of the leaders come from the nodes, and may be shown.
     pub(crate) has_terms: bool,
     /// The evidence that the fault took effect, as counters with their names.
@@ -82,6 +84,7 @@ impl FaultRecord {
             reason: String::new(),
             is_blocked: false,
             doubt: None,
+            torn: Vec::new(),
             has_terms: true,
             evidence: BTreeMap::new(),
             took_us: None,

@@ -9,17 +9,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use chaos_files::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
-use chaos_intercept::{Disk, PowerLossError};
+use chaos_intercept::{Disk, Lost, PowerLossError};
 
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::process::exit_report::{ExitKind, ExitReport};
 use crate::process::node_process::Exit;
 use crate::supervisor::ExpectedExit;
-use crate::system::written_files;
 
 /// The simulated disks of all nodes.
 #[derive(Debug)]
@@ -32,9 +31,6 @@ pub(crate) struct SimulatedDisks {
 
 /// How long a power loss waits for unsynced data.
 pub(crate) const HANG_MAX: Duration = Duration::from_millis(100);
-
-/// Data of this age shows that a node under load writes to its disk.
-const NEW_DATA: Duration = Duration::from_secs(1);
 
 /// The fraction of unsynced data that the kernel would have written back before a power loss.
 const WRITEBACK: f64 = 0.2;
@@ -79,19 +75,22 @@ impl SimulatedDisks {
         })
     }
 
-    /// Drops the unsynced data of a node that was killed, and returns the numbers of its bytes and
-    /// names. The disk inside a server has lost them with the process.
-    pub(super) fn lose_power(&self, node: NodeId) -> Result<Option<[u64; 2]>, PowerLossError> {
+    /// Drops the unsynced data of a node that was killed. With a seed, a part of it may stay. The disk
+    /// inside a server has lost its data with the process.
+    pub(super) fn lose_power(
+        &self,
+        node: NodeId,
+        seed: Option<u64>,
+    ) -> Result<Option<Lost>, PowerLossError> {
+        let counted = |it: Ledger| Lost {
+            bytes: it.unsynced_bytes,
+            names: it.unsynced_names,
+            ..Lost::default()
+        };
         match self.intercepted.get(&node) {
-            Some(disk) => disk.lose_power().map(|lost| Some([lost.bytes, lost.names])),
-            None => Ok(self.ledger(node).map(|it| [it.unsynced_bytes, it.unsynced_names])),
+            Some(disk) => disk.lose_power(seed.map(|seed| seed.wrapping_add(node.0))).map(Some),
+            None => Ok(self.ledger(node).map(counted)),
         }
-    }
-
-    /// Whether a node whose syncs are intercepted has just written to its disk.
-    pub(super) fn has_new_data(&self, node: NodeId) -> bool {
-        let since = SystemTime::now() - NEW_DATA;
-        self.intercepted.get(&node).is_some_and(|disk| !written_files(&disk.data, since).is_empty())
     }
 
     /// Removes the copies of the synced data. The nodes must have exited.

@@ -31,7 +31,7 @@ pub(crate) enum Fault {
     Swizzle(Swizzle),
     /// Every sync takes longer.
     SlowDisk(SlowDisk),
-    /// The next sync fails, and the node exits. It is started again later.
+    /// Syncs fail. The node then exits or loses power, and is started again.
     DiskError(FileFault),
     /// Writes fail because the disk is full.
     DiskFull(FileFault),

@@ -82,6 +82,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         overtaken: record.recovery == RecoveryTime::Overtaken,
         outcome: record.outcome,
         reason: record.reason.clone(),
+        torn: record.torn.clone(),
         evidence: record
             .evidence
             .iter()

@@ -10,11 +10,25 @@ use rustix::io::Errno;
 const CHUNK_BYTES: usize = 64 << 10;
 const BLOCK_BYTES: usize = 4 << 10;
 
+/// The unit in which data reaches a disk.
+pub(super) const BLOCK: u64 = BLOCK_BYTES as u64;
+
 /// Gives `target` the content of `source`, and returns the number of bytes that differed. If `source`
 /// changes meanwhile, `target` may get a part of these changes.
 pub(super) fn make_equal(source: &File, target: &File) -> io::Result<u64> {
+    update(source, target, |_, _| true)
+}
+
+/// The same, but `target` gets only the blocks that `is_wanted` selects by their content and offset.
+pub(super) fn update(
+    source: &File,
+    target: &File,
+    mut is_wanted: impl FnMut(&[u8], u64) -> bool,
+) -> io::Result<u64> {
     let length = source.metadata()?.len();
-    let differed = compare(source, length, target, |block, at| target.write_all_at(block, at))?;
+    let differed = compare(source, length, target, |block, at| {
+        if is_wanted(block, at) { target.write_all_at(block, at) } else { Ok(()) }
+    })?;
     let length = length.min(source.metadata()?.len());
     if target.metadata()?.len() != length {
         target.set_len(length)?;
@@ -29,7 +43,7 @@ pub(super) fn difference(source: &File, target: &File) -> io::Result<u64> {
 
 /// Calls `on_change` with each block of `source` that differs, and with its offset. A block of zeros
 /// equals a block beyond the end of a file.
-fn compare(
+pub(super) fn compare(
     source: &File,
     source_length: u64,
     target: &File,

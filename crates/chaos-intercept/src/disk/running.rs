@@ -3,31 +3,32 @@
 //! An error of the launcher never reaches the node. The call continues, and power losses are refused.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsStr;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+use std::ops::Range;
 use std::os::fd::AsFd as _;
-use std::os::unix::ffi::OsStrExt as _;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, io};
 
-use nix::unistd::getpid;
 use parking_lot::Mutex;
 use rustix::fs::Mode;
 use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 
+use super::content::{self, BLOCK};
 use super::faults::SyncFaults;
-use super::files::{FileId, Handle, Tree, if_found, link_to, own_file};
-use super::sync_open::{self, Opened};
-use super::{Disk, content};
+use super::files::{FileId, Handle, Tree, if_found, link_to};
+use super::open::{self, Opened};
+use super::{Disk, Mark, mappings};
 use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
-use crate::processes;
+use crate::sys::is_dirty;
+
+const WHOLE_FILE: Range<u64> = 0..u64::MAX;
 
 /// How often the launcher reads the control file and writes the ledger.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
-/// How often the launcher looks for copies of removed files.
+/// How often the launcher looks for copies of removed files, and for new writers of synchronous files.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The disk, as the launcher of its node uses it.
@@ -35,8 +36,11 @@ const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
 pub(crate) struct RunningDisk {
     disk: Disk,
     faults: SyncFaults,
-    /// The files that have a copy or an exemption. Their handles tell when they are removed.
+    /// The files that have a copy or a mark. Their handles tell when they are removed.
     tracked: Mutex<BTreeMap<FileId, Arc<Handle>>>,
+    /// The hash of each block whose sync has failed, by its file and offset. Linux marks such a block
+    /// as clean, so a later sync does not write it.
+    failed: Mutex<BTreeMap<(FileId, u64), u64>>,
 }
 
 impl RunningDisk {
@@ -44,7 +48,8 @@ impl RunningDisk {
     /// durable, as after a write-back by the kernel.
     pub(crate) fn open(disk: Disk) -> Self {
         disk.reset();
-        Self { faults: SyncFaults::new(disk.dir.clone()), disk, tracked: Mutex::default() }
+        let faults = SyncFaults::new(disk.dir.clone());
+        Self { faults, disk, tracked: Mutex::default(), failed: Mutex::default() }
     }
 
     /// Starts the periodic work. The command must exist already, so that it keeps its umask and limits.
@@ -54,7 +59,7 @@ impl RunningDisk {
         setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
         self.repeat(UPDATE_INTERVAL, |this| this.faults.update())?;
         // After an error, some copies stay until the next sweep.
-        self.repeat(SWEEP_INTERVAL, |this| this.sweep().unwrap_or(()))
+        self.repeat(SWEEP_INTERVAL, |this| this.mark_mixed().and(this.sweep()).unwrap_or(()))
     }
 
     fn repeat(self: &Arc<Self>, interval: Duration, work: fn(&Self)) -> io::Result<()> {
@@ -76,8 +81,8 @@ impl RunningDisk {
         }
         // A power loss may bring back an exempt file that was removed, and then needs its content.
         for file in self.tracked_files().iter().filter(|file| self.disk.is_exempt(file.id())) {
-            if self.disk.copy(file).is_ok() {
-                fs::remove_file(self.disk.exemption_of(file.id())).ok();
+            if self.disk.copy(file, |_, _| true).is_ok() {
+                self.disk.clear(Mark::Exempt, file.id()).ok();
             }
         }
     }
@@ -85,10 +90,15 @@ impl RunningDisk {
     pub(crate) fn on_call(&self, call: DiskCall, caller: &Caller<'_>) -> Reply {
         let descriptor = || if_found(Handle::open(&caller.path(&format!("fd/{}", caller.int(0)))));
         let reply = match call {
-            DiskCall::Fsync => descriptor().and_then(|file| self.on_sync(caller, file.into_iter())),
-            DiskCall::Msync => {
-                self.mapped_files(caller).and_then(|files| self.on_sync(caller, files.into_iter()))
+            DiskCall::Fsync => descriptor()
+                .and_then(|file| self.on_sync(caller, file.map(|file| (file, WHOLE_FILE)))),
+            DiskCall::Msync => mappings::synced_ranges(caller, &self.disk.data)
+                .and_then(|ranges| self.on_sync(caller, ranges)),
+            DiskCall::Ftruncate => {
+                descriptor().map(|file| self.on_truncate(caller, file, caller.word(1)))
             }
+            DiskCall::Truncate => open::truncated(call, caller)
+                .map(|file| self.on_truncate(caller, file, caller.word(1))),
             DiskCall::Sync => Ok(self.on_sync_all(caller, call)),
             DiskCall::Syncfs => descriptor()
                 .map(|file| file.map_or(Reply::Continue, |_| self.on_sync_all(caller, call))),
@@ -113,27 +123,28 @@ impl RunningDisk {
     fn on_sync(
         &self,
         caller: &Caller<'_>,
-        files: impl Iterator<Item = Handle>,
+        files: impl IntoIterator<Item = (Handle, Range<u64>)>,
     ) -> io::Result<Reply> {
         let data = if_found(fs::canonicalize(&self.disk.data))?;
         let mut inside = Vec::new();
-        for file in files.filter(|file| file.is_file() || file.is_dir()).map(Arc::new) {
-            let path = file.path()?;
+        for (file, range) in files.into_iter().filter(|(file, _)| file.is_file() || file.is_dir()) {
+            let (path, file) = (file.path()?, Arc::new(file));
             if data.as_ref().is_some_and(|data| path.starts_with(data)) {
-                inside.push(file);
-            } else if file.is_dir() || self.keep(&file).is_err() {
+                inside.push((file, range));
+            } else if file.is_dir() || self.keep(&file, &range).is_err() {
                 self.exempt(&file)?;
             }
         }
         if inside.is_empty() {
             return Ok(Reply::Continue);
         }
-        let unsynced = || inside.iter().filter_map(|file| self.unsynced(file)).collect();
-        let sync = || self.record(caller, || inside.iter().try_for_each(|file| self.keep(file)));
-        Ok(self
-            .faults
-            .run(true, unsynced, sync)
-            .map_or(Reply::Fail(Errno::IO), |()| Reply::Continue))
+        let unsynced = || inside.iter().filter_map(|(file, _)| self.unsynced(file)).collect();
+        let keep = || inside.iter().try_for_each(|(file, range)| self.keep(file, range));
+        if self.faults.run(true, unsynced, || self.record(caller, keep)).is_some() {
+            return Ok(Reply::Continue);
+        }
+        self.record(caller, || inside.iter().try_for_each(|(file, range)| self.fail(file, range)));
+        Ok(Reply::Fail(Errno::IO))
     }
 
     /// The kernel does not execute these calls, because they would wait for the data of all other
@@ -146,7 +157,7 @@ impl RunningDisk {
         let keep_all = || {
             let files = self.tracked_files();
             let mut copied = files.iter().filter(|file| !self.disk.is_exempt(file.id()));
-            copied.try_for_each(|file| self.keep(file))?;
+            copied.try_for_each(|file| self.keep(file, &WHOLE_FILE))?;
             self.disk.keep_all()
         };
         let can_fail = call == DiskCall::Syncfs;
@@ -155,13 +166,43 @@ impl RunningDisk {
     }
 
     fn on_open(&self, call: DiskCall, caller: &Caller<'_>) -> io::Result<Reply> {
-        Ok(match sync_open::open(call, caller)? {
+        self.on_truncate(caller, open::truncated(call, caller)?, 0);
+        Ok(match open::open(call, caller)? {
             Opened::Nothing(reply) => reply,
             Opened::File(file, flags) => {
-                self.record(caller, || self.exempt(&Arc::new(Handle::open(&link_to(&file))?)));
+                self.record(caller, || {
+                    let file = Arc::new(Handle::open(&link_to(&file))?);
+                    if self.disk.has(Mark::Synchronous, file.id()) {
+                        return Ok(());
+                    }
+                    self.exempt(&file)?;
+                    self.disk.set(Mark::Synchronous, file.id())?;
+                    self.mark_mixed()
+                });
                 caller.add_file(file.as_fd(), flags)
             }
         })
+    }
+
+    fn on_truncate(&self, caller: &Caller<'_>, file: Option<Handle>, length: u64) -> Reply {
+        if let Some(id) = file.map(|file| file.id()) {
+            self.failed.lock().retain(|(file, at), _| *file != id || at + BLOCK <= length);
+            self.record(caller, || self.disk.note_truncation(id, length));
+        }
+        Reply::Continue
+    }
+
+    /// Marks the synchronous files to which the node can also write in another way. The flag makes only
+    /// the writes through its own descriptor durable, and the launcher sees no write.
+    fn mark_mixed(&self) -> io::Result<()> {
+        let mut files: BTreeSet<FileId> = self.tracked.lock().keys().copied().collect();
+        files
+            .retain(|id| self.disk.has(Mark::Synchronous, *id) && !self.disk.has(Mark::Mixed, *id));
+        if files.is_empty() {
+            return Ok(());
+        }
+        let mut mixed = mappings::with_unsynced_writers(&files).into_iter();
+        mixed.try_for_each(|id| self.disk.set(Mark::Mixed, id).map(drop))
     }
 
     /// Changes the durable state. A thread that was killed in its call makes nothing durable.
@@ -174,11 +215,21 @@ impl RunningDisk {
         }
     }
 
-    /// Makes the content of a file durable, or the names in a directory.
-    fn keep(&self, file: &Arc<Handle>) -> io::Result<()> {
+    /// Makes a part of a file durable, or the names in a directory.
+    fn keep(&self, file: &Arc<Handle>, range: &Range<u64>) -> io::Result<()> {
         if file.is_file() {
             self.track(file);
-            self.disk.copy(file)
+            let original = file.read()?;
+            self.disk.copy(file, |block, at| {
+                if !has_block(range, at) {
+                    return false;
+                }
+                let mut failed = self.failed.lock();
+                // Only the page cache shows that the node has written the same bytes again.
+                let is_new = failed.get(&(file.id(), at)) != Some(&hash(block))
+                    || is_dirty(&original, at, BLOCK);
+                is_new.then(|| failed.remove(&(file.id(), at))).is_some()
+            })
         } else if self.disk.strict_names {
             self.track(file);
             self.disk.keep_names(|dir| dir == file.id())
@@ -187,10 +238,24 @@ impl RunningDisk {
         }
     }
 
+    /// Remembers the blocks that a failed sync did not write.
+    fn fail(&self, file: &Handle, range: &Range<u64>) -> io::Result<()> {
+        if !file.is_file() {
+            return Ok(());
+        }
+        let (original, durable) = (file.read()?, self.disk.durable(file.id())?);
+        content::compare(&original, original.metadata()?.len(), &durable, |block, at| {
+            self.failed.lock().extend(has_block(range, at).then(|| ((file.id(), at), hash(block))));
+            Ok(())
+        })?;
+        // From now on, a dirty page is one that the node has written again.
+        original.sync_data()
+    }
+
     /// Marks a file or directory, so that it loses nothing.
     fn exempt(&self, file: &Arc<Handle>) -> io::Result<()> {
         self.track(file);
-        own_file().create(true).open(self.disk.exemption_of(file.id())).map(drop)
+        self.disk.set(Mark::Exempt, file.id()).map(drop)
     }
 
     fn track(&self, file: &Arc<Handle>) {
@@ -211,39 +276,6 @@ impl RunningDisk {
         Some((file.id(), content::difference(&file.read().ok()?, &durable).ok()?))
     }
 
-    /// The files with a shared mapping in the range of an `msync`.
-    fn mapped_files(&self, caller: &Caller<'_>) -> io::Result<Vec<Handle>> {
-        let (start, end) = (caller.word(0), caller.word(0).saturating_add(caller.word(1)));
-        let maps = fs::read(caller.path("maps"))?;
-        let mut files = Vec::new();
-        for mapping in maps.split(|byte| *byte == b'\n').filter_map(SharedMapping::parse) {
-            if mapping.end <= start || end <= mapping.start {
-                continue;
-            }
-            let is_mapped = |file: &Handle| file.id().inode == mapping.inode;
-            let open = |path: PathBuf| Handle::open(&path).ok().filter(is_mapped);
-            if let Some(file) = open(mapping.path.to_owned()) {
-                files.push(file);
-                continue;
-            }
-            // The file has lost this name, but may have another one or get one. The launcher's own
-            // descriptors include the tracked files.
-            let named: Vec<_> =
-                Tree::read(&self.disk.data)?.paths().map(|(path, _)| path).collect();
-            let opened =
-                descriptors(&caller.path("fd")).chain(descriptors(Path::new("/proc/self/fd")));
-            match named.into_iter().chain(opened).find_map(open) {
-                Some(file) => files.push(file),
-                None if mapping.path.as_os_str().as_bytes().ends_with(b" (deleted)") => (),
-                None => {
-                    let path = mapping.path.display();
-                    return Err(io::Error::other(format!("the mapped file {path} is not found")));
-                }
-            }
-        }
-        Ok(files)
-    }
-
     /// Removes the copies of files that can never appear again.
     fn sweep(&self) -> io::Result<()> {
         let mut untracked = self.disk.recorded()?;
@@ -261,53 +293,24 @@ impl RunningDisk {
             return Ok(());
         }
         // An open file from `O_TMPFILE` can still get a name. So the names are checked again below.
-        let mut needed = open_files();
+        let mut needed = mappings::open_files();
         let _lock = self.disk.lock_names()?;
         needed.extend(self.disk.durable_names()?.values().map(|file| file.id));
         for file in removed.iter().filter(|file| !needed.contains(&file.id()) && file.has_no_name())
         {
             if_found(fs::remove_file(self.disk.copy_of(file.id())))?;
-            if_found(fs::remove_file(self.disk.exemption_of(file.id())))?;
+            Mark::ALL.into_iter().try_for_each(|mark| self.disk.clear(mark, file.id()))?;
             self.tracked.lock().remove(&file.id());
         }
         Ok(())
     }
 }
 
-/// The files that the processes of the node have open.
-fn open_files() -> BTreeSet<FileId> {
-    let processes = processes::descendants(getpid()).into_iter();
-    let links = processes.flat_map(|it| descriptors(Path::new(&format!("/proc/{}/fd", it.pid))));
-    links.filter_map(|link| Some(Handle::open(&link).ok()?.id())).collect()
+/// Whether a range of a file has a part of the block at this offset.
+fn has_block(range: &Range<u64>, at: u64) -> bool {
+    range.start < at + BLOCK && at < range.end
 }
 
-/// The links in a directory `fd` of `/proc`.
-fn descriptors(dir: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path())
-}
-
-/// A line of `/proc/PID/maps` whose changes reach a file.
-struct SharedMapping<'a> {
-    start: u64,
-    end: u64,
-    inode: u64,
-    path: &'a Path,
-}
-
-impl<'a> SharedMapping<'a> {
-    fn parse(line: &'a [u8]) -> Option<Self> {
-        let mut fields = line.splitn(6, |byte| *byte == b' ');
-        let (range, permissions) = (fields.next()?, fields.next()?);
-        if !permissions.ends_with(b"s") {
-            return None;
-        }
-        let (start, end) = str::from_utf8(range).ok()?.split_once('-')?;
-        let mapping = Self {
-            start: u64::from_str_radix(start, 16).ok()?,
-            end: u64::from_str_radix(end, 16).ok()?,
-            inode: str::from_utf8(fields.nth(2)?).ok()?.parse().ok()?,
-            path: Path::new(OsStr::from_bytes(fields.next()?.trim_ascii_start())),
-        };
-        mapping.path.is_absolute().then_some(mapping)
-    }
+fn hash(block: &[u8]) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(block)
 }

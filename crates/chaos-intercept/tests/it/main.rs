@@ -7,3 +7,4 @@ mod node;
 mod power_loss;
 mod processes;
 mod sync_faults;
+mod torn;

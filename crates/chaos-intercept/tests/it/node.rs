@@ -165,7 +165,7 @@ impl TestDisk {
     #[track_caller]
     pub(crate) fn survivors(&self, program: &str) -> String {
         self.run(program);
-        self.disk.lose_power().unwrap();
+        self.disk.lose_power(None).unwrap();
         self.files()
     }
 }

@@ -21,11 +21,14 @@ file('unsynced', b'LOST')
 synced('replaced', b'old'); synced('new', b'new'); os.rename('new', 'replaced')
 synced('removed', b'old'); os.unlink('removed')",
     );
-    assert_eq!(test.disk.lose_power().unwrap(), Lost { bytes: 16, names: 0 });
+    assert_eq!(
+        test.disk.lose_power(None).unwrap(),
+        Lost { bytes: 16, names: 0, ..Lost::default() }
+    );
     let expected =
         "appended=kept overwritten=kept preallocated=kept replaced=new truncated=kept unsynced=";
     assert_eq!(test.files(), expected);
-    assert_eq!(test.disk.lose_power().unwrap(), Lost::default());
+    assert_eq!(test.disk.lose_power(None).unwrap(), Lost::default());
 }
 
 #[test]
@@ -59,6 +62,47 @@ maps = [mapped('with blank'), mapped('first'), mmap.mmap(-1, 4)]
 os.link('first', 'second'); os.unlink('first')
 for it in maps: it.flush(); it[:] = b'LOST'";
     assert_eq!(TestDisk::new().survivors(program), "second=kept with blank=kept");
+}
+
+#[test]
+fn msync_keeps_only_its_range() {
+    let test = TestDisk::new();
+    test.run(
+        "
+fd = synced('mapped', b'.' * 16384); it = mmap.mmap(fd, 12288, offset=4096)
+it[:] = b'x' * 12288; it.flush(4096, 1)",
+    );
+    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 8192);
+    let expected = [".", ".", "x", "."].map(|it| it.repeat(4096)).concat();
+    assert_eq!(test.files(), format!("mapped={expected}"));
+}
+
+#[test]
+fn asynchronous_io_is_not_offered() {
+    let setup = format!("libc.syscall({}, 1, ctypes.byref(ctypes.c_ulong()))", libc::SYS_io_setup);
+    let program = format!("assert {setup} == -1 and ctypes.get_errno() == errno.ENOSYS");
+    assert_eq!(TestDisk::new().survivors(&program), "");
+}
+
+#[test]
+fn only_a_file_without_other_writers_counts_as_synchronous() {
+    let synchronous = "file('db', b'kept', os.O_DSYNC)";
+    for (before, is_mixed) in [
+        ("os.close(synced('db', b'old.')); os.open('db', os.O_RDONLY)", false),
+        ("file('db')", true),
+        (
+            "fd = file('db', b'old.'); libc.mmap(None, 4, 3, mmap.MAP_SHARED, fd, 0); os.close(fd)",
+            true,
+        ),
+    ] {
+        for test in [TestDisk::new(), TestDisk::strict()] {
+            test.run(&format!("{before}\n{synchronous}\nsync_dir('.')"));
+            let lost = test.disk.lose_power(Some(1)).unwrap();
+            let is_named = lost.doubt.is_some_and(|it| it.starts_with("$DATA/db lost nothing"));
+            assert_eq!((is_named, lost.has_synchronous_data), (is_mixed, !is_mixed), "{before}");
+            assert_eq!(test.files(), "db=kept");
+        }
+    }
 }
 
 #[test]
@@ -122,7 +166,7 @@ fn data_from_before_a_start_or_before_keep_all_is_durable() {
     test.disk.keep_all().unwrap();
     node.resume();
     node.succeeds();
-    assert_eq!(test.disk.lose_power().unwrap(), Lost { bytes: 4, names: 0 });
+    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 4, names: 0, ..Lost::default() });
     assert_eq!(test.files(), "log=kept myid=1 setup=kept");
 }
 
@@ -144,9 +188,9 @@ sync_dir('.')
 synced('created', b'new'); os.unlink('removed'); os.unlink('o_sync'); os.rename('renamed', 'other')
 synced('temporary', b'new'); os.rename('temporary', 'replaced')",
     );
-    assert_eq!(test.disk.lose_power().unwrap(), Lost { bytes: 0, names: 6 });
+    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 0, names: 6, ..Lost::default() });
     assert_eq!(test.files(), "o_sync=kept removed=old renamed=old replaced=old");
-    assert_eq!(test.disk.lose_power().unwrap(), Lost::default());
+    assert_eq!(test.disk.lose_power(None).unwrap(), Lost::default());
 }
 
 #[test]
@@ -189,7 +233,7 @@ pause()",
     node.await_pause();
     eventually("the second copy goes", || copies(&test) == ["nameless"]);
     drop(node);
-    test.disk.lose_power().unwrap();
+    test.disk.lose_power(None).unwrap();
     assert_eq!(test.files(), "linked=nameless");
     test.disk.remove_copies();
     assert!(!test.disk.dir.join("copies").exists());
@@ -199,7 +243,7 @@ pause()",
 #[track_caller]
 fn assert_refused(test: &TestDisk, program: &str, expected: &str) {
     test.run(&format!("file('unsynced', b'stays')\n{program}"));
-    match test.disk.lose_power() {
+    match test.disk.lose_power(None) {
         Err(PowerLossError::Refused(reason)) => assert!(reason.contains(expected), "{reason}"),
         other => panic!("{other:?}"),
     }
@@ -210,7 +254,6 @@ fn assert_refused(test: &TestDisk, program: &str, expected: &str) {
 fn power_loss_is_refused_after_calls_that_hide_durable_data() {
     let test = TestDisk::new();
     assert_refused(&test, "os.pwritev(file('a'), [b'x'], 0, os.RWF_DSYNC)", "RWF_DSYNC");
-    assert_refused(&test, &format!("libc.syscall({}, 0, 0, 0)", libc::SYS_io_submit), "io_submit");
     assert_eq!(test.survivors("file('b', b'LOST')"), "a=x b= unsynced=stays");
 }
 
@@ -227,7 +270,7 @@ synced('large', b'x' * 5000); synced('small', b'x'); file('o_sync', b'x', os.O_S
 #[test]
 fn power_loss_is_refused_without_copies() {
     let test = TestDisk::new();
-    assert!(matches!(test.disk.lose_power(), Err(PowerLossError::Refused(_))));
+    assert!(matches!(test.disk.lose_power(None), Err(PowerLossError::Refused(_))));
     fs::write(test.disk.dir.join("copies"), "not a directory").unwrap();
     assert_refused(&test, "synced('a', b'x')", "could not record");
 }
@@ -247,7 +290,7 @@ for first in range(4): threading.Thread(target=work, args=[first]).start()",
     node.signal(Signal::SIGKILL);
     node.wait();
     acknowledged.extend(std::iter::repeat_with(|| node.line()).take_while(|line| !line.is_empty()));
-    test.disk.lose_power().unwrap();
+    test.disk.lose_power(None).unwrap();
     let log = fs::read_to_string(test.disk.data.join("log")).unwrap();
     for record in acknowledged {
         assert!(log.lines().any(|line| line == record), "{record:?} is lost");

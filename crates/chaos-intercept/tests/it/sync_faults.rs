@@ -42,7 +42,7 @@ for it in [fd, fd, file('other', b'LOST!')]: threading.Thread(target=os.fsync, a
     node.signal(Signal::SIGKILL);
     control(&test, &json!({"generation": 3}));
     node.wait();
-    assert_eq!(test.disk.lose_power().unwrap().bytes, 9);
+    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 9);
     assert_eq!(test.files(), "log=kept other=");
 }
 
@@ -63,7 +63,7 @@ assert libc.fsync(file('log', b'kept')) == 0",
     control(&test, &json!({"generation": 2}));
     node.succeeds();
     await_ledger(&test, &json!({"generation": 2, "unsynced_bytes": 0, "syncs": 1}));
-    assert_eq!(test.disk.lose_power().unwrap().bytes, 0);
+    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 0);
 }
 
 #[test]
@@ -83,7 +83,7 @@ pause(); os.kill(child, 9); os.wait(); pause()",
     control(&test, &json!({"generation": 2}));
     await_ledger(&test, &json!({"syncs": 1}));
     drop(node);
-    assert_eq!(test.disk.lose_power().unwrap().bytes, 4);
+    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 4);
 }
 
 #[test]
@@ -112,4 +112,26 @@ fn failed_sync_gives_eio_and_makes_nothing_durable() {
     let program = "assert error(synced, 'log', b'LOST') == error(sync_dir, '.') == errno.EIO";
     assert_eq!(test.survivors(program), "log=");
     await_ledger(&test, &json!({"syncs_failed": 2, "syncs": 0}));
+}
+
+#[test]
+fn later_sync_writes_a_failed_block_only_if_it_has_changed() {
+    let test = TestDisk::new();
+    control(&test, &json!({"generation": 1, "sync_error": true}));
+    let mut node = test.start(
+        "
+fd, again = file('log', b'a' * 8192), file('again', b'kept')
+assert error(os.fsync, fd) == error(os.fsync, again) == errno.EIO
+pause()
+os.pwrite(fd, b'b', 8191); os.fsync(fd)
+os.ftruncate(again, 0); os.pwrite(again, b'kept', 0); os.fsync(again)",
+    );
+    node.await_pause();
+    control(&test, &json!({"generation": 2}));
+    await_ledger(&test, &json!({"generation": 2}));
+    node.resume();
+    node.succeeds();
+    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 4096);
+    let log = ["\0".repeat(4096), "a".repeat(4095)].concat();
+    assert_eq!(test.files(), format!("again=kept log={log}b"));
 }

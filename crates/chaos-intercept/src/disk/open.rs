@@ -1,4 +1,4 @@
-//! Opens a file with `O_SYNC` or `O_DSYNC` in the place of the node.
+//! Finds the file that a node truncates, and opens a file with `O_SYNC` or `O_DSYNC` in its place.
 //!
 //! Writes to such a file are durable without a sync call, so the launcher must know the file. It does
 //! not see the result of a call that the kernel executes, and the node may rename the file at once.
@@ -45,7 +45,7 @@ pub(super) enum Opened {
     Nothing(Reply),
 }
 
-/// The arguments of `open`, `openat` or `openat2`.
+/// The arguments of `open`, `openat` or `openat2`, or those that stand for `creat` and `truncate`.
 struct OpenRequest {
     dir: i32,
     path_address: u64,
@@ -79,14 +79,36 @@ impl OpenRequest {
                     })
                 })()
             }
-            _ => Some(plain(libc::AT_FDCWD, 0)),
+            #[cfg(target_arch = "x86_64")]
+            DiskCall::Open => Some(plain(libc::AT_FDCWD, 0)),
+            _ => Some(Self { flags: libc::O_WRONLY | libc::O_TRUNC, ..plain(libc::AT_FDCWD, 0) }),
         })
+    }
+
+    /// `None` if the kernel will reject the path.
+    fn path(&self, caller: &Caller<'_>) -> io::Result<Option<PathBuf>> {
+        let bytes = caller.memory(self.path_address, libc::PATH_MAX as usize)?;
+        let path = CStr::from_bytes_until_nul(&bytes).ok();
+        Ok(path.map(|path| OsStr::from_bytes(path.to_bytes()).into()))
     }
 
     fn writes_synchronously(&self) -> bool {
         self.flags & (libc::O_DSYNC | libc::O_PATH) == libc::O_DSYNC
             && self.flags & libc::O_ACCMODE != libc::O_RDONLY
     }
+}
+
+/// The existing file that this call truncates, if there is one.
+pub(super) fn truncated(call: DiskCall, caller: &Caller<'_>) -> io::Result<Option<Handle>> {
+    let truncates = |it: &OpenRequest| it.flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC;
+    let Some(request) = OpenRequest::read(call, caller)?.filter(truncates) else { return Ok(None) };
+    let Some(path) = request.path(caller)? else { return Ok(None) };
+    let path = own_path(caller, &path).unwrap_or_else(|| match path.strip_prefix("/") {
+        Ok(below_root) => caller.path("root").join(below_root),
+        Err(_) if request.dir == libc::AT_FDCWD => caller.path("cwd").join(&path),
+        Err(_) => caller.path(&format!("fd/{}", request.dir)).join(&path),
+    });
+    Ok(Handle::open(&path).ok())
 }
 
 /// An error means that the launcher cannot do exactly what the kernel would do for the caller.
@@ -96,9 +118,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<Opened> {
     let Some(request) = request.filter(OpenRequest::writes_synchronously) else {
         return Ok(UNCHANGED);
     };
-    let bytes = caller.memory(request.path_address, libc::PATH_MAX as usize)?;
-    let Ok(path) = CStr::from_bytes_until_nul(&bytes) else { return Ok(UNCHANGED) };
-    let path = Path::new(OsStr::from_bytes(path.to_bytes()));
+    let Some(path) = &request.path(caller)? else { return Ok(UNCHANGED) };
     if !has_same_root(caller)? {
         return Err(io::Error::other("a process with another root directory uses O_SYNC"));
     }

@@ -1,0 +1,60 @@
+//! Lets a part of the unsynced changes of a file reach the disk before a power loss.
+//!
+//! docs/dev/launcher.md names the source for each state that this module can leave.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt as _;
+
+use rand::RngExt as _;
+use rand::rngs::ChaCha8Rng;
+
+use super::content::{BLOCK, compare};
+
+/// Writes a random part of the changes in `file` to its `durable` copy, and describes each kind of
+/// change that it wrote. `cut` is the shortest length that the file has had since its last sync.
+pub(super) fn write_back(
+    file: &File,
+    durable: &File,
+    cut: u64,
+    random: &mut ChaCha8Rng,
+) -> io::Result<Vec<String>> {
+    let (old, new) = (durable.metadata()?.len(), file.metadata()?.len());
+    let mut kept = Vec::new();
+    // Beyond this length, the file has new blocks. It never shows them together with the old ones.
+    let base = old.min(new).min(cut);
+    if base < old {
+        durable.set_len(base)?;
+        kept.push(format!("its truncation to {base} bytes"));
+    }
+    let (mut overwritten, mut written) = (0, 0);
+    compare(file, base, durable, |block, at| {
+        overwritten += 1;
+        if random.random_bool(0.5) {
+            written += 1;
+            durable.write_all_at(block, at)?;
+        }
+        Ok(())
+    })?;
+    if written > 0 {
+        kept.push(format!("{written} of {overwritten} overwritten blocks"));
+    }
+    if base < new {
+        let some = (random.random_range(base..new) / BLOCK * BLOCK).max(base);
+        let zeros = new.min(base.next_multiple_of(BLOCK));
+        let ends = [(base, base), (base, zeros), (some, some), (new, new)];
+        // A truncated file that keeps all new data would look as after a kill.
+        let (data, length) = ends[random.random_range(0..if base < old { 3 } else { 4 })];
+        if base < data {
+            let is_appended = |at| base < at + BLOCK;
+            compare(file, data, durable, |block, at| {
+                if is_appended(at) { durable.write_all_at(block, at) } else { Ok(()) }
+            })?;
+            kept.push(format!("{} of {} appended bytes", data - base, new - base));
+        } else if base < length {
+            kept.push(format!("zeros in place of {} appended bytes", length - base));
+        }
+        durable.set_len(length)?;
+    }
+    Ok(kept)
+}
