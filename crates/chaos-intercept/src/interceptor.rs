@@ -5,6 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rustix::io::Errno;
@@ -19,6 +20,17 @@ use crate::sys::Listener;
 /// With more calls in progress, further calls wait in the kernel.
 const THREADS_MAX: usize = 1024;
 const IDLE_THREADS_MAX: usize = 4;
+
+/// When a signal last interrupted a call before the launcher had received it. The kernel gives no way to
+/// prevent that, and repeats the call only if the handler has `SA_RESTART`.
+static LAST_INTERRUPTION: Mutex<Option<Instant>> = Mutex::new(None);
+
+/// Whether a signal has interrupted a call so recently that it may explain an exit.
+pub(crate) fn was_just_interrupted() -> bool {
+    // The thread that learns of the interruption may not have run yet.
+    std::thread::park_timeout(Duration::from_millis(50));
+    LAST_INTERRUPTION.lock().is_some_and(|at| at.elapsed() < Duration::from_secs(1))
+}
 
 /// Answers the calls of all processes below the launcher.
 #[derive(Debug)]
@@ -57,8 +69,10 @@ impl Interceptor {
         loop {
             let call = match self.listener.receive() {
                 Ok(call) => call,
-                // A signal has interrupted the caller.
-                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                    *LAST_INTERRUPTION.lock() = Some(Instant::now());
+                    continue;
+                }
                 Err(error) => return print_error(&format!("could not receive a call: {error}")),
             };
             let mut threads = self.threads.lock();

@@ -14,10 +14,10 @@ use rustix::process::{WaitOptions, wait};
 
 use crate::connect::Redirects;
 use crate::disk::RunningDisk;
-use crate::interceptor::Interceptor;
+use crate::interceptor::{Interceptor, was_just_interrupted};
 use crate::processes::{self, KILL_REQUEST};
 use crate::sys::{self, Listener};
-use crate::{Launcher, filter, print_error};
+use crate::{INTERRUPTED, Launcher, filter, print_error};
 
 /// The exit code of a shell for a command that it cannot start.
 const NOT_STARTED: u8 = 127;
@@ -34,9 +34,15 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     let parent = getppid();
     take_charge().map_err(|error| format!("could not set up the launcher: {error}"))?;
     let disk = launcher.disk.clone().map(|disk| Arc::new(RunningDisk::open(disk)));
+    let has_filter = launcher != Launcher::default();
     let ending = start(launcher, disk.as_ref(), command)
         .map(|child| child.map_or(Ending::Code(NOT_STARTED), |child| supervise(parent, child)));
+    let has_failed = matches!(ending, Ok(Ending::Code(1..) | Ending::Signal(libc::SIGABRT)));
+    let is_excused = has_filter && has_failed && was_just_interrupted();
     kill_descendants();
+    if is_excused {
+        print_error(INTERRUPTED);
+    }
     if let Some(disk) = disk {
         disk.close();
     }

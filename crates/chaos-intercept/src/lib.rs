@@ -27,6 +27,10 @@ pub use check::check;
 pub use disk::{Disk, Lost, PowerLossError};
 pub use processes::signal;
 
+/// The last line in the log of a node that may have exited because of the filter.
+pub const INTERRUPTED: &str =
+    "a signal interrupted a call in the filter, so the call may have failed with EINTR";
+
 /// The exit code after an error of the launcher itself, as for `env` and `timeout`.
 const LAUNCHER_FAILED: u8 = 125;
 

@@ -22,6 +22,8 @@ pub(crate) struct Summary {
     pub(crate) elections_us: Vec<u64>,
     /// The number of unexpected exits.
     pub(crate) crashes: u64,
+    /// The number of those exits that the filter may have caused.
+    pub(crate) interrupted: u64,
     /// The number of nodes that did not exit after SIGTERM.
     pub(crate) hung: u64,
     /// The number of times that two nodes had different states at the same index.
@@ -42,12 +44,22 @@ impl Summary {
                 self.failovers += 1;
                 self.elections_us.extend(after_us);
             }
-            Event::Crash { .. } => self.crashes += 1,
+            Event::Crash { tail, .. } => {
+                self.crashes += 1;
+                let is_excused =
+                    tail.last().is_some_and(|it| it.ends_with(chaos_intercept::INTERRUPTED));
+                self.interrupted += u64::from(is_excused);
+            }
             Event::Hung { .. } => self.hung += 1,
             Event::Diverged { .. } => self.diverged += 1,
             Event::Order { .. } => self.orders += 1,
             _ => (),
         }
+    }
+
+    /// Whether nodes have exited by themselves, and the filter may have caused each of these exits.
+    pub(crate) fn blames_filter(&self) -> bool {
+        0 < self.crashes && self.crashes == self.interrupted && self.hung == 0
     }
 
     /// The median and the maximum of the election times. If two values are in the middle, the

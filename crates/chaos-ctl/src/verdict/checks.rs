@@ -13,7 +13,7 @@ use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
 use super::{coverage, load};
-use crate::events::{HumanMicros, counted, grouped, micros};
+use crate::events::{HumanMicros, Summary, counted, grouped, micros};
 use crate::exit::ProgramExit;
 use crate::supervisor::HashComparison;
 use crate::system::adapter::Leaders;
@@ -27,7 +27,7 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<C
         one_leader(evidence),
         equal_states(evidence),
         logs_agree(evidence),
-        no_crash(evidence),
+        no_crash(&evidence.findings.summary),
         recovered(evidence),
         coverage::faults_took_effect(evidence),
         load::enough_load(evidence),
@@ -290,17 +290,17 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
     Check::new(id, verdict, how, words)
 }
 
-fn no_crash(evidence: &Evidence<'_>) -> Check {
-    let summary = &evidence.findings.summary;
-    no_crash_of(summary.crashes, summary.hung)
-}
-
-/// `crashes` counts nodes that exited unexpectedly, and `hung` nodes that did not exit after
-/// SIGTERM.
-pub(super) fn no_crash_of(crashes: u64, hung: u64) -> Check {
+pub(super) fn no_crash(summary: &Summary) -> Check {
+    let Summary { crashes, hung, .. } = *summary;
     let id = CheckId::NoCrash;
     let how =
         "a process may exit only because of a fault, and must exit in time if it gets SIGTERM";
+    if summary.blames_filter() {
+        let why =
+            format!("{}; a handler with SA_RESTART avoids that", chaos_intercept::INTERRUPTED);
+        let evidence = format!("{}, but {why}", counted(crashes, "unexpected exit"));
+        return Check::new(id, CheckResult::Unknown, how, evidence);
+    }
     let verdict = if crashes + hung == 0 { CheckResult::Pass } else { CheckResult::Fail };
     let killed = match hung {
         0 => String::new(),

@@ -50,6 +50,7 @@ impl Findings {
             None => checks::writes_lost(&evidence),
         };
         let hint = self.apply_system(&mut checks);
+        self.excuse_exits(&mut checks);
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
         let (exit, why) =
@@ -128,6 +129,25 @@ impl Findings {
         let wrong = wrong.next().filter(|_| system.features().has_user_client)?;
         promises::distrust_client(checks);
         wrong.hint.clone()
+    }
+
+    /// If the filter may have made the nodes exit, the consequences of these exits accuse nobody.
+    fn excuse_exits(&mut self, checks: &mut [Check]) {
+        if !self.summary.blames_filter() {
+            return;
+        }
+        let follows = |code| matches!(code, ProgramExit::Crashed | ProgramExit::NotRecovered);
+        self.halts.retain(|halt| !follows(halt.code));
+        if follows(self.cluster) {
+            self.cluster = ProgramExit::Inconclusive;
+        }
+        for check in checks {
+            if follows(check.exit()) {
+                check.verdict = CheckResult::Unknown;
+            } else if check.id == CheckId::NoCrash {
+                self.halts.insert(0, Failure::new(ProgramExit::Inconclusive, &check.evidence));
+            }
+        }
     }
 
     /// Whether other programs may have slowed the cluster down.

@@ -11,6 +11,7 @@ use chaos_files::load_report::LoadReport;
 use chaos_files::results::Results;
 
 use super::{checks, logs};
+use crate::events::Summary;
 
 /// The results of the checks that the files of a run allow to repeat. `from_history` has those that
 /// its history has decided.
@@ -27,11 +28,13 @@ pub(crate) fn recheck(dir: &Path, results: &Results, from_history: &[Check]) -> 
     if !results.is_foreign() || results.judgement.as_ref().is_some_and(|it| it.is_script) {
         repeated.push(checks::one_leader_of(dir));
     }
-    repeated.push(match crashes(dir) {
-        Ok((crashes, hung)) => checks::no_crash_of(crashes, hung),
-        Err(why) => {
-            Check { verdict: CheckResult::Unknown, evidence: why, ..checks::no_crash_of(0, 0) }
-        }
+    repeated.push(match summary(dir) {
+        Ok(summary) => checks::no_crash(&summary),
+        Err(evidence) => Check {
+            verdict: CheckResult::Unknown,
+            evidence,
+            ..checks::no_crash(&Summary::default())
+        },
     });
     repeated
 }
@@ -59,27 +62,25 @@ fn lists(dir: &Path) -> Result<LoadReport, String> {
     LoadReport::parse(&text).map_err(|error| with_path(&error))
 }
 
-/// The numbers of crashed and of hung nodes in the last run. The file may also contain earlier runs
+/// The summary of the events of the last run. The file may also contain earlier runs
 /// in the same directory. If the beginning or the end of the last run is missing, there is no
 /// result.
-fn crashes(dir: &Path) -> Result<(u64, u64), String> {
+fn summary(dir: &Path) -> Result<Summary, String> {
     let path = dir.join("events.jsonl");
     let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let file = File::open(&path).map_err(|error| with_path(&error))?;
-    let (mut begun, mut ended, mut crashes, mut hung) = (false, false, 0, 0);
+    let (mut begun, mut ended, mut summary) = (false, false, Summary::default());
     for line in BufReader::new(file).lines() {
         let line = line.map_err(|error| with_path(&error))?;
         let line: EventLine = serde_json::from_str(&line).map_err(|error| with_path(&error))?;
         match line.event {
-            Event::Begin { .. } => (begun, ended, crashes, hung) = (true, false, 0, 0),
+            Event::Begin { .. } => (begun, ended, summary) = (true, false, Summary::default()),
             Event::Stopped { .. } => ended = true,
-            Event::Crash { .. } => crashes += 1,
-            Event::Hung { .. } => hung += 1,
-            _ => (),
+            event => summary.note(&event),
         }
     }
     if begun && ended {
-        Ok((crashes, hung))
+        Ok(summary)
     } else {
         Err(with_path(&"the beginning or the end is missing"))
     }
