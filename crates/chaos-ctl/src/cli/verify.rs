@@ -203,7 +203,10 @@ fn check(
         Some(recorded) => recheck_run_history(run, recorded),
         None => recheck_history(&run.join("history.jsonl"), None),
     };
-    let kept = results.checks.iter().find(|check| is_excused(check, results));
+    // The final reads that contradict a write are in no history.
+    let is_beyond = |it: &Check| it.has_failed() && judged.history != ProgramExit::Unsafe;
+    let mut linearizable = results.checks.iter().filter(|it| it.id == CheckId::Linearizable);
+    let kept = linearizable.find(|check| is_excused(check, results) || is_beyond(check));
     parts.extend(history(&judged).into_iter().map(|part| match kept {
         Some(then) if part.id == Some(then.id) => CheckedPart::recorded(then, results.exit),
         _ => part,
@@ -220,11 +223,11 @@ fn check(
     (parts, judged, store.flatten())
 }
 
-/// Whether this is the check for linearizability, and a violation does not count in this run: the
-/// system does not promise it, or its client was wrong.
+/// Whether a violation of linearizability does not count in this run: the system does not promise it,
+/// or its client was wrong.
 fn is_excused(check: &Check, results: &Results) -> bool {
     let is_open = check.verdict == CheckResult::Unknown && results.exit == ProgramExit::Usage;
-    check.id == CheckId::Linearizable && (check.verdict == CheckResult::NotPromised || is_open)
+    check.verdict == CheckResult::NotPromised || is_open
 }
 
 /// Checks `store.jsonl` again, if the run has checked it.

@@ -113,7 +113,7 @@ impl ClientSetup {
         let writes: &[&str] = if system.features().has_sessions {
             &["--append", "--verify"]
         } else {
-            &["--write-once"]
+            &["--write-once", "--final-reads"]
         };
         let args = writes.iter().chain(&["--no-files"]).map(Into::into).chain(self.pace(1));
         match start("lists", others, args.collect()).await {

@@ -45,9 +45,16 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::Linearizable;
     let how = "searches for an order of all operations on shared keys that explains every answer and \
                its time; if the answers have indexes, it tries their order first";
-    let (verdict, evidence) = match evidence.judged {
-        CheckedHistory::Missing(why) => (CheckResult::Unknown, why.clone()),
-        CheckedHistory::Checked(judgement, _) => (judgement.result(), judgement.sentence()),
+    let lists = evidence.findings.clients.lists.as_ref();
+    let (verdict, evidence) = match (evidence.judged, lists.and_then(|it| it.verify.as_ref())) {
+        (_, Some(Verification::Done(found))) if found.wrong_reads > 0 => {
+            let reads = counted(found.wrong_reads, "final read");
+            let example = found.findings.iter().find(|it| it.contains(" is missing at "));
+            let example = example.map(|it| format!(": {it}")).unwrap_or_default();
+            (CheckResult::Fail, format!("{reads} missed an acknowledged write{example}"))
+        }
+        (CheckedHistory::Missing(why), _) => (CheckResult::Unknown, why.clone()),
+        (CheckedHistory::Checked(judgement, _), _) => (judgement.result(), judgement.sentence()),
     };
     Check::new(id, verdict, how, evidence)
 }

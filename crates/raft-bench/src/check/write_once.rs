@@ -2,17 +2,18 @@
 //!
 //! A node may answer from a state that is out of date. So a key is lost only if three reads miss
 //! it, a second apart, and through different nodes if these answer. A key that cannot be read is
-//! neither present nor lost.
+//! neither present nor lost. With final reads, each miss of a key that exists is a wrong read.
 
 use std::time::Duration;
 
 use chaos_files::load_report::{Verification, VerifyResult};
+use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt as _};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::Losses;
-use super::final_reads::FinalReads;
+use super::final_reads::{ATTEMPTS_MIN, FinalReads};
 use super::worker::Worker;
 use crate::load::operation::{OpResult, Operation};
 use crate::load::workload::Workload;
@@ -25,7 +26,10 @@ const ROUND_PAUSE: Duration = Duration::from_secs(1);
 /// Number of reads in parallel for the built-in clients.
 const PARALLEL_READS: usize = 128;
 
-/// An acknowledged write that no read has found yet.
+/// Number of keys that the final reads ask of every node.
+const SAMPLE_KEYS: usize = 100;
+
+/// An acknowledged write that is read back.
 #[derive(Debug)]
 struct Wanted {
     worker: usize,
@@ -45,6 +49,8 @@ pub(crate) struct KeyCheck<'a> {
     /// Time limit for reading a key.
     pub(crate) wait: Duration,
     pub(crate) leave: &'a CancellationToken,
+    /// Whether every node must show every key.
+    pub(crate) has_final_reads: bool,
 }
 
 /// The results of the rounds so far.
@@ -53,6 +59,8 @@ struct Found {
     result: VerifyResult,
     /// The reason why a key could not be read.
     why_unread: String,
+    /// The keys that a read has found, if there are final reads.
+    present: Vec<Wanted>,
 }
 
 impl KeyCheck<'_> {
@@ -75,7 +83,10 @@ impl KeyCheck<'_> {
                 missing = self.round(missing.into_iter(), parallel, &mut found).await;
             }
         }
-        let Found { mut result, why_unread } = found;
+        let Found { mut result, why_unread, mut present } = found;
+        self.read_at_every_node(&mut present).await;
+        present.retain(|key| !key.missed_by.is_empty());
+        result.wrong_reads = present.iter().map(|key| key.missed_by.len() as u64).sum();
         result.lost = missing.len() as u64;
         result.checked += result.lost;
         if result.checked < all {
@@ -89,6 +100,9 @@ impl KeyCheck<'_> {
         missing.sort_by_key(|wanted| wanted.acknowledged);
         for wanted in &missing {
             result.find(|| format!("{} is lost", self.describe(wanted)));
+        }
+        for key in &present {
+            result.find(|| format!("{} is missing at n{}", self.describe(key), key.missed_by[0]));
         }
         let times =
             missing.iter().map(|it| it.acknowledged.saturating_duration_since(self.started));
@@ -119,6 +133,8 @@ impl KeyCheck<'_> {
                         let shown = value[..value.len().min(40)].escape_ascii();
                         let what = || format!("{} holds \"{shown}\"", self.describe(&wanted));
                         found.result.find(what);
+                    } else if self.has_final_reads {
+                        found.present.push(wanted);
                     }
                 }
                 Ok(Answered { node, .. }) => {
@@ -132,6 +148,32 @@ impl KeyCheck<'_> {
             }
         }
         missing
+    }
+
+    /// Reads a sample of these keys at every node, and notes the nodes that lack them. A node that serves
+    /// no reads is left out.
+    async fn read_at_every_node(&self, keys: &mut [Wanted]) {
+        let Some(scripts) = self.target.scripts() else { return };
+        keys.sort_by_key(|key| key.acknowledged);
+        let sample = keys.iter().enumerate().step_by(keys.len().div_ceil(SAMPLE_KEYS).max(1));
+        let nodes = (0..scripts.nodes).map(async |position| {
+            let (mut missed, node) = (Vec::new(), scripts.node_of(position));
+            for (place, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
+                let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
+                let (client, within) = (scripts.client_of(position), self.wait / ATTEMPTS_MIN);
+                let Ok(answer) = self.target.execute(client, &get, within, self.leave).await else {
+                    break;
+                };
+                let written = self.workload.payload(key.worker, key.number);
+                if !matches!(answer.outcome, OpResult::Value(Some(value)) if value == written) {
+                    missed.push((place, node));
+                }
+            }
+            missed
+        });
+        for (place, node) in join_all(nodes).await.into_iter().flatten() {
+            keys[place].missed_by.push(node);
+        }
     }
 
     fn describe(&self, wanted: &Wanted) -> String {

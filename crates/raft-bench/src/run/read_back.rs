@@ -23,7 +23,8 @@ impl RunState {
     /// Completes the history, checks the writes, and adds the results to the summary.
     pub(super) async fn read_back(&self, workers: Vec<Worker>, summary: &mut Summary) {
         let has_lists = self.extras.checks_lists(&self.plan);
-        let has_final_reads = has_lists || self.plan.final_reads && !summary.gave_up;
+        let has_final_reads =
+            has_lists || self.plan.final_reads && !self.extras.write_once && !summary.gave_up;
         let is_verified = has_lists || self.extras.write_once || self.plan.verify.is_some();
         self.reading_back.store(has_final_reads || is_verified, Ordering::Relaxed);
         let scripts = self.target.scripts();
@@ -60,7 +61,8 @@ impl RunState {
         let Self { workload, started, wait, leave, .. } = self;
         if self.extras.write_once {
             let target = &self.target.reading(Reads::default());
-            let check = KeyCheck { target, workload, started: *started, wait: *wait, leave };
+            let (started, wait, has_final_reads) = (*started, *wait, self.plan.final_reads);
+            let check = KeyCheck { target, workload, started, wait, leave, has_final_reads };
             return check.verify(&workers).await;
         }
         let verification = match (&self.target, self.plan.verify, &self.plan.history) {

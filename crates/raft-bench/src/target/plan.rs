@@ -70,7 +70,8 @@ pub struct Plan {
     pub verify: Option<Duration>,
     /// The file for the history of all operations.
     pub history: Option<PathBuf>,
-    /// Whether each key is read again after the run, for the history.
+    /// Whether each key is read again after the run, for the history. If each key is written once: whether
+    /// every node must show every key.
     pub final_reads: bool,
     /// The event log of a chaos run that disturbs the cluster at the same time.
     pub events: Option<PathBuf>,

@@ -193,6 +193,9 @@ fn key_that_only_some_nodes_miss_is_not_lost() {
     let nodes = ["empty", "refuse", "empty", ""];
     let report = Store::new().report(&nodes, "-c 1 -n 20 --write-once", 0);
     assert_eq!((&report["verify"]["checked"], &report["verify"]["lost"]), (&20.into(), &0.into()));
+    let found = &Store::new().report(&nodes, "-c 1 -n 20 --write-once --final-reads", 5)["verify"];
+    assert_eq!((&found["wrong_reads"], &found["lost"]), (&40.into(), &0.into()));
+    assert!(found["findings"][0].as_str().unwrap().contains(" is missing at n"), "{found}");
 }
 
 #[test]

@@ -258,19 +258,19 @@ pub(crate) struct BenchArguments {
 
     /// Put each value to a new key, read all acknowledged keys back, and report lost writes. Unlike
     /// --verify, this supports every system.
-    #[arg(long, conflicts_with_all = ["verify", "history", "readers"])]
+    #[arg(long, group = "read_back", conflicts_with_all = ["verify", "history", "readers"])]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     write_once: bool,
 
     /// Record every operation in this file, as JSON lines for lin-check. Supports put, get and cas,
     /// and append with --client. With --verify, each worker still uses its own keys.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, group = "read_back", value_name = "FILE")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     history: Option<PathBuf>,
 
     /// With --history: read every key once more at the end, so that the history shows the effect of
-    /// the last writes.
-    #[arg(long, requires = "history")]
+    /// the last writes. With --write-once: ask every node, and count each miss as a wrong read.
+    #[arg(long, requires = "read_back")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     final_reads: bool,
 
