@@ -2,6 +2,7 @@
 version: 1
 name: disk-trouble
 shows: A node exits when a sync fails, and a full disk stops the writes of that node only.
+needs: {faults: [disk_error, disk_full]}
 rounds: 6
 random:
   every: 500ms-1s

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run kill-leader`.
 version: 1
 name: kill-leader
-shows: After SIGKILL of the leader, writes continue within moments, and none is lost or applied twice.
+shows: After SIGKILL of the leader, writes continue within moments, and none is lost.
 rounds: 30
 random:
   every: 200-700ms

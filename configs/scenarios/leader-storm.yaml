@@ -2,6 +2,7 @@
 version: 1
 name: leader-storm
 shows: Leaders that crash, pause or lose their connections one after another cost moments each, and no data.
+needs: {faults: [kill, pause, partition]}
 nodes: 5
 rounds: 20
 random:

@@ -2,6 +2,7 @@
 version: 1
 name: lone-node
 shows: A node that is back long before the others shows no older state, and keeps its watches until they return.
+needs: {checks: [complete watches]}
 guards: {max_down: all, healthy_first: false}
 # The outage is longer than the ten seconds for which a node tries a request.
 schedule:

@@ -2,6 +2,7 @@
 version: 1
 name: snapshot-storm
 shows: With a snapshot every few entries, paused leaders and killed nodes, no write is applied twice.
+needs: {faults: [pause, kill], checks: [no write applied twice]}
 snapshot: 40
 rounds: 24
 guards: {max_down: all, healthy_first: false}

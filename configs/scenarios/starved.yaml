@@ -2,6 +2,7 @@
 version: 1
 name: starved
 shows: Nodes that cannot open files, or whose log output is not read, keep working or are replaced as leaders.
+needs: {faults: [fds, block_log]}
 rounds: 6
 random:
   every: 500ms-1s

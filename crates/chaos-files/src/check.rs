@@ -29,6 +29,18 @@ named_enum! {
 }
 
 impl CheckId {
+    /// The checks for which not every system gives evidence.
+    pub const OPTIONAL: [Self; 8] = [
+        Self::NoWriteTwice,
+        Self::OneLeader,
+        Self::EqualStates,
+        Self::LogsAgree,
+        Self::Transactions,
+        Self::Watches,
+        Self::Leases,
+        Self::Locks,
+    ];
+
     /// The name for readers.
     pub fn title(self) -> &'static str {
         match self {

@@ -60,16 +60,16 @@ impl Capabilities {
             capabilities.add_interception(scenario, &ids, seed, dir).await?;
             return Ok(capabilities);
         }
-        if scenario.needs(Requirement::Net) {
+        if scenario.requires(Requirement::Net) {
             capabilities.add_net(config, &ids, seed).await?;
         }
-        if scenario.needs(Requirement::Disk) {
+        if scenario.requires(Requirement::Disk) {
             capabilities.add_disks(&dir.join("disks"), &ids, seed)?;
         }
-        if scenario.needs(Requirement::Clock) {
+        if scenario.requires(Requirement::Clock) {
             capabilities.add_clocks(&dir.join("clocks"), &ids)?;
         }
-        if scenario.needs(Requirement::Log) {
+        if scenario.requires(Requirement::Log) {
             for id in ids {
                 let extra = capabilities.extra(id);
                 extra.piped = true;
@@ -138,7 +138,7 @@ impl Capabilities {
     ) -> Result<(), Failure> {
         self.is_intercepted = true;
         let [needs_net, needs_disk] =
-            [Requirement::Net, Requirement::Disk].map(|it| scenario.needs(it));
+            [Requirement::Net, Requirement::Disk].map(|it| scenario.requires(it));
         if !needs_net && !needs_disk {
             return Ok(());
         }
@@ -160,8 +160,8 @@ impl Capabilities {
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;
             for (id, place) in self.system.places().clone() {
-                let (dir, strict_names) = (disks.place(NodeId(id)), self.system.file.strict_names);
-                let disk = Disk { data: place.data, dir, strict_names };
+                let strict_names = self.system.file.strict_names || scenario.strict_names;
+                let disk = Disk { data: place.data, dir: disks.place(NodeId(id)), strict_names };
                 disks.intercept(NodeId(id), disk.clone());
                 self.extra(id).launcher.disk = Some(disk);
             }

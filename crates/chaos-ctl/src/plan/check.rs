@@ -1,5 +1,7 @@
 //! Checks that a scenario makes sense, and names the place of an error in its file.
 
+use chaos_files::check::CheckId;
+use chaos_files::fault::FaultKind;
 use raft_console::numbers::counted;
 use raft_console::yaml;
 use raft_console::yaml::Step::{Item, Key};
@@ -88,7 +90,21 @@ impl Scenario {
             return flaw("nodes", &what);
         }
         self.check_targets()?;
+        self.check_needs()?;
         self.load.check()
+    }
+
+    fn check_needs(&self) -> Result<(), ScenarioError> {
+        let flaw = |key, what: String| Err(ScenarioError::new([Key("needs"), Key(key)], what));
+        let is_planned = |kind: &&FaultKind| self.faults().any(|fault| fault.kind() == **kind);
+        if let Some(kind) = self.needs.faults.iter().find(|kind| !is_planned(kind)) {
+            return flaw("faults", format!("the scenario has no fault of kind `{kind}`"));
+        }
+        if let Some(id) = self.needs.checks.iter().find(|id| !CheckId::OPTIONAL.contains(id)) {
+            let known = CheckId::OPTIONAL.map(CheckId::name).join(", ");
+            return flaw("checks", format!("`{id}` is no check that a run can skip: use {known}"));
+        }
+        Ok(())
     }
 
     /// Checks that the nodes of all faults exist. Otherwise a fault would wait for its node, and be

@@ -4,8 +4,10 @@
 //! same count of numbers, whatever its kind. So the same seed gives the same faults on every machine,
 //! whatever happens in the run.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use chaos_files::fault::FaultKind;
 use raft_console::units::DurationRange;
 use rand::Rng as _;
 use rand::SeedableRng as _;
@@ -37,25 +39,40 @@ pub(crate) struct Plan {
     scenario: Scenario,
     stream: ChaCha8Rng,
     drawn: u32,
+    /// The kinds of random faults that the scenario needs, and that have not been drawn yet.
+    undrawn: BTreeSet<FaultKind>,
 }
 
 impl Plan {
     /// The faults of a scenario with this seed.
     pub(crate) fn new(scenario: Scenario, seed: u64) -> Self {
-        Self { scenario, stream: ChaCha8Rng::seed_from_u64(seed), drawn: 0 }
+        let random = scenario.random.iter().flat_map(|random| &random.faults);
+        let kinds = random.filter(|step| step.weight > 0).map(|step| step.fault.kind());
+        let undrawn = kinds.filter(|kind| scenario.needs.faults.contains(kind)).collect();
+        Self { scenario, stream: ChaCha8Rng::seed_from_u64(seed), drawn: 0, undrawn }
     }
 
     /// Draws the next random fault. `None` after the last fault.
     pub(crate) fn draw(&mut self) -> Option<Draw> {
         let random = self.scenario.random.clone()?;
-        if self.scenario.rounds.is_some_and(|rounds| rounds <= self.drawn) {
+        if self.is_spent() {
             return None;
         }
         let delay = within(random.every, self.stream.next_u64());
-        let weights: Vec<u32> = random.faults.iter().map(|step| step.weight).collect();
+        // The last rounds belong to the needed kinds that chance has left out.
+        let left = self.scenario.rounds.map_or(u32::MAX, |rounds| rounds - self.drawn);
+        let is_free = self.undrawn.len() < left as usize;
+        let is_allowed = |step: &Step| is_free || self.undrawn.contains(&step.fault.kind());
+        let weight = |step: &Step| if is_allowed(step) { step.weight } else { 0 };
+        let weights: Vec<u32> = random.faults.iter().map(weight).collect();
         let place = weighted(&weights, self.stream.next_u64())?;
         let step = random.faults.into_iter().nth(place)?;
         Some(self.settle(delay, step))
+    }
+
+    /// Whether all rounds have been drawn.
+    pub(crate) fn is_spent(&self) -> bool {
+        self.scenario.rounds.is_some_and(|rounds| rounds <= self.drawn)
     }
 
     /// The faults of the schedule, in the order of their times.
@@ -76,6 +93,7 @@ impl Plan {
         let (selector, random_bits) = (self.stream.next_u64(), self.stream.next_u64());
         let (time, shape) = (self.stream.next_u64(), self.stream.next_u64());
         let mut fault = step.fault;
+        self.undrawn.remove(&fault.kind());
         if let Some(target) = fault.target().map(|target| target.pick(selector)) {
             fault = fault.with_target(target.into());
         }

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use chaos_files::check::CheckId;
+use chaos_files::fault::FaultKind;
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 use raft_console::yaml::{ConfigError, Source};
 use serde::{Deserialize, Serialize};
@@ -47,6 +49,11 @@ pub(crate) struct Scenario {
     /// The time that the load runs before the first fault.
     #[serde(default = "warmup")]
     pub(crate) warmup: HumanDuration,
+    #[serde(default, skip_serializing_if = "Needs::is_empty")]
+    pub(crate) needs: Needs,
+    /// Whether a power loss also undoes unsynced changes of directories, whatever the system file says.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) strict_names: bool,
     #[serde(default)]
     pub(crate) guards: Guards,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -60,6 +67,27 @@ pub(crate) struct Scenario {
     pub(crate) load: LoadPlan,
     #[serde(default)]
     pub(crate) expect: Expect,
+}
+
+/// What must happen in a run, so that it tests the sentence in `shows`. Otherwise the run is inconclusive.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping: faults, checks")]
+pub(crate) struct Needs {
+    /// The kinds of faults that must take effect. By default, these are all kinds that the run draws.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub(crate) faults: Vec<FaultKind>,
+    /// The checks that must not be skipped, such as `one leader per term`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub(crate) checks: Vec<CheckId>,
+}
+
+impl Needs {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// The limits for faults.
@@ -255,13 +283,14 @@ impl Scenario {
             duration: Some(HumanDuration(duration)),
             random: None,
             schedule: Vec::new(),
+            needs: Needs::default(),
             expect: Expect::default(),
             ..self.clone()
         }
     }
 
     /// Whether some fault has this requirement.
-    pub(crate) fn needs(&self, part: Requirement) -> bool {
+    pub(crate) fn requires(&self, part: Requirement) -> bool {
         self.faults().any(|fault| fault.needs() == part)
     }
 }
@@ -310,8 +339,8 @@ mod tests {
         assert_eq!(scenario.schedule[1].until, Some(Condition::SnapshotNeeded));
         let Fault::PowerLoss(kill) = &scenario.schedule[0].fault else { panic!() };
         assert_eq!(kill.target, TargetSelector::One(Target::All));
-        assert!(scenario.needs(Requirement::Net) && scenario.needs(Requirement::Disk));
-        assert!(!scenario.needs(Requirement::Clock));
+        assert!(scenario.requires(Requirement::Net) && scenario.requires(Requirement::Disk));
+        assert!(!scenario.requires(Requirement::Clock));
     }
 
     /// The errors must be clear to users who do not know the source code.

@@ -13,7 +13,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_recovery};
 use crate::output::TextWidth;
-use crate::plan::{Draw, Plan, Scenario, Target};
+use crate::plan::{Condition, Draw, Plan, Scenario, Target};
 use crate::supervisor::EndReason;
 use crate::verdict::fault_text;
 use crate::verdict::narrator::Narrator;
@@ -239,10 +239,7 @@ impl Engine {
     }
 
     fn is_spent(&self) -> bool {
-        let of_schedule = self.scenario.schedule.len().saturating_sub(self.scheduled.len());
-        let drawn = self.executed.len().saturating_sub(of_schedule);
-        let drawn = u32::try_from(drawn).unwrap_or(u32::MAX);
-        self.next.is_none() && self.scenario.rounds.is_some_and(|rounds| rounds <= drawn)
+        self.next.is_none() && self.plan.is_spent()
     }
 
     fn next_wake(&self) -> Instant {
@@ -295,6 +292,7 @@ impl Engine {
     async fn attempt(&mut self, draw: &Draw, due: Instant) -> Result<bool, Failure> {
         let view = self.faults.supervisor.observe().await;
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
+        let wants_snapshot = draw.until == Some(Condition::SnapshotNeeded);
         let draw = &self.faults.capabilities.system.fit_fault(draw.clone());
         let nodes = self.faults.victims(draw, leader.map(|(leader, _)| leader));
         let allowed = self.faults.is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
@@ -307,6 +305,9 @@ impl Engine {
         let mut record = FaultRecord::new(Some(self.begun), draw.fault.kind(), nodes.clone());
         (record.leader_hit, record.before) = (takes_leader, leader);
         record.has_terms = self.faults.supervisor.has_terms();
+        if wants_snapshot && draw.until.is_none() {
+            record.doubt = Some("the nodes do not report whether one needs a snapshot".to_owned());
+        }
         self.begun += 1;
         if !allowed {
             self.faults.skip_blocked(record);

@@ -21,7 +21,8 @@ const WITHOUT_CONDITION: Duration = Duration::from_secs(5);
 /// Adapts the load of a scenario to a system.
 pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
     let is_script = file.features().has_user_client;
-    let has_slow_syncs = !file.features().reads_cluster_file && scenario.needs(Requirement::Disk);
+    let has_slow_syncs =
+        !file.features().reads_cluster_file && scenario.requires(Requirement::Disk);
     let load = &mut scenario.load;
     if is_script || has_slow_syncs {
         load.rate = Some(Count(load.rate.map_or(RATE_MAX, |rate| rate.0.min(RATE_MAX))));
@@ -52,8 +53,6 @@ impl System {
 
     /// Describes the parts of a scenario that cannot be checked.
     pub(crate) fn unseen(&self, scenario: &Scenario) -> Vec<String> {
-        let random = scenario.random.iter().flat_map(|random| &random.faults);
-        let mut conditions = random.chain(&scenario.schedule).filter_map(|step| step.until);
         let mut targets = scenario.faults().filter_map(Fault::target);
         let has_roles =
             targets.any(|it| it.may_be(&Target::Leader) || it.may_be(&Target::Follower));
@@ -61,10 +60,6 @@ impl System {
             (
                 !self.features().has_sessions,
                 "retries of writes: clients do not repeat a write whose outcome is unknown",
-            ),
-            (
-                conditions.any(|it| it == Condition::SnapshotNeeded && !self.reports(it)),
-                "whether a snapshot was needed: the nodes do not report the start of their logs",
             ),
             (
                 !self.reports_leader() && has_roles && scenario.nodes > 1,

@@ -49,6 +49,7 @@ impl Findings {
             Some(of_lists) => of_lists.replace(&mut checks),
             None => checks::writes_lost(&evidence),
         };
+        coverage::require_checks(&self.run.scenario.needs.checks, &mut checks);
         let hint = self.apply_system(&mut checks);
         self.excuse_exits(&mut checks);
         let is_speed_open = self.is_speed_open(&checks);

@@ -6,6 +6,7 @@ use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::fault::{FaultKind, FaultOutcome, OutcomeCounts};
 use chaos_files::results::Coverage;
 
+use super::checks::not_exercised;
 use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::grouped;
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord};
@@ -46,7 +47,22 @@ fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
     kinds
 }
 
-/// The check that every kind of fault took effect, as far as the machine supports it.
+/// Makes the run inconclusive if it has skipped a check that its scenario needs.
+pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
+    for &id in needed {
+        let place = checks.iter().position(|check| check.id == id).unwrap_or_else(|| {
+            checks.push(not_exercised(id, "only a built-in client has this load"));
+            checks.len() - 1
+        });
+        let check = &mut checks[place];
+        if check.verdict == CheckResult::NotExercised {
+            check.verdict = CheckResult::Unknown;
+            check.evidence = format!("the scenario needs this check, but {}", check.evidence);
+        }
+    }
+}
+
+/// The check that the kinds of faults took effect which the scenario needs.
 pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::FaultsTookEffect;
     let how = "each fault needs evidence, such as the signal in the exit status, bytes that a \
@@ -54,12 +70,13 @@ pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let (verdict, evidence) = if evidence.is_calm() {
         (CheckResult::NotExercised, NO_FAULTS.to_owned())
     } else {
-        judge(&evidence.findings.records)
+        judge(&evidence.findings.records, &evidence.findings.run.scenario.needs.faults)
     };
     Check::new(id, verdict, how, evidence)
 }
 
-fn judge(records: &[FaultRecord]) -> (CheckResult, String) {
+/// Without `needed` kinds, the run needs each kind that it has drawn.
+fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String) {
     let kinds = count(records);
     let words = kinds.iter().map(|(kind, counts)| {
         let aside = |count: u64, word: &str| match count {
@@ -73,7 +90,9 @@ fn judge(records: &[FaultRecord]) -> (CheckResult, String) {
     let words = words.collect::<Vec<_>>().join(", ");
     let never_attempted =
         |kind| kinds.get(kind).is_some_and(|it| it.installed + it.indeterminate == 0);
-    let blocked = records.iter().find(|record| record.is_blocked && never_attempted(&record.kind));
+    let is_needed =
+        |it: &FaultRecord| it.is_blocked || needed.is_empty() || needed.contains(&it.kind);
+    let blocked = records.iter().find(|record| is_needed(record) && never_attempted(&record.kind));
     // Skipped faults do not count, neither as effective nor as uncertain.
     let in_doubt = kinds.iter().find(|(_, counts)| counts.installed < counts.indeterminate);
     // A fault that was in force and still proves nothing is a finding, so a tie is not enough.
@@ -90,6 +109,8 @@ fn judge(records: &[FaultRecord]) -> (CheckResult, String) {
         format!("most faults of kind {kind} left no evidence")
     } else if let Some(record) = blocked {
         format!("no fault of kind {} was injected: {}", record.kind, record.reason)
+    } else if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
+        format!("the scenario needs a fault of kind {kind}, but the run was too short for one")
     } else if !lost_power {
         return (CheckResult::Pass, words);
     } else if dropped == 0 && records.iter().any(|it| it.evidence.contains_key(ALL_DURABLE)) {
@@ -125,26 +146,30 @@ mod tests {
         let with = |evidence| {
             let mut record = record(FaultKind::PowerLoss, Installed);
             record.count(evidence, 1);
-            judge(&[record]).0
+            judge(&[record], &[]).0
         };
         assert_eq!(with("killed by SIGKILL"), CheckResult::Unknown);
         assert_eq!([BYTES_DROPPED, ALL_DURABLE].map(with), [CheckResult::Pass; 2]);
     }
 
     #[test]
-    fn coverage_needs_an_effect_of_each_supported_kind() {
-        let with_kill = |other| judge(&[record(Kill, Installed), other]);
+    fn coverage_needs_an_effect_of_each_needed_kind() {
+        let with_kill = |other| judge(&[record(Kill, Installed), other], &[Kill]);
         let expected = "no fault of kind partition was injected: no room; in all: 1 kill, 0 partition (1 skipped)";
         assert_eq!(with_kill(blocked(Partition)), (CheckResult::Unknown, expected.to_owned()));
         assert_eq!(with_kill(blocked(Kill)).0, CheckResult::Pass, "another kill took effect");
-        assert_eq!(with_kill(record(Clock, Skipped)).0, CheckResult::Pass, "not supported");
+        assert_eq!(with_kill(record(Clock, Skipped)).0, CheckResult::Pass, "not needed");
+        let skipped = [record(Kill, Installed), record(Clock, Skipped)];
+        for needed in [&[][..], &[Clock], &[Kill, Pause]] {
+            assert_eq!(judge(&skipped, needed).0, CheckResult::Unknown, "{needed:?}");
+        }
         assert_eq!(with_kill(record(Pause, Indeterminate)).0, CheckResult::Unknown);
         let unproven =
             FaultRecord { doubt: Some("no leader".to_owned()), ..record(Kill, Indeterminate) };
         assert_eq!(with_kill(unproven).0, CheckResult::Unknown, "only half had their effect");
-        assert_eq!(judge(&[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
+        assert_eq!(judge(&[], &[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
         let mut most = vec![record(Kill, Installed), blocked(Kill)];
         most.extend((0..9).map(|_| record(Kill, Indeterminate)));
-        assert_eq!(judge(&most).0, CheckResult::Unknown, "nine of ten left no evidence");
+        assert_eq!(judge(&most, &[]).0, CheckResult::Unknown, "nine of ten left no evidence");
     }
 }
