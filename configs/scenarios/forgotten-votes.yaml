@@ -1,18 +1,25 @@
 # Run it with `chaos-ctl run forgotten-votes`.
 version: 1
 name: forgotten-votes
-shows: A node that loses power right after its vote, with a slow disk, does not vote again in the same term.
-guards: {max_down: all, healthy_first: false}
-schedule:
-  - {at: 0s, slow_disk: {target: all, sync: 400-400ms, for: 60s}}
-  - {at: 1s, kill: {target: leader, downtime: 900ms}}
-  - {at: 1850ms, partition: {target: leader, shape: isolate, for: 6s}}
-  - {at: 1900ms, power_loss: {target: follower, downtime: 50-50ms}}
-  - {at: 15s, kill: {target: leader, downtime: 900ms}}
-  - {at: 15800ms, partition: {target: leader, shape: isolate, for: 6s}}
-  - {at: 15850ms, power_loss: {target: follower, downtime: 50-50ms}}
-  - {at: 30s, kill: {target: leader, downtime: 900ms}}
-  - {at: 30900ms, partition: {target: leader, shape: isolate, for: 6s}}
-  - {at: 30950ms, power_loss: {target: follower, downtime: 50-50ms}}
-# Elections can fail while a sync takes as long as an election timeout.
-expect: {longest_gap: 75s}
+shows: A node that loses power right after its vote does not vote again in the same term.
+needs: {faults: [power_loss], checks: [one leader per term]}
+rounds: 6
+guards: {max_down: all}
+random:
+  every: 300-600ms
+  faults:
+    # The slow links keep the entries of the new leader from its voter. The old leader has not heard of the
+    # new term, and becomes a second candidate in it.
+    - weight: 2
+      until: last_step
+      link: {links: all, delay: 50ms, for: 30s}
+      then: &second_candidate
+        - {wait: 200ms, until: next_step, kill: {target: leader, downtime: 30s}}
+        - {after: new_leader, until: new_leader, partition: {target: leader, for: 4s}}
+        - power_loss: {target: follower, downtime: 50-300ms}
+    # With slow disks, a vote that is sent before its sync is not durable yet.
+    - weight: 1
+      until: last_step
+      slow_disk: {target: all, sync: 60ms, for: 30s}
+      then: *second_candidate
+expect: {longest_gap: 30s}

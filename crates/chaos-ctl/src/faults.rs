@@ -58,6 +58,8 @@ pub(crate) struct FaultInjector {
     has_dropped_data: bool,
     /// Whether a fault lasts until the other nodes have gone on without its nodes.
     pub(crate) awaits_effects: bool,
+    /// Whether a sequence of faults has begun, and its last step has not.
+    pub(crate) is_in_sequence: bool,
     manual: ManualState,
 }
 
@@ -73,6 +75,7 @@ impl FaultInjector {
             removed: Vec::new(),
             has_dropped_data: false,
             awaits_effects: false,
+            is_in_sequence: false,
             manual: ManualState::default(),
         }
     }

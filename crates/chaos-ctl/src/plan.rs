@@ -21,5 +21,5 @@ pub(crate) use fault::{
     Requirement, Shape,
 };
 pub(crate) use scenario::{Expect, LoadPlan, MaxDown, Scenario};
-pub(crate) use step::{Condition, Step};
+pub(crate) use step::{Condition, Step, Trigger};
 pub(crate) use target::{Choice, Target, down_max};

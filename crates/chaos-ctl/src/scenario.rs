@@ -7,6 +7,7 @@ mod clients;
 mod elections;
 mod engine;
 mod opening;
+mod sequence;
 mod start;
 
 use std::path::{Path, PathBuf};
@@ -224,12 +225,7 @@ impl Run {
 
     /// Writes the executed faults as a scenario without randomness.
     fn write_executed(&self, engine: &Engine, dir: &Path) -> Result<(), Failure> {
-        let steps = engine.executed.iter().map(|(at, draw)| crate::plan::Step {
-            weight: 1,
-            at: Some(*at),
-            until: draw.until,
-            fault: draw.fault.clone(),
-        });
+        let steps = engine.executed.iter().cloned();
         let executed = Scenario {
             seed: Some(self.seed),
             random: None,
@@ -333,16 +329,23 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
         let text = format!("{when:<28}  {kind:<12} {target:<10} {}", lasts.unwrap_or_default());
         text.trim_end().to_owned()
     };
+    let sequence = |when: String, draw: &crate::plan::Draw| {
+        let then = draw.then.iter().map(|draw| {
+            let event = draw.after.map_or("that", crate::plan::Trigger::words);
+            line(format!("  {} after {event}", HumanMicros(micros(draw.delay))), draw)
+        });
+        [line(when, draw)].into_iter().chain(then).collect::<Vec<_>>().join("\n")
+    };
     let scheduled = plan.schedule();
     let mut lines: Vec<String> = scheduled
         .iter()
-        .map(|draw| line(format!("at {}", HumanMicros(micros(draw.delay))), draw))
+        .map(|draw| sequence(format!("at {}", HumanMicros(micros(draw.delay))), draw))
         .collect();
     let after = if scenario.guards.healthy_first { "once healthy" } else { "after the last fault" };
     while lines.len() < most
         && let Some(draw) = plan.draw()
     {
-        lines.push(line(format!("{} {after}", HumanMicros(micros(draw.delay))), &draw));
+        lines.push(sequence(format!("{} {after}", HumanMicros(micros(draw.delay))), &draw));
     }
     lines
 }

@@ -157,8 +157,9 @@ mod tests {
         // The error for an unknown kind lists all kinds.
         let error = serde_yaml::from_str::<Step>("nothing: {}").unwrap_err().to_string();
         let named = error.split('`').skip(3).step_by(2);
-        let named: Vec<&str> =
-            named.filter(|name| !["weight", "at", "until"].contains(name)).collect();
+        let named: Vec<&str> = named
+            .filter(|name| !["weight", "at", "until", "after", "wait", "then"].contains(name))
+            .collect();
         assert_eq!(named, FAULTS.map(|known| known.kind.name()));
         assert_eq!(Kind::ALL, FAULTS.map(|known| known.kind));
         // The schema must contain the same kinds.

@@ -14,10 +14,10 @@ use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_MAX};
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{HumanMicros, monotonic_us};
+use crate::events::{HumanMicros, micros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
-use crate::plan::{Condition, Draw, Fault, Requirement};
+use crate::plan::{Condition, Draw, Fault, Requirement, Shape};
 
 /// The planned end of a membership change. A change normally ends earlier, because it has a time
 /// limit of its own.
@@ -29,6 +29,8 @@ pub(super) struct ActiveFault {
     pub(super) record: FaultRecord,
     /// The planned end. The fault may end earlier. `None` if only a command ends it.
     pub(super) ends: Option<Instant>,
+    /// The length that the description in the record names.
+    planned: Duration,
     until: Option<Condition>,
     /// The fault lasts beyond its planned end until it has had this effect.
     pub(super) effect: Option<AwaitedEffect>,
@@ -69,14 +71,22 @@ impl ActiveFault {
         };
         let misses = if draw.fault.takes_down() { record.nodes.clone() } else { BTreeSet::new() };
         let ends = Instant::now().checked_add(lasts);
-        Self { record, ends, until: draw.until, effect: None, misses, undo, of_scenario: false }
+        let (planned, until) = (lasts, draw.until);
+        Self { record, ends, planned, until, effect: None, misses, undo, of_scenario: false }
     }
 
     /// A fault that a user injected. Without a time, it lasts until a command ends it.
     pub(super) fn manual(record: FaultRecord, lasts: Option<Duration>, undo: Undo) -> Self {
         let ends = lasts.and_then(|lasts| Instant::now().checked_add(lasts));
-        let misses = BTreeSet::new();
-        Self { record, ends, until: None, effect: None, misses, undo, of_scenario: false }
+        let (misses, planned) = (BTreeSet::new(), lasts.unwrap_or_default());
+        Self { record, ends, planned, until: None, effect: None, misses, undo, of_scenario: false }
+    }
+
+    /// Puts the real length of a fault that ends now into its description.
+    pub(super) fn note_length(&mut self) {
+        let lengths = [micros(self.planned), monotonic_us().saturating_sub(self.record.at_us)];
+        let [planned, real] = lengths.map(|length| format!("for {}", HumanMicros(length)));
+        self.record.what = self.record.what.replacen(&planned, &real, 1);
     }
 
     /// Whether another fault must wait until this one has ended.
@@ -90,6 +100,10 @@ impl ActiveFault {
             }
             _ => other.takes_down() && !self.misses.is_disjoint(victims),
         };
+        // Cuts of single nodes add up, if the guards allow so many missing nodes.
+        if same_kind && matches!(other, Fault::Partition(it) if it.shape == [Shape::Isolate]) {
+            return false;
+        }
         partitions(self.record.kind) && partitions(other.kind())
             || changes && matches!(other, Fault::Membership(_) | Fault::Transfer(_))
             || same_kind && same_nodes
@@ -186,10 +200,9 @@ impl FaultInjector {
         self.report_end(record);
     }
 
-    /// Records a fault of a scenario that the guards did not allow in time.
-    pub(crate) fn skip_blocked(&mut self, mut record: FaultRecord) {
-        record.is_blocked = true;
-        self.skip(&mut record, "the guards did not allow it".to_owned());
+    /// Records a fault of a scenario that could not begin in time.
+    pub(crate) fn skip_step(&mut self, mut record: FaultRecord, why: String) {
+        self.skip(&mut record, why);
         self.finished.push(record);
     }
 
@@ -221,11 +234,13 @@ impl FaultInjector {
         if let Some(until) = self.active[place].until
             && self.is_met(until, place).await
         {
-            let what = match until {
-                Condition::SnapshotNeeded => "snapshots needed",
-                Condition::NewLeader => "new leaders",
-            };
-            self.active[place].record.count(what, 1);
+            let active = &mut self.active[place];
+            match until {
+                Condition::SnapshotNeeded => active.record.count("snapshots needed", 1),
+                Condition::NewLeader => active.record.count("new leaders", 1),
+                Condition::NextStep | Condition::LastStep => (),
+            }
+            active.note_length();
             return true;
         }
         if self.lacks_effect(place, now).await {
@@ -251,6 +266,11 @@ impl FaultInjector {
     async fn is_met(&mut self, condition: Condition, place: usize) -> bool {
         let record = &self.active[place].record;
         match condition {
+            Condition::LastStep => !self.is_in_sequence,
+            Condition::NextStep => {
+                let mut all = self.finished.iter().chain(self.active.iter().map(|it| &it.record));
+                !self.is_in_sequence || all.any(|other| record.number < other.number)
+            }
             Condition::NewLeader => {
                 let before = record.before.map_or(0, |(_, term)| term);
                 self.supervisor.leader().is_some_and(|(_, term)| before < term)

@@ -109,7 +109,7 @@ impl FaultInjector {
     }
 
     /// The counters of these disks, as far as the nodes have written them.
-    pub(super) fn ledgers(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Ledger> {
+    pub(crate) fn ledgers(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Ledger> {
         let disks = self.capabilities.disks.iter();
         disks
             .flat_map(|disks| nodes.iter().filter_map(|id| Some((*id, disks.ledger(*id)?))))
@@ -276,12 +276,12 @@ impl FaultInjector {
     ///
     /// A sync can hang although its data has reached the disk early, and then the node writes nothing
     /// more. If no disk has unsynced data, the syncs therefore continue for a moment and hang again,
-    /// until the `time_limit` is over.
+    /// until the `time_limit` is over. Returns whether a hanging sync holds data back.
     pub(super) async fn hang_syncs(
         &mut self,
         nodes: &BTreeSet<NodeId>,
         time_limit: Duration,
-    ) -> Result<(), Failure> {
+    ) -> Result<bool, Failure> {
         let gives_up = Instant::now() + time_limit;
         loop {
             let generations = self.control_disks(nodes, |control| control.sync_hangs = true)?;
@@ -290,8 +290,9 @@ impl FaultInjector {
                 disks.is_some_and(|disks| disks.holds_back(*id, *generation))
             };
             self.supervisor.wait_until(HANG_MAX, |_| generations.iter().all(holds)).await?;
-            if generations.iter().any(holds) || gives_up <= Instant::now() {
-                return Ok(());
+            let is_held = generations.iter().any(holds);
+            if is_held || gives_up <= Instant::now() {
+                return Ok(is_held);
             }
             self.resume_syncs(nodes)?;
             tokio::time::sleep(BETWEEN_HANGS).await;

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use super::FaultInjector;
 use super::active::lasts;
 use crate::NodeId;
-use crate::events::{HumanMicros, micros};
 use crate::plan::{Draw, Fault, Shape, down_max};
 
 /// How much longer than planned a fault may last.
@@ -29,7 +28,6 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(super) struct AwaitedEffect {
     /// The nodes that the fault takes away.
     absent: BTreeSet<NodeId>,
-    planned: Duration,
     /// The number of writes when one of the other nodes was first seen as leader.
     writes_before: Option<u64>,
     writes_since: u64,
@@ -47,12 +45,11 @@ impl FaultInjector {
             _ => return None,
         };
         let is_minority = absent.len() <= down_max(self.supervisor.members().len());
-        let planned = lasts(&draw.fault);
-        let is_long = PLANNED_MIN <= planned && draw.until.is_none();
+        let is_long =
+            PLANNED_MIN <= lasts(&draw.fault) && draw.until.is_none() && !self.is_in_sequence;
         let next_look = Instant::now();
         (self.awaits_effects && is_minority && is_long).then_some(AwaitedEffect {
             absent,
-            planned,
             writes_before: None,
             writes_since: 0,
             next_look,
@@ -88,10 +85,7 @@ impl FaultInjector {
             };
             active.record.doubt = Some(format!("{what} in time"));
         }
-        // The description of the fault has its planned length.
-        let planned = format!("for {}", HumanMicros(micros(effect.planned)));
-        let real = format!("for {}", HumanMicros(micros(effect.planned + (now - ends))));
-        active.record.what = active.record.what.replacen(&planned, &real, 1);
+        active.note_length();
         active.effect = None;
         self.supervisor.end_downtime(&active.record.nodes);
         false

@@ -14,7 +14,9 @@ impl FaultInjector {
         };
         let missing = self.missing();
         let mut nodes = self.supervisor.members();
-        if !matches!(target, Target::All | Target::Nodes(_) | Target::Next) {
+        // The steps of a sequence may hit the same leader.
+        let hits_again = target == Target::Leader && self.is_in_sequence;
+        if !hits_again && !matches!(target, Target::All | Target::Nodes(_) | Target::Next) {
             nodes.retain(|id| !missing.contains(id));
         }
         // If the system does not report its leader, the nodes take turns in this role.

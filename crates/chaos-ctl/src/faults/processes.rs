@@ -10,7 +10,7 @@ use nix::sys::signal::Signal;
 
 use super::FaultInjector;
 use super::active::{Undo, lasts};
-use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord};
+use super::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use super::simulated_disks::HANG_MAX;
 use crate::NodeId;
 use crate::events::{HumanMicros, micros, monotonic_us};
@@ -50,7 +50,9 @@ impl FaultInjector {
         // A scenario needs evidence from one power loss. Later ones do not wait for it, because another
         // fault may keep all writes away from their nodes.
         let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
-        self.hang_syncs(&record.nodes, time_limit).await?;
+        // In a sequence, the moment counts. A correct node may have synced everything by then.
+        record.count(TIMED, self.is_in_sequence.into());
+        let is_in_sync = !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
         if self.capabilities.is_intercepted {
             // A system that seldom syncs has noticed nothing before the last attempt.
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(HANG_MAX)));
@@ -58,7 +60,9 @@ impl FaultInjector {
         let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
         count_kills(record, &ended)?;
         // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
-        let is_torn = self.has_dropped_data && !(draw.random_bits >> 32).is_multiple_of(4);
+        // Torn files of a node that hardly syncs would only keep it from showing its lost writes.
+        let is_drawn = !(draw.random_bits >> 32).is_multiple_of(4);
+        let is_torn = self.has_dropped_data && is_in_sync && is_drawn;
         self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
         Ok(Undo::Kill)
     }

@@ -14,6 +14,9 @@ pub(crate) const BYTES_DROPPED: &str = "unsynced bytes dropped";
 /// file that is opened with `O_SYNC` never has unsynced data.
 pub(crate) const ALL_DURABLE: &str = "disks whose new data was all durable";
 
+/// The counter for a power loss that came at its moment in a sequence, with or without unsynced data.
+pub(crate) const TIMED: &str = "power losses in a sequence";
+
 /// When the cluster was healthy again after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RecoveryTime {

@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and the file of each scenario, in the order of the listing.
-pub(crate) const BUILTINS: [(&str, &str); 28] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 32] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
@@ -30,6 +30,10 @@ pub(crate) const BUILTINS: [(&str, &str); 28] = builtins![
     "slow-power",
     "snapshot-storm",
     "forgotten-votes",
+    "broken-elections",
+    "old-entries",
+    "resent-writes",
+    "failed-syncs",
     "disk-trouble",
     "bit-flip",
     "snapshot-catchup",

@@ -89,7 +89,7 @@ impl Scenario {
             );
             return flaw("nodes", &what);
         }
-        self.check_targets()?;
+        self.check_steps()?;
         self.check_needs()?;
         self.load.check()
     }
@@ -107,13 +107,11 @@ impl Scenario {
         Ok(())
     }
 
-    /// Checks that the nodes of all faults exist. Otherwise a fault would wait for its node, and be
-    /// skipped.
-    fn check_targets(&self) -> Result<(), ScenarioError> {
+    /// Checks the sequences, and that the nodes of all faults exist. Otherwise a fault would wait for its
+    /// node, and be skipped.
+    fn check_steps(&self) -> Result<(), ScenarioError> {
         let adds = |fault: &Fault| matches!(fault, Fault::Membership(_) | Fault::BitFlip(_));
-        if self.faults().any(adds) {
-            return Ok(());
-        }
+        let has_fixed_nodes = !self.faults().any(adds);
         let random = self.random.iter().flat_map(|random| &random.faults).enumerate();
         let random = random.filter(|(_, step)| 0 < step.weight);
         let random =
@@ -121,8 +119,15 @@ impl Scenario {
         let schedule = self.schedule.iter().enumerate();
         let schedule = schedule.map(|(place, step)| (vec![Key("schedule"), Item(place)], step));
         for (at, step) in random.chain(schedule) {
-            let named = step.fault.target().map(TargetSelector::named).unwrap_or_default();
-            if let Some(id) = named.iter().find(|id| u64::from(self.nodes) < id.0) {
+            if step.after.is_some() || step.wait.is_some() {
+                return Err(ScenarioError::new(
+                    at,
+                    "`after` and `wait` are only allowed in `then`",
+                ));
+            }
+            let targets = step.sequence().filter_map(|step| step.fault.target());
+            let mut named = targets.flat_map(TargetSelector::named).filter(|_| has_fixed_nodes);
+            if let Some(id) = named.find(|id| u64::from(self.nodes) < id.0) {
                 let what =
                     format!("a fault has the target {id}, but there are only {} nodes", self.nodes);
                 return Err(ScenarioError::new(

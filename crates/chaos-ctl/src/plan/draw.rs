@@ -15,7 +15,7 @@ use rand::rngs::ChaCha8Rng;
 
 use super::fault::Fault;
 use super::scenario::Scenario;
-use super::step::{Condition, Step};
+use super::step::{Condition, Step, Trigger};
 use super::target::weighted;
 
 /// A fault that was drawn.
@@ -31,6 +31,10 @@ pub(crate) struct Draw {
     pub(crate) until: Option<Condition>,
     /// Selects the node among the possible nodes.
     pub(crate) random_bits: u64,
+    /// The event from which the delay counts, for a further step of a sequence.
+    pub(crate) after: Option<Trigger>,
+    /// The further steps of the sequence that begins with this fault.
+    pub(crate) then: Vec<Self>,
 }
 
 /// The faults that follow from a seed. The random faults may be endless.
@@ -67,7 +71,9 @@ impl Plan {
         let weights: Vec<u32> = random.faults.iter().map(weight).collect();
         let place = weighted(&weights, self.stream.next_u64())?;
         let step = random.faults.into_iter().nth(place)?;
-        Some(self.settle(delay, step))
+        let draw = self.settle(delay, step);
+        self.drawn += 1;
+        Some(draw)
     }
 
     /// Whether all rounds have been drawn.
@@ -84,6 +90,7 @@ impl Plan {
             let (_delay, _kind) = (self.stream.next_u64(), self.stream.next_u64());
             let at = step.at.unwrap_or_default();
             draws.push(self.settle(at, step));
+            self.drawn += 1;
         }
         self.drawn = 0; // Only random faults count as rounds.
         draws
@@ -105,9 +112,12 @@ impl Plan {
             let place = usize::try_from(shape.checked_rem(count).unwrap_or(0)).unwrap_or_default();
             partition.shape = partition.shape.get(place).copied().into_iter().collect();
         }
-        let number = self.drawn;
-        self.drawn += 1;
-        Draw { number, delay, fault, until: step.until, random_bits }
+        let then = step.then.into_iter().map(|step| {
+            let random = self.stream.next_u64();
+            self.settle(step.wait.map_or(Duration::ZERO, |wait| within(wait, random)), step)
+        });
+        let (then, until, after) = (then.collect(), step.until, step.after);
+        Draw { number: self.drawn, delay, fault, until, random_bits, after, then }
     }
 }
 
@@ -179,7 +189,8 @@ impl RandomFaults {
         let delay = self.first.filter(|_| self.drawn == 0).unwrap_or(delay);
         let number = self.drawn;
         self.drawn += 1;
-        Some(Draw { number, delay, fault: fault.lasting(lasts), until: None, random_bits })
+        let fault = fault.lasting(lasts);
+        Some(Draw { number, delay, fault, until: None, random_bits, after: None, then: Vec::new() })
     }
 }
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::check::ScenarioError;
 use super::fault::{Fault, Requirement};
-use super::step::Step;
+use super::step::{Step, Trigger};
 
 /// The faults of a run, its load, and the expected results.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -267,7 +267,8 @@ impl Scenario {
     /// All faults that can take place.
     pub(crate) fn faults(&self) -> impl Iterator<Item = &Fault> {
         let random = self.random.iter().flat_map(|random| &random.faults);
-        random.filter(|step| step.weight > 0).chain(&self.schedule).map(|step| &step.fault)
+        let first = random.filter(|step| step.weight > 0).chain(&self.schedule);
+        first.flat_map(Step::sequence).map(|step| &step.fault)
     }
 
     /// Whether the scenario plans no fault.
@@ -291,7 +292,10 @@ impl Scenario {
 
     /// Whether some fault has this requirement.
     pub(crate) fn requires(&self, part: Requirement) -> bool {
-        self.faults().any(|fault| fault.needs() == part)
+        let first = self.random.iter().flat_map(|random| &random.faults).chain(&self.schedule);
+        let counts_syncs = first.flat_map(Step::sequence).any(|it| it.after == Some(Trigger::Sync));
+        counts_syncs && part == Requirement::Disk
+            || self.faults().any(|fault| fault.needs() == part)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_console::units::HumanDuration;
+use raft_console::units::{DurationRange, HumanDuration};
 use serde::{Deserialize, Serialize};
 
 use super::fault::{
@@ -20,6 +20,38 @@ pub(crate) struct Step {
     /// A condition that ends the fault early.
     pub(crate) until: Option<Condition>,
     pub(crate) fault: Fault,
+    /// The further steps of a sequence that begins with this step.
+    pub(crate) then: Vec<Self>,
+    /// For a further step, the event that it waits for, and the time that it waits after that.
+    pub(crate) after: Option<Trigger>,
+    pub(crate) wait: Option<DurationRange>,
+}
+
+impl Step {
+    /// This step, and the further steps of its sequence.
+    pub(crate) fn sequence(&self) -> impl Iterator<Item = &Self> {
+        [self].into_iter().chain(&self.then)
+    }
+}
+
+/// An event since the previous step of a sequence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Trigger {
+    /// A node has won an election, so its voters have just voted.
+    NewLeader,
+    /// The target has completed a sync.
+    Sync,
+}
+
+impl Trigger {
+    pub(crate) fn words(self) -> &'static str {
+        match self {
+            Self::NewLeader => "a new leader",
+            Self::Sync => "a sync",
+        }
+    }
 }
 
 /// A condition that ends a fault.
@@ -32,6 +64,10 @@ pub(crate) enum Condition {
     SnapshotNeeded,
     /// There is a new leader.
     NewLeader,
+    /// The next step of the sequence has begun.
+    NextStep,
+    /// The last step of the sequence has begun.
+    LastStep,
 }
 
 /// Defines [`Entry`], with a key and a variant of [`Fault`] for each kind of fault.
@@ -52,10 +88,20 @@ macro_rules! entry {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[cfg_attr(test, schemars(with = "Condition"))]
             until: Option<Condition>,
+            /// In `then`: the event that the step waits for.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[cfg_attr(test, schemars(with = "Trigger"))]
+            after: Option<Trigger>,
+            /// In `then`: the time from the event, or else from the previous step, to this step.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            wait: Option<DurationRange>,
             $(
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 $key: Option<$parameters>,
             )*
+            /// Steps that begin one after the other, once this step has begun.
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            then: Vec<Step>,
         }
 
         impl Entry {
@@ -98,14 +144,21 @@ impl Serialize for Step {
         let mut entry = Entry::of(self.fault.clone());
         entry.weight = (self.weight != 1).then_some(self.weight);
         entry.at = self.at.map(HumanDuration);
-        entry.until = self.until;
+        (entry.until, entry.after, entry.wait) = (self.until, self.after, self.wait);
+        entry.then.clone_from(&self.then);
         entry.serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let entry = Entry::deserialize(deserializer)?;
+        let mut entry = Entry::deserialize(deserializer)?;
+        let (then, after, wait) = (std::mem::take(&mut entry.then), entry.after, entry.wait);
+        if then.iter().any(|step| step.at.is_some() || step.weight != 1 || !step.then.is_empty()) {
+            return Err(serde::de::Error::custom(
+                "a step in `then` has no `at`, `weight` or `then`",
+            ));
+        }
         let (weight, at, until) = (entry.weight.unwrap_or(1), entry.at, entry.until);
         let mut faults = entry.faults();
         let (Some(fault), None) = (faults.next(), faults.next()) else {
@@ -114,6 +167,6 @@ impl<'de> Deserialize<'de> for Step {
             ));
         };
         fault.check().map_err(serde::de::Error::custom)?;
-        Ok(Self { weight, at: at.map(|at| at.0), until, fault })
+        Ok(Self { weight, at: at.map(|at| at.0), until, fault, then, after, wait })
     }
 }

@@ -4,16 +4,18 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use chaos_files::fault::FaultKind;
+use raft_console::units::DurationRange;
 use tokio::time::{sleep, sleep_until};
 
 use super::clients::Clients;
 use super::elections::ElectionCounts;
+use super::sequence::{NextStep, Sequence};
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_recovery};
 use crate::output::TextWidth;
-use crate::plan::{Condition, Draw, Plan, Scenario, Target};
+use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target};
 use crate::supervisor::EndReason;
 use crate::verdict::fault_text;
 use crate::verdict::narrator::Narrator;
@@ -24,7 +26,8 @@ const WARM_ENTRIES: u64 = 400;
 /// With a client script, the warm-up continues until each bench has had this many answers.
 const WARM_ANSWERS: u64 = 150;
 
-/// The maximum time that the warm-up may take beyond the time in the scenario.
+/// The maximum time that the warm-up may take beyond the time in the scenario, unless the system has
+/// a longer timeout.
 const WARM_UP_MORE: Duration = Duration::from_secs(15);
 
 /// A cluster under load, with its faults.
@@ -44,8 +47,10 @@ pub(crate) struct Engine {
     plan: Plan,
     scheduled: VecDeque<Draw>,
     next: Option<(Instant, Draw)>,
+    /// The rest of the sequence that has begun. Other faults wait for it.
+    sequence: Option<Sequence>,
     /// The executed faults with their targets, and their times since the warm-up.
-    pub(crate) executed: Vec<(Duration, Draw)>,
+    pub(crate) executed: Vec<Step>,
     /// The end of the warm-up.
     zero: Instant,
     /// Since when the cluster has been unhealthy without an active fault.
@@ -60,6 +65,8 @@ const AGAIN: Duration = Duration::from_millis(100);
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
 const TURN: Duration = Duration::from_millis(20);
+/// The same during a sequence, whose steps must follow their events closely.
+const SEQUENCE_TURN: Duration = Duration::from_millis(4);
 
 impl Engine {
     pub(crate) fn new(
@@ -85,6 +92,7 @@ impl Engine {
             plan,
             scheduled,
             next: None,
+            sequence: None,
             executed: Vec::new(),
             zero: Instant::now(),
             waiting: None,
@@ -120,7 +128,8 @@ impl Engine {
     async fn warm_up(&mut self) -> Result<(), Failure> {
         let before = self.committed().await;
         let ends = Instant::now() + self.scenario.warmup.0;
-        let deadline = ends + WARM_UP_MORE;
+        let own_timeout = self.faults.capabilities.system.file.own_timeout();
+        let deadline = ends + own_timeout.unwrap_or_default().max(WARM_UP_MORE);
         while Instant::now() < deadline && !self.is_warm(before).await {
             self.pass(Duration::from_millis(100)).await?;
         }
@@ -235,7 +244,7 @@ impl Engine {
             (Some(_), None) => self.is_spent(),
         };
         let idle = self.faults.is_idle() && !self.faults.has_removed_nodes();
-        random && self.scheduled.is_empty() && idle
+        random && self.scheduled.is_empty() && self.sequence.is_none() && idle
     }
 
     fn is_spent(&self) -> bool {
@@ -247,17 +256,22 @@ impl Engine {
         let scheduled = self.scheduled.front().map(|draw| self.zero + draw.delay);
         let now = Instant::now();
         let due = due.into_iter().chain(scheduled).filter(|due| now < *due).min();
-        due.unwrap_or(now + TURN).min(now + TURN)
+        let turn = now + if self.sequence.is_some() { SEQUENCE_TURN } else { TURN };
+        due.unwrap_or(turn).min(turn)
     }
 
     async fn begin_what_is_due(&mut self) -> Result<(), Failure> {
+        self.continue_sequence().await?;
         let now = Instant::now();
-        while let Some(draw) = self.scheduled.front().cloned() {
+        while let Some(draw) = self.scheduled.front().filter(|_| self.sequence.is_none()).cloned() {
             let due = self.zero + draw.delay;
             if now < due || !self.attempt(&draw, due).await? {
                 break;
             }
             self.scheduled.pop_front();
+        }
+        if self.sequence.is_some() {
+            return Ok(());
         }
         let overlap = !self.scenario.guards.healthy_first;
         let over = self.scenario.duration.is_some_and(|lasts| lasts.0 <= self.zero.elapsed());
@@ -287,6 +301,47 @@ impl Engine {
         Ok(())
     }
 
+    /// Begins the steps of the sequence that are due. If an event does not come, the sequence ends.
+    async fn continue_sequence(&mut self) -> Result<(), Failure> {
+        while let Some(sequence) = &mut self.sequence {
+            match sequence.look(&mut self.faults).await {
+                NextStep::Waits => break,
+                NextStep::Due(draw, due) => {
+                    let then = sequence.steps.iter().skip(1).cloned().collect();
+                    if !self.attempt(&Draw { then, ..draw }, due).await? {
+                        break;
+                    }
+                }
+                NextStep::Skipped(draw, why) => {
+                    let record = FaultRecord::new(Some(self.begun), draw.fault.kind(), [].into());
+                    self.begun += 1;
+                    self.faults.skip_step(record, why);
+                    self.set_sequence(Vec::new());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Records a fault that begins now. A further step of a sequence keeps its event.
+    fn note_executed(&mut self, draw: &Draw) {
+        let (until, fault, after) = (draw.until, draw.fault.clone(), draw.after);
+        let step = Step { weight: 1, at: None, until, fault, then: Vec::new(), after, wait: None };
+        match self.executed.last_mut().filter(|_| self.sequence.is_some()) {
+            Some(first) => {
+                first.then.push(Step { wait: Some(DurationRange::exactly(draw.delay)), ..step });
+            }
+            None => self.executed.push(Step { at: Some(self.zero.elapsed()), ..step }),
+        }
+    }
+
+    /// Sets the steps that follow the latest fault.
+    fn set_sequence(&mut self, steps: Vec<Draw>) {
+        self.sequence = Sequence::of(steps.into(), &self.faults);
+        self.faults.is_in_sequence = self.sequence.is_some();
+        self.faults.supervisor.poller().probes().inspect(|it| it.hurry(self.sequence.is_some()));
+    }
+
     /// Begins a fault, if the guards allow it now. Returns whether the fault is settled: it has
     /// begun, or it was blocked for too long and is skipped.
     async fn attempt(&mut self, draw: &Draw, due: Instant) -> Result<bool, Failure> {
@@ -310,15 +365,19 @@ impl Engine {
         }
         self.begun += 1;
         if !allowed {
-            self.faults.skip_blocked(record);
+            record.is_blocked = true;
+            self.faults.skip_step(record, "the guards did not allow it".to_owned());
+            self.set_sequence(Vec::new());
             return Ok(true);
         }
         note_next_fault(self.faults.records());
         self.elections = ElectionCounts::of(&view);
         let aimed = draw.fault.clone().with_target(Target::Nodes(nodes).into());
         let executed = Draw { fault: aimed, ..draw.clone() };
-        self.executed.push((self.zero.elapsed(), executed.clone()));
+        self.note_executed(&executed);
+        self.faults.is_in_sequence |= !draw.then.is_empty();
         self.faults.begin(&executed, record, &view).await?;
+        self.set_sequence(executed.then);
         Ok(true)
     }
 }

@@ -48,6 +48,7 @@ impl System {
         match condition {
             Condition::SnapshotNeeded => self.features().has_full_status,
             Condition::NewLeader => self.reports_leader(),
+            Condition::NextStep | Condition::LastStep => true,
         }
     }
 

@@ -9,7 +9,7 @@ use chaos_files::results::Coverage;
 use super::checks::not_exercised;
 use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::grouped;
-use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord};
+use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
 
 /// The kinds of faults that the run exercised, and those that it did not.
@@ -111,7 +111,9 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
         format!("no fault of kind {} was injected: {}", record.kind, record.reason)
     } else if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
         format!("the scenario needs a fault of kind {kind}, but the run was too short for one")
-    } else if !lost_power {
+    } else if !lost_power
+        || dropped == 0 && records.iter().any(|it| it.evidence.contains_key(TIMED))
+    {
         return (CheckResult::Pass, words);
     } else if dropped == 0 && records.iter().any(|it| it.evidence.contains_key(ALL_DURABLE)) {
         return (CheckResult::Pass, format!("{words}; all new data was durable already"));

@@ -1,8 +1,10 @@
-//! Watches the nodes through the client script of a system file. Each node has one client process,
-//! which asks for the status and sends a write about ten times a second.
+//! Watches the nodes through the client script of a system file. Each node has two client processes.
+//! One asks for the status and the other sends a write, about ten times a second. So a write that waits
+//! for a leader does not hide the election.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use chaos_protocol::{Client, ClientError, Request};
@@ -20,6 +22,9 @@ use crate::system::{Operation, System, client_log};
 /// The time between two probes of a node.
 const INTERVAL: Duration = Duration::from_millis(100);
 
+/// The time between two requests for the status while a fault waits for an election.
+const HURRIED_INTERVAL: Duration = Duration::from_millis(5);
+
 /// The probes of all nodes. Dropping the last clone ends the client processes.
 #[derive(Clone, Debug)]
 pub(crate) struct Probes {
@@ -31,6 +36,7 @@ pub(crate) struct Probes {
 struct SharedProbes {
     state: Mutex<ProbeState>,
     phase: watch::Sender<ProbePhase>,
+    is_hurried: AtomicBool,
     /// The first error of a client, until the supervisor takes it.
     error: Mutex<Option<ClientError>>,
 }
@@ -50,23 +56,32 @@ pub(crate) enum ProbePhase {
 impl Probes {
     /// Prepares the probes.
     pub(super) fn of(system: &System, config: &ClusterSpec) -> Result<Self, Failure> {
-        let clients = clients(system, config)?;
+        let writers = clients(system, config)?;
         let has_status = system.offers(Operation::Status);
         let shared = Arc::new(SharedProbes {
-            state: Mutex::new(ProbeState::new(clients.keys().copied(), has_status, Instant::now())),
+            state: Mutex::new(ProbeState::new(writers.keys().copied(), has_status, Instant::now())),
             phase: watch::Sender::new(ProbePhase::Waiting),
+            is_hurried: AtomicBool::new(false),
             error: Mutex::default(),
         });
-        let (mut tasks, appends) = (JoinSet::new(), system.offers(Operation::Append));
-        for (id, client) in clients {
-            let probe = NodeProbe { id, client, has_status, appends, shared: Arc::clone(&shared) };
-            tasks.spawn(probe.run());
+        let write =
+            if system.offers(Operation::Append) { Operation::Append } else { Operation::Put };
+        let askers = clients(system, config)?.into_iter().filter(|_| has_status);
+        let askers = askers.map(|client| (client, Operation::Status));
+        let mut tasks = JoinSet::new();
+        for ((id, client), operation) in writers.into_iter().map(|it| (it, write)).chain(askers) {
+            tasks.spawn(NodeProbe { id, client, operation, shared: Arc::clone(&shared) }.run());
         }
         Ok(Self { shared, _tasks: Arc::new(tasks) })
     }
 
     pub(crate) fn enter(&self, phase: ProbePhase) {
         self.shared.phase.send_replace(phase);
+    }
+
+    /// Sets whether the probes ask for the status as often as they can.
+    pub(crate) fn hurry(&self, is_hurried: bool) {
+        self.shared.is_hurried.store(is_hurried, Ordering::Relaxed);
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, ProbeState> {
@@ -96,9 +111,8 @@ pub(crate) fn wrong_client(error: ClientError) -> Failure {
 struct NodeProbe {
     id: NodeId,
     client: Client,
-    has_status: bool,
-    /// Whether the system has `append` instead of `put`.
-    appends: bool,
+    /// `status`, `put` or `append`.
+    operation: Operation,
     shared: Arc<SharedProbes>,
 }
 
@@ -117,21 +131,22 @@ impl NodeProbe {
     async fn probe_forever(&mut self) -> Result<(), ClientError> {
         for number in 1_u64.. {
             let (begun, phase) = (Instant::now(), *self.shared.phase.borrow());
-            if self.has_status && phase != ProbePhase::Waiting {
+            let (value, mut interval) = (format!("probe-{}-{number}", self.id), INTERVAL);
+            if self.operation == Operation::Status && phase != ProbePhase::Waiting {
                 let answer = self.client.ask(&Request::Status).await?;
                 self.shared.state.lock().note_status(self.id, begun, answer);
-            }
-            if phase == ProbePhase::StatusAndWrites {
-                let (asked, value) = (Instant::now(), format!("probe-{}-{number}", self.id));
-                let write = if self.appends {
-                    Request::Append { value }
-                } else {
-                    Request::Put { key: "probe".to_owned(), value }
+                if self.shared.is_hurried.load(Ordering::Relaxed) {
+                    interval = HURRIED_INTERVAL;
+                }
+            } else if phase == ProbePhase::StatusAndWrites {
+                let write = match self.operation {
+                    Operation::Append => Request::Append { value },
+                    _ => Request::Put { key: "probe".to_owned(), value },
                 };
                 let answer = self.client.ask(&write).await?;
-                self.shared.state.lock().note_write(self.id, asked, answer);
+                self.shared.state.lock().note_write(self.id, begun, answer);
             }
-            sleep_until((begun + INTERVAL).into()).await;
+            sleep_until((begun + interval).into()).await;
         }
         Ok(())
     }

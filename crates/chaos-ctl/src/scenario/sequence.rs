@@ -1,0 +1,87 @@
+//! Tells when the next step of a sequence is due. A step can wait for an event, so that its time follows
+//! the timeouts of the system.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
+
+use crate::NodeId;
+use crate::faults::FaultInjector;
+use crate::plan::{Draw, Trigger};
+
+/// How long a step waits for its event, unless the system has a timeout of its own.
+const EVENT_MAX: Duration = Duration::from_secs(15);
+
+/// The steps of a sequence that have not begun yet.
+#[derive(Debug)]
+pub(super) struct Sequence {
+    pub(super) steps: VecDeque<Draw>,
+    /// When the previous step began.
+    since: Instant,
+    /// The term of the last leader, and the syncs of each node, at that time.
+    term: u64,
+    syncs: BTreeMap<NodeId, u64>,
+    /// When the event of the next step was seen.
+    event: Option<Instant>,
+}
+
+/// The state of the next step.
+pub(super) enum NextStep {
+    Waits,
+    /// The step has been due since this time.
+    Due(Draw, Instant),
+    /// The event of the step does not come, for this reason.
+    Skipped(Draw, String),
+}
+
+impl Sequence {
+    /// The steps that follow a step which has just begun. `None` if there are none.
+    pub(super) fn of(steps: VecDeque<Draw>, faults: &FaultInjector) -> Option<Self> {
+        let (term, syncs) = (leader_term(faults), syncs(faults));
+        (!steps.is_empty()).then(|| Self { steps, since: Instant::now(), term, syncs, event: None })
+    }
+
+    /// Looks for the event of the next step.
+    pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
+        let draw = self.steps[0].clone();
+        if let Some(trigger) = draw.after.filter(|_| self.event.is_none()) {
+            if trigger == Trigger::NewLeader && !faults.capabilities.system.reports_leader() {
+                return NextStep::Skipped(draw, "the client has no `status`".to_owned());
+            }
+            if !self.has_happened(trigger, &draw, faults).await {
+                let most = faults.capabilities.system.file.own_timeout().unwrap_or(EVENT_MAX);
+                let why = format!("{} did not come within {most:?}", trigger.words());
+                let is_late = self.since.elapsed() > most;
+                return if is_late { NextStep::Skipped(draw, why) } else { NextStep::Waits };
+            }
+            self.event = Some(Instant::now());
+        }
+        let due = self.event.unwrap_or(self.since) + draw.delay;
+        if due <= Instant::now() { NextStep::Due(draw, due) } else { NextStep::Waits }
+    }
+
+    async fn has_happened(
+        &self,
+        trigger: Trigger,
+        draw: &Draw,
+        faults: &mut FaultInjector,
+    ) -> bool {
+        let view = faults.supervisor.observe_within(Duration::from_millis(20)).await;
+        match trigger {
+            Trigger::NewLeader => self.term < leader_term(faults),
+            Trigger::Sync => {
+                let now = syncs(faults);
+                let nodes = faults.victims(draw, view.leader().map(|(leader, _)| leader));
+                nodes.iter().any(|id| self.syncs.get(id) < now.get(id))
+            }
+        }
+    }
+}
+
+fn leader_term(faults: &FaultInjector) -> u64 {
+    faults.supervisor.leader().map_or(0, |(_, term)| term)
+}
+
+fn syncs(faults: &FaultInjector) -> BTreeMap<NodeId, u64> {
+    let ledgers = faults.ledgers(&faults.supervisor.members().into_iter().collect());
+    ledgers.into_iter().map(|(id, ledger)| (id, ledger.syncs)).collect()
+}
