@@ -126,7 +126,7 @@ impl Run {
             }
         };
         faults.supervisor.journal().costs.prefer_bench(clients.list_pid());
-        faults.supervisor.journal().restart_clock();
+        faults.supervisor.journal().restart_clock(Duration::ZERO);
         let mut engine = Engine::new(faults, clients, self.scenario.clone(), self.seed);
         let acted = engine.act().await;
         let ended = Box::pin(self.end(engine, acted, cpu, &dir)).await?;

@@ -282,7 +282,7 @@ impl Supervisor {
         let (leader, term) = self.leader.unwrap_or((NodeId(0), 0));
         let term = self.shown_term(term);
         self.cluster.set_ready((leader, term), problems)?;
-        self.journal.restart_clock();
+        self.journal.restart_clock(Duration::ZERO);
         let took_us = micros(begun.elapsed());
         self.journal.record(&Event::Ready { took_us, node: leader.0, term });
         Ok(begun.elapsed())

@@ -20,4 +20,5 @@ mod promises;
 pub(crate) mod recheck;
 pub(crate) mod results;
 pub(crate) mod store;
+mod suspects;
 pub(crate) mod text;

@@ -86,6 +86,9 @@ pub struct Results {
     pub checks: Vec<Check>,
     /// The faults, in the order in which they began.
     pub faults: Vec<FaultResult>,
+    /// The numbers of the faults at the time of the violation that the verdict names.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub suspects: Vec<u32>,
     /// The number of manual commands. If there were any, the seed alone does not reproduce the run.
     pub orders_by_hand: u64,
     /// The distribution of the write outages during the faults.
@@ -175,6 +178,13 @@ pub struct HistoryResult {
     /// How to correct the client, if its answer `fail` left the verdict undecided.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_hint: Option<String>,
+    /// What was added to the times of the history, so that those in `words` count from the start of the
+    /// run. `None` if they count from the start of the history.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub offset_us: Option<i64>,
+    /// When the last operation of a violation ended, on the clock of `words`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub violation_us: Option<u64>,
 }
 
 impl HistoryResult {

@@ -40,7 +40,7 @@ pub use dashboard::dashboard_page;
 pub use raft_console::numbers::{HumanMicros as Shown, grouped};
 use run::Run;
 #[doc(hidden)]
-pub use run::clients::{client_findings, client_groups, clock_note};
+pub use run::clients::{client_findings, client_groups};
 use run::span::Span;
 pub use violation::{account, found, in_short, title, without_name};
 

@@ -114,9 +114,9 @@ impl Journal {
         })
     }
 
-    /// Sets the start of the times that the terminal shows.
-    pub(crate) fn restart_clock(&mut self) {
-        self.zero = Instant::now();
+    /// Lets the times that the terminal shows count from this long ago.
+    pub(crate) fn restart_clock(&mut self, ago: Duration) {
+        self.zero = Instant::now().checked_sub(ago).unwrap_or(self.zero);
     }
 
     /// Lets the terminal show other numbers for faults than the event log has.

@@ -7,7 +7,7 @@ use chaos_files::events::Event;
 use chaos_files::fault::FaultKind;
 use chaos_files::states::Role;
 
-use super::{HumanMicros, counted};
+use super::{HumanMicros, counted, monotonic_us};
 
 /// Counts and durations of a run, computed from its events.
 #[derive(Clone, Debug, Default)]
@@ -28,8 +28,15 @@ pub(crate) struct Summary {
     pub(crate) hung: u64,
     /// The number of times that two nodes had different states at the same index.
     pub(crate) diverged: u64,
+    /// The first divergence and the first unexpected exit: the time on the monotonic clock, and a sentence.
+    pub(crate) first_divergence: Option<(u64, String)>,
+    pub(crate) first_crash: Option<(u64, String)>,
     /// The number of commands that the user gave.
     pub(crate) orders: u64,
+}
+
+pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
+    format!("n{node} and n{other} have different states at index {index}")
 }
 
 impl Summary {
@@ -44,14 +51,21 @@ impl Summary {
                 self.failovers += 1;
                 self.elections_us.extend(after_us);
             }
-            Event::Crash { tail, .. } => {
+            Event::Crash { node, cause, tail, .. } => {
+                let last = tail.last().map(|line| format!(": {}", line.trim())).unwrap_or_default();
+                self.first_crash
+                    .get_or_insert((monotonic_us(), format!("n{node} exited with {cause}{last}")));
                 self.crashes += 1;
                 let is_excused =
                     tail.last().is_some_and(|it| it.ends_with(chaos_intercept::INTERRUPTED));
                 self.interrupted += u64::from(is_excused);
             }
             Event::Hung { .. } => self.hung += 1,
-            Event::Diverged { .. } => self.diverged += 1,
+            Event::Diverged { node, other, index, .. } => {
+                self.diverged += 1;
+                self.first_divergence
+                    .get_or_insert((monotonic_us(), divergence(*node, *other, *index)));
+            }
             Event::Order { .. } => self.orders += 1,
             _ => (),
         }

@@ -107,9 +107,8 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
             );
             ("CRASH", Red, what, format!("after {}, {again}", HumanMicros(*uptime_us)))
         }
-        Event::Diverged { node, other, index, hash, other_hash } => {
-            let what = format!("n{node} {hash} and n{other} {other_hash} at index {index}");
-            ("DIVERGED", Red, what, none())
+        Event::Diverged { node, other, index, .. } => {
+            ("DIVERGED", Red, super::summary::divergence(*node, *other, *index), none())
         }
         Event::Note { text, .. } => ("NOTE", White, text.clone(), none()),
         other => return describe_order(other),

@@ -106,6 +106,8 @@ impl Engine {
         if self.faults.capabilities.system.features().has_user_client {
             // A bench first starts its clients. Its findings and the faults should use one clock.
             self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
+            let since = Duration::from_micros(monotonic_us().saturating_sub(self.begun_us));
+            self.faults.supervisor.journal().restart_clock(since);
         }
         self.zero = Instant::now();
         loop {

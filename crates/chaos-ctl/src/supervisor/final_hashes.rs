@@ -8,7 +8,6 @@ use tokio::time::{sleep, timeout};
 use super::shutdown::ComparisonResult;
 use super::{HashComparison, Supervisor, TIME_LIMIT};
 use crate::NodeId;
-use crate::events::Event;
 use crate::system::adapter::Hashes;
 use crate::system::scripted::probes::ProbePhase;
 
@@ -45,13 +44,7 @@ impl Supervisor {
         let mut pairs = hashes.iter();
         let (one, hash) = pairs.next().map_or((NodeId(0), 0), |(id, hash)| (*id, *hash));
         if let Some((other, other_hash)) = pairs.find(|(_, other)| **other != hash) {
-            self.journal.record(&Event::Diverged {
-                node: one.0,
-                other: other.0,
-                index,
-                hash: format!("{hash:016x}"),
-                other_hash: format!("{other_hash:016x}"),
-            });
+            self.note_divergence(index, (one.0, hash), (other.0, *other_hash));
         }
         if self.journal.summary().diverged > 0 {
             return HashComparison::Different;

@@ -381,14 +381,17 @@ impl Supervisor {
         );
         for (_, status) in view.answers().filter(|_| reports) {
             let Some(found) = self.hashes.record(status) else { continue };
-            let ((node, hash), (other, other_hash)) = (found.one, found.other);
-            self.journal.record(&Event::Diverged {
-                node,
-                other,
-                index: found.index,
-                hash: format!("{hash:016x}"),
-                other_hash: format!("{other_hash:016x}"),
-            });
+            self.note_divergence(found.index, found.one, found.other);
+        }
+    }
+
+    /// Records the first divergence, with the id and the hash of each node. States that have differed
+    /// once usually differ at every later index.
+    pub(super) fn note_divergence(&mut self, index: u64, one: (u64, u64), other: (u64, u64)) {
+        if self.journal.summary().diverged == 0 {
+            let [hash, other_hash] = [one.1, other.1].map(|hash| format!("{hash:016x}"));
+            let (node, other) = (one.0, other.0);
+            self.journal.record(&Event::Diverged { node, other, index, hash, other_hash });
         }
     }
 

@@ -159,32 +159,10 @@ fn one_leader(evidence: &Evidence<'_>) -> Check {
 pub(super) fn one_leader_of(dir: &Path) -> Check {
     let id = CheckId::OneLeader;
     let how = "asks every node for its role and term at least ten times a second";
-    let path = dir.join("states.jsonl");
-    let mut leaders = Leaders::new();
-    let mut answers = 0_u64;
-    let unknown = |evidence| Check::new(id, CheckResult::Unknown, how, evidence);
-    let file = match std::fs::File::open(&path) {
-        Ok(file) => file,
-        Err(error) => return unknown(format!("{}: {error}", path.display())),
+    let SeenLeaders { leaders, answers, .. } = match SeenLeaders::read(dir) {
+        Ok(seen) => seen,
+        Err(why) => return Check::new(id, CheckResult::Unknown, how, why),
     };
-    for line in BufReader::new(file).lines() {
-        let read = line.map_err(|error| error.to_string());
-        let state = read.and_then(|line| {
-            serde_json::from_str::<StateLine>(&line).map_err(|error| error.to_string())
-        });
-        match state {
-            Ok(state) if state.is_incomplete() => {
-                return unknown(format!("{}: a line is incomplete", path.display()));
-            }
-            Ok(state) => {
-                answers += 1;
-                if state.role == Role::Leader {
-                    leaders.entry(state.term).or_default().insert(state.node);
-                }
-            }
-            Err(error) => return unknown(format!("{}: {error}", path.display())),
-        }
-    }
     let (verdict, evidence) = match two_leaders(&leaders) {
         Some(failed) => failed,
         None if leaders.is_empty() => {
@@ -198,18 +176,56 @@ pub(super) fn one_leader_of(dir: &Path) -> Check {
     Check::new(id, verdict, how, evidence)
 }
 
+/// The leaders in `states.jsonl`.
+#[derive(Default)]
+pub(super) struct SeenLeaders {
+    leaders: Leaders,
+    answers: u64,
+    /// When a term first had a second leader.
+    pub(super) second_us: Option<u64>,
+}
+
+impl SeenLeaders {
+    pub(super) fn read(dir: &Path) -> Result<Self, String> {
+        let (path, mut seen) = (dir.join("states.jsonl"), Self::default());
+        let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
+        let file = std::fs::File::open(&path).map_err(|error| with_path(&error))?;
+        for line in BufReader::new(file).lines() {
+            let line = line.map_err(|error| with_path(&error))?;
+            let state: StateLine =
+                serde_json::from_str(&line).map_err(|error| with_path(&error))?;
+            if state.is_incomplete() {
+                return Err(with_path(&"a line is incomplete"));
+            }
+            seen.answers += 1;
+            if state.role == Role::Leader {
+                let nodes = seen.leaders.entry(state.term).or_default();
+                nodes.insert(state.node);
+                seen.second_us = seen.second_us.or((nodes.len() > 1).then_some(state.mono_us));
+            }
+        }
+        Ok(seen)
+    }
+}
+
 /// The failed result if a term has several leaders.
 fn two_leaders(leaders: &Leaders) -> Option<(CheckResult, String)> {
     let (term, nodes) = leaders.iter().find(|(_, nodes)| nodes.len() > 1)?;
     let names: Vec<String> = nodes.iter().map(|id| format!("n{id}")).collect();
-    Some((CheckResult::Fail, format!("{} were all leaders in term {term}", names.join(" and "))))
+    let all = if names.len() == 2 { "both" } else { "all" };
+    Some((CheckResult::Fail, format!("{} were {all} leaders in term {term}", names.join(" and "))))
 }
+
+const HOW_HASHES: &str = "compares the hashes of the nodes' states at the same position";
 
 fn equal_states(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::EqualStates;
     let how = "compares the hashes of the nodes' states at the same index, during the run and at \
                its end, and then all keys and values of every node";
     let findings = evidence.findings;
+    if let Some((_, divergence)) = &findings.summary.first_divergence {
+        return Check::new(id, CheckResult::Fail, HOW_HASHES, divergence.clone());
+    }
     let Some(contents) = &findings.contents else { return equal_hashes(evidence) };
     let contents_read: Vec<_> = contents.values().collect();
     let unread = contents.iter().find_map(|(id, read)| Some((id, read.as_ref().err()?)));
@@ -236,15 +252,13 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
 fn equal_hashes(evidence: &Evidence<'_>) -> Check {
     let (findings, id) = (evidence.findings, CheckId::EqualStates);
     let verdict = match findings.hashes {
-        _ if findings.cluster == ProgramExit::Unsafe => CheckResult::Fail,
         HashComparison::NotReported => {
             return not_exercised(id, "the client reports no `applied` and `hash`");
         }
         HashComparison::Equal { .. } => CheckResult::Pass,
         HashComparison::Different | HashComparison::NotCompared => CheckResult::Unknown,
     };
-    let how = "compares the hashes of the nodes' states at the same position";
-    Check::new(id, verdict, how, findings.hashes.to_string())
+    Check::new(id, verdict, HOW_HASHES, findings.hashes.to_string())
 }
 
 /// The result of reading all keys and values from every node.
@@ -313,7 +327,9 @@ pub(super) fn no_crash(summary: &Summary) -> Check {
         0 => String::new(),
         _ => format!(", {hung} killed because they did not exit after SIGTERM"),
     };
-    let evidence = format!("{}{killed}", counted(crashes, "unexpected exit"));
+    let first =
+        summary.first_crash.as_ref().map(|(_, what)| format!("; {what}")).unwrap_or_default();
+    let evidence = format!("{}{killed}{first}", counted(crashes, "unexpected exit"));
     Check::new(id, verdict, how, evidence)
 }
 

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::findings::{Evidence, Findings, RunDescription};
 use super::history::{self, CheckedHistory};
 use super::store::StoreVerdict;
-use super::{checks, coverage, fault_results, lists, promises};
+use super::{checks, coverage, fault_results, lists, promises, suspects};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit};
 use crate::system::Operation;
@@ -82,6 +82,7 @@ impl Findings {
             summary: self.summary.to_string(),
             ..described
         };
+        results.suspects = suspects::of(&results, &self.summary, dir);
         results.set_verdict(code, why);
         results
     }
@@ -115,7 +116,12 @@ impl Findings {
         let system = &self.run.system;
         let missing = self.clients.missing(system);
         if !system.offers(Operation::Append) {
-            return (history::judge(dir, missing, system.features().has_user_client), None);
+            let started_us = self.clients.registers.as_ref().map(|it| it.started_mono_us);
+            let offset_us = started_us.and_then(|it| it.checked_signed_diff(self.run.begun_us));
+            return (
+                history::judge(dir, missing, system.features().has_user_client, offset_us),
+                None,
+            );
         }
         let found = lists::judge(dir, missing);
         (found.judged, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
@@ -260,14 +266,21 @@ fn verdict(
 ) -> Option<(ProgramExit, String)> {
     let halts = halts.iter().map(|halt| (halt.code, format!("{:#}", halt.error)));
     let described = |it: &Check| match it.id {
-        // The evidence says that writes are lost, and the title would say the opposite.
-        CheckId::NoWriteLost if it.has_failed() => it.evidence.clone(),
+        // The evidence says what went wrong, and the title would say the opposite.
+        CheckId::NoWriteLost | CheckId::OneLeader | CheckId::EqualStates | CheckId::NoCrash
+            if it.has_failed() =>
+        {
+            it.evidence.clone()
+        }
         _ => format!("{}: {}", it.id.title(), without_name(it.id.name(), &it.evidence)),
     };
-    // Lost writes also make a history not linearizable, and are the clearer finding.
-    let (lost, others): (Vec<&Check>, _) =
-        checks.iter().partition(|it| it.id == CheckId::NoWriteLost && it.has_failed());
-    let checks = lost.into_iter().chain(others).map(|it| (it.exit(), described(it)));
+    let mut checks: Vec<&Check> = checks.iter().collect();
+    checks.sort_by_key(|it| if it.has_failed() { suspects::rank(it.id) } else { u8::MAX });
+    // The last words of a node explain more than its repeated exits.
+    let (crashes, others): (Vec<_>, Vec<_>) = checks
+        .into_iter()
+        .map(|it| (it.exit(), described(it)))
+        .partition(|(code, _)| *code == ProgramExit::Crashed);
     let why = match cluster {
         ProgramExit::Crashed => "a node exited by itself",
         ProgramExit::Internal => "a process could not be stopped",
@@ -275,7 +288,8 @@ fn verdict(
     };
     // If several findings are equally serious, the first is reported. The reason why a run ended
     // early explains more than the evidence that is missing because of it.
-    ProgramExit::gravest(halts.chain(checks).chain([(cluster, why.to_owned())]))
+    let findings = crashes.into_iter().chain(halts).chain(others);
+    ProgramExit::gravest(findings.chain([(cluster, why.to_owned())]))
 }
 
 /// Adjusts the verdict if the user injected faults manually. Damage is still a failure. But if the

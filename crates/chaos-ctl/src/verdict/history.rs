@@ -48,13 +48,18 @@ impl CheckedHistory {
 
 /// Checks the history of a run, and writes the proof beside it. `missing` is the reason why
 /// operations may be missing in the history. If the client is a script, no violation depends on its
-/// answer `fail`.
-pub(super) fn judge(dir: &Path, missing: Option<String>, is_script: bool) -> CheckedHistory {
+/// answer `fail`. The history began `offset_us` after the run.
+pub(super) fn judge(
+    dir: &Path,
+    missing: Option<String>,
+    is_script: bool,
+    offset_us: Option<i64>,
+) -> CheckedHistory {
     let history = keep(dir, missing.as_deref()).and_then(|kept| match missing {
         None => History::load(&kept).map_err(|error| error.to_string()),
         Some(_) => partial_history::load(&kept),
     });
-    judge_history(history, Some(&dir.join("certificate.json")), missing, is_script)
+    judge_history(history, Some(&dir.join("certificate.json")), missing, is_script, offset_us)
 }
 
 /// Moves the history of the load into the directory of the run, and returns its new path.
@@ -72,6 +77,7 @@ fn judge_history(
     proof: Option<&Path>,
     missing: Option<String>,
     is_script: bool,
+    offset_us: Option<i64>,
 ) -> CheckedHistory {
     let history = match history {
         Ok(history) => history,
@@ -81,15 +87,20 @@ fn judge_history(
         return CheckedHistory::Missing("the history contains no operations".to_owned());
     }
     let budget = Budget::steps(STEPS);
-    let judge = |history: &History| match missing {
-        None => lin_check::judge(history, budget),
-        Some(_) => lin_check::judge(&partial_history::with_missing_writes(history), budget),
+    let judge = |history: &History| {
+        let completed = missing.as_ref().map(|_| partial_history::with_missing_writes(history));
+        shifted(
+            lin_check::judge(completed.as_ref().unwrap_or(history), budget),
+            offset_us.unwrap_or(0),
+        )
     };
     let judged = judge(&history);
     let mut result = result_of(&history, &judged);
     match is_script.then(|| SecondCheck::of(&history, &judged, judge)).flatten() {
         None => (),
-        Some(SecondCheck { judged, doubt: None }) => result.words = judged.to_string(),
+        Some(SecondCheck { judged, doubt: None }) => {
+            (result.words, result.violation_us) = (judged.to_string(), violation_us(&judged));
+        }
         Some(SecondCheck { doubt: Some((finding, hint)), .. }) => {
             result.verdict = HistoryVerdict::Undecided;
             (result.words, result.client_hint) = (finding.to_owned(), Some(hint));
@@ -97,7 +108,25 @@ fn judge_history(
     }
     // A proof for a part of the history is not written, because it proves nothing about the rest.
     let incomplete = missing.or_else(|| save_proof(judged.certificate.as_ref(), proof));
-    CheckedHistory::Checked(Box::new(HistoryResult { incomplete, is_script, ..result }), history)
+    let result = HistoryResult { incomplete, is_script, offset_us, ..result };
+    CheckedHistory::Checked(Box::new(result), history)
+}
+
+/// Adds an offset to the times that a violation shows.
+fn shifted(mut judged: Judgement, offset_us: i64) -> Judgement {
+    if let lin_check::Verdict::Violation(it) = &mut judged.verdict {
+        for (_, operation) in it.conflict.iter_mut().chain(&mut it.sources).chain(&mut it.failed) {
+            for ns in [&mut operation.called_ns].into_iter().chain(&mut operation.returned_ns) {
+                *ns = ns.saturating_add_signed(offset_us.saturating_mul(1000));
+            }
+        }
+    }
+    judged
+}
+
+fn violation_us(judged: &Judgement) -> Option<u64> {
+    let lin_check::Verdict::Violation(violation) = &judged.verdict else { return None };
+    violation.conflict.iter().filter_map(|(_, it)| Some(it.returned_ns? / 1000)).max()
 }
 
 fn result_of(history: &History, judged: &Judgement) -> HistoryResult {
@@ -116,6 +145,7 @@ fn result_of(history: &History, judged: &Judgement) -> HistoryResult {
         unknown_writes: counts.unknown_writes as u64,
         took_effect: counts.took_effect.map(|count| count as u64),
         words: judged.to_string(),
+        violation_us: violation_us(judged),
         wrong_hint: judged.wrong_hint().map(ToString::to_string),
         ..HistoryResult::default()
     }
@@ -151,11 +181,11 @@ pub(crate) fn recheck_history(path: &Path, proof: Option<&Path>) -> RecheckedHis
         return lists::recheck_file(path, proof);
     }
     let history = History::load(path).map_err(|error| error.to_string());
-    let judged = judge_history(history, proof, None, false);
+    let judged = judge_history(history, proof, None, false, None);
     let rechecked = RecheckedHistory::of(&judged);
     let doubt = match judged {
         CheckedHistory::Checked(first, history) if first.verdict == HistoryVerdict::Violation => {
-            judge_history(Ok(history), None, None, true).wrong_client()
+            judge_history(Ok(history), None, None, true, None).wrong_client()
         }
         _ => None,
     };
@@ -169,7 +199,9 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
     if ListHistory::is_in(&path) {
         return lists::recheck_run(dir, recorded);
     }
-    let judge = |history, missing| judge_history(history, None, missing, recorded.is_script);
+    let judge = |history, missing| {
+        judge_history(history, None, missing, recorded.is_script, recorded.offset_us)
+    };
     if let Some(why) = &recorded.incomplete {
         return RecheckedHistory::of(&judge(partial_history::load(&path), Some(why.clone())));
     }
@@ -265,7 +297,7 @@ mod tests {
     /// Changes one file of a run, and checks the run again.
     fn changed(name: &str, change: impl Fn(&mut Vec<u8>)) -> [Option<ProgramExit>; 3] {
         let (dir, recorded) = run("b");
-        assert_eq!(result(&judge(dir.path(), None, false)), CheckResult::Pass);
+        assert_eq!(result(&judge(dir.path(), None, false, None)), CheckResult::Pass);
         let path = dir.path().join(name);
         let mut bytes = fs::read(&path).unwrap();
         change(&mut bytes);
@@ -307,7 +339,7 @@ mod tests {
         let missing = || Some("the client was killed".to_owned());
         let judged = |read| {
             let (dir, _) = run(read);
-            (judge(dir.path(), missing(), false), dir)
+            (judge(dir.path(), missing(), false, None), dir)
         };
         let (fine, dir) = judged("b");
         assert_eq!(result(&fine), CheckResult::Unknown);
@@ -340,7 +372,7 @@ mod tests {
     #[test]
     fn false_fail_of_a_script_does_not_accuse_the_server() {
         let dir = run_with_false_fail("\"b\"");
-        let judged = judge(dir.path(), None, true);
+        let judged = judge(dir.path(), None, true, None);
         assert_eq!(result(&judged), CheckResult::Unknown);
         let wrong = judged.wrong_client().unwrap();
         let hint = "the client said \"timed out\"; after a timeout, answer `unknown`";
@@ -351,7 +383,7 @@ mod tests {
 
         let alone = recheck_history(&dir.path().join("history.jsonl"), None);
         assert_eq!((alone.history, alone.doubt.unwrap().error), (ProgramExit::Unsafe, wrong.error));
-        let builtin = judge(run_with_false_fail("\"b\"").path(), None, false);
+        let builtin = judge(run_with_false_fail("\"b\"").path(), None, false, None);
         assert_eq!(result(&builtin), CheckResult::Fail);
         assert!(builtin.wrong_client().is_none());
     }
@@ -359,7 +391,7 @@ mod tests {
     #[test]
     fn violation_of_a_script_is_explained_without_failed_writes() {
         let dir = run_with_false_fail("null");
-        let judged = judge(dir.path(), None, true);
+        let judged = judge(dir.path(), None, true, None);
         assert_eq!(result(&judged), CheckResult::Fail);
         assert!(judged.wrong_client().is_none());
         let recorded = judged.shown().unwrap();
@@ -386,7 +418,7 @@ mod tests {
             let path = dir.path().join("load/history.jsonl");
             let text = fs::read_to_string(&path).unwrap();
             fs::write(&path, text.replace("\"index\":1", index)).unwrap();
-            judge(dir.path(), None, false)
+            judge(dir.path(), None, false, None)
         };
         let fine = unwritable("\"index\":1");
         assert_eq!(result(&fine), CheckResult::Unknown);

@@ -8,8 +8,8 @@ use chaos_files::load_report::LoadReport;
 use chaos_files::outage::Spread;
 use chaos_files::results::{HistoryVerdict, Results, StoreResult};
 use chaos_report::{
-    CALM_NAMES, LAG_US_MIN, account, calm_figures, client_findings, client_groups, clock_note,
-    costs, found, in_short, run_name,
+    CALM_NAMES, LAG_US_MIN, account, calm_figures, client_findings, client_groups, costs, found,
+    in_short, run_name,
 };
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
@@ -21,6 +21,9 @@ use crate::output::TextWidth;
 
 /// The maximum number of faults that are listed. The report has all of them.
 const LINES_MAX: usize = 40;
+
+/// The maximum number of torn files that a fault lists. results.json has all of them.
+const TORN_MAX: usize = 3;
 
 /// The column of the values behind their names.
 const VALUES: usize = 15;
@@ -48,28 +51,45 @@ pub(crate) fn results_text(
     if results.is_foreign() && results.exit == ProgramExit::Usage {
         return format!("\n{}\n\n{}", files(results, dir, width), usage_error(results, width));
     }
-    let verdict =
-        format!("{}  {}  {}", headline(results.exit), run_name(results), in_short(&results.why));
     let (is_full, table) = (detail == ResultDetail::Full, calm_table(results));
-    let (violation, lost) = (violation(results, width), lost_writes(results, width));
-    let clock = clock_note(results).filter(|_| !violation.is_empty() || !lost.is_empty());
     let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
         if is_full || table.is_empty() { numbers(results, detail, width) } else { String::new() },
         checks_text(results, detail, width),
-        violation,
-        lost,
-        clock.map(|note| width.fold(&note, 0)).unwrap_or_default(),
+        violation(results, width),
+        lost_writes(results, width),
         store_violations(results.store.as_ref(), width),
+        suspects(results, width),
         not_exercised(results, width),
         files(results, dir, width),
         table,
         costs.iter().map(|line| width.fold(line, 2)).collect::<Vec<_>>().join("\n"),
-        width.fold(&verdict, 2),
+        verdict_line(results, width),
     ];
+    joined(&blocks)
+}
+
+fn joined(blocks: &[String]) -> String {
     let blocks = blocks.iter().filter(|block| !block.is_empty());
     blocks.map(|block| format!("\n{block}")).collect::<Vec<_>>().join("\n")
+}
+
+fn verdict_line(results: &Results, width: TextWidth) -> String {
+    let (word, why) = (headline(results.exit), in_short(&results.why));
+    width.fold(&format!("{word}  {}  {why}", run_name(results)), 2)
+}
+
+/// The faults at the time of a violation, each with the first files that it has torn.
+fn suspects(results: &Results, width: TextWidth) -> String {
+    let faults = results.faults.iter().filter(|fault| results.suspects.contains(&fault.number));
+    let lines = faults.flat_map(|fault| {
+        let torn = fault.torn.iter().take(TORN_MAX);
+        let torn = torn.map(|file| width.fold(&format!("{:16}torn on {file}", ""), 18));
+        [fault_text::line(fault, results.begun_mono_us, width)].into_iter().chain(torn)
+    });
+    let lines = lines.collect::<Vec<_>>().join("\n");
+    if lines.is_empty() { lines } else { format!("faults at that time\n{lines}") }
 }
 
 /// The error and its hint. The checks are left out, because they say nothing about the system.

@@ -52,10 +52,12 @@ pub fn client_findings(results: &Results) -> Vec<&str> {
 /// The clients of a foreign system start late. From this delay on, readers must know it.
 const LATE_US_MIN: u64 = 100_000;
 
-/// Internal: relates the times in the clients' findings to the times of the faults, if they differ.
-pub fn clock_note(results: &Results) -> Option<String> {
+/// Relates the times in the clients' findings to the times of the faults, if they differ
+/// as in the runs of earlier versions.
+pub(crate) fn clock_note(results: &Results) -> Option<String> {
     let late_us = recorded(results).1?.started_mono_us.saturating_sub(results.begun_mono_us);
-    (results.is_foreign() && late_us >= LATE_US_MIN).then(|| {
+    let is_shifted = results.judgement.as_ref().is_some_and(|it| it.offset_us.is_some());
+    (results.is_foreign() && !is_shifted && late_us >= LATE_US_MIN).then(|| {
         format!(
             "The times of these operations count from the start of the clients, at {} of the run.",
             text::at(late_us)

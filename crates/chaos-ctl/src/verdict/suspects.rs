@@ -1,0 +1,76 @@
+//! Finds the faults that were active when a run went wrong.
+
+use std::path::Path;
+
+use chaos_files::check::{CheckId, CheckResult};
+use chaos_files::fault::{FaultKind, FaultOutcome, FaultResult};
+use chaos_files::results::Results;
+
+use super::checks::SeenLeaders;
+use crate::events::Summary;
+
+/// A fault can cause a violation this long after its end, because the nodes must first notice the end.
+const EFFECT_US: u64 = 2_000_000;
+
+/// The maximum number of faults that a violation names.
+const SUSPECTS_MAX: usize = 3;
+
+/// The order in which failed checks explain a run: causes first, and the least concrete finding last.
+pub(super) fn rank(id: CheckId) -> u8 {
+    match id {
+        CheckId::OneLeader => 0,
+        CheckId::NoWriteLost => 1,
+        CheckId::Linearizable => 3,
+        CheckId::NoCrash => 4,
+        CheckId::Recovered => 5,
+        _ => 2,
+    }
+}
+
+/// The numbers of the faults at the time of the violation that the verdict names. Empty if this time
+/// is unknown.
+pub(super) fn of(results: &Results, summary: &Summary, dir: &Path) -> Vec<u32> {
+    let faults: Vec<&FaultResult> =
+        results.faults.iter().filter(|it| it.outcome != FaultOutcome::Skipped).collect();
+    let failed = results.checks.iter().filter(|it| it.verdict == CheckResult::Fail);
+    let at_us = match failed.map(|check| check.id).min_by_key(|id| rank(*id)) {
+        Some(CheckId::NoWriteLost) => return after_lost_writes(results, &faults),
+        Some(CheckId::OneLeader) => SeenLeaders::read(dir).ok().and_then(|it| it.second_us),
+        Some(CheckId::EqualStates) => summary.first_divergence.as_ref().map(|(at_us, _)| *at_us),
+        Some(CheckId::NoCrash) => summary.first_crash.as_ref().map(|(at_us, _)| *at_us),
+        Some(CheckId::Recovered) => Some(results.ended_mono_us),
+        Some(CheckId::Linearizable) => {
+            let since_us = results.judgement.as_ref().and_then(|it| it.violation_us);
+            since_us.map(|since_us| results.begun_mono_us + since_us)
+        }
+        _ => None,
+    };
+    at_us.map(|at_us| around(&faults, at_us)).unwrap_or_default()
+}
+
+/// The faults that had begun at this time and could still have an effect, or else the last of them.
+fn around(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
+    let begun = faults.iter().rev().filter(|fault| fault.at_mono_us <= at_us).enumerate();
+    let near = begun.filter(|(place, fault)| {
+        *place == 0 || fault.until_mono_us.is_none_or(|until_us| at_us < until_us + EFFECT_US)
+    });
+    let mut numbers: Vec<u32> = near.map(|(_, fault)| fault.number).take(SUSPECTS_MAX).collect();
+    numbers.reverse();
+    numbers
+}
+
+/// The faults during or after which the first and the last lost write were acknowledged.
+fn after_lost_writes(results: &Results, faults: &[&FaultResult]) -> Vec<u32> {
+    let Some(load) = &results.lists else { return Vec::new() };
+    let ends = [load.lost_at_us.iter().min(), load.lost_at_us.iter().max()];
+    let next = |since_us: &u64| {
+        let at_us = load.started_mono_us + since_us;
+        let takes_nodes =
+            faults.iter().filter(|it| !matches!(it.kind, FaultKind::Link | FaultKind::SlowDisk));
+        let mut later = takes_nodes.filter(|it| it.until_mono_us.is_none_or(|until| at_us < until));
+        later.next().map(|fault| fault.number)
+    };
+    let mut numbers: Vec<u32> = ends.into_iter().flatten().filter_map(next).collect();
+    numbers.dedup();
+    numbers
+}
