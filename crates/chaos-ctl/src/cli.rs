@@ -77,6 +77,7 @@ enum Command {
     PowerLoss(control::PowerLossArgs),
     Disk(control::DiskArgs),
     Run(run::RunArgs),
+    Search(system_args::SearchArgs),
     CheckSystem(system_args::CheckSystemArgs),
     Plan(run::PlanArgs),
     Replay(run::ReplayArgs),
@@ -118,7 +119,7 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
     // A single thread is enough, and leaves the cores to the servers. Proxies on links and the
     // dashboard need a second thread.
     let another = match &command {
-        Command::Run(_) | Command::Replay(_) | Command::CheckSystem(_) => true,
+        Command::Run(_) | Command::Search(_) | Command::Replay(_) | Command::CheckSystem(_) => true,
         Command::Up(up) => up.needs_thread(),
         _ => false,
     };
@@ -145,6 +146,7 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
             Command::PowerLoss(it) => it.send().await,
             Command::Disk(it) => it.send().await,
             Command::Run(run) => run.run().await,
+            Command::Search(it) => it.run().await,
             Command::CheckSystem(it) => it.run().await,
             Command::Plan(plan) => plan.run(),
             Command::Replay(replay) => replay.run().await,

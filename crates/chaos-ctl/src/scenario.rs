@@ -7,6 +7,7 @@ mod clients;
 mod elections;
 mod engine;
 mod opening;
+pub(crate) mod search;
 mod sequence;
 mod start;
 
@@ -80,6 +81,18 @@ struct EndedRun {
     _lock: Option<Lock>,
 }
 
+impl EndedRun {
+    /// Writes the results and the report. If the results cannot be written, their verdict says so.
+    fn save(&mut self) {
+        if let Err(failure) = write_results(&self.results, &self.dir) {
+            self.results.not_written(&failure.error);
+        } else if let Err(error) = chaos_report::write(&self.dir) {
+            // The verdict stands even without the HTML report.
+            tracing::warn!(%error, "could not write the report");
+        }
+    }
+}
+
 /// The first words of the cluster file. They identify a directory that this command created.
 const MARK: &str = "# Written by `chaos-ctl run`";
 
@@ -90,6 +103,30 @@ const OTHER_DIR: &str = "choose a new or empty directory with --dir";
 const READING_MAX: Duration = Duration::from_mins(10);
 
 impl Run {
+    /// A run in a temporary cluster that prints nothing before its results.
+    pub(crate) fn silent(
+        scenario: Scenario,
+        system: SystemFile,
+        bin: Option<PathBuf>,
+        dir: PathBuf,
+    ) -> Self {
+        Self {
+            seed: scenario.seed.unwrap_or(1),
+            scenario,
+            dir,
+            config: None,
+            system,
+            tls: false,
+            bin,
+            env: Vec::new(),
+            against_calm: false,
+            output: Format::Silent,
+            detail: ResultDetail::Short,
+            repro: String::new(),
+            feed: None,
+        }
+    }
+
     /// Runs the scenario. No process is left, in whatever way the run ends. If the run cannot begin,
     /// no new file is left either.
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
@@ -203,13 +240,8 @@ impl Run {
 
     /// Writes and prints the results. If they cannot be written, they are still printed.
     fn publish(&self, mut ended: EndedRun) -> ProgramExit {
+        ended.save();
         let EndedRun { results, dir, supervisor, .. } = &mut ended;
-        if let Err(failure) = write_results(results, dir) {
-            results.not_written(&failure.error);
-        } else if let Err(error) = chaos_report::write(dir) {
-            // The verdict stands even without the HTML report.
-            tracing::warn!(%error, "could not write the report");
-        }
         if let Some(feed) = &self.feed {
             feed.verdict(results.verdict.name(), &results.why);
             feed.report(&dir.join(chaos_report::FILE_NAME));

@@ -513,7 +513,7 @@ impl Supervisor {
         // Without terms, only the claims show that a former leader has learned of its successor.
         let rivals = self.watch.probes().is_some_and(|it| it.state().claimants(now).count() > 1);
         let has_leader = self.election.is_none() && self.leader.is_some() && !rivals;
-        up && (has_leader || !self.cluster.system().reports_leader())
+        up && (has_leader || !self.cluster.system().file.reports_leader())
     }
 
     fn keeps_up(&self, id: NodeId, now: Instant) -> bool {

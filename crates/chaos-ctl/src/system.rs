@@ -68,6 +68,11 @@ impl SystemFile {
         self.adapter().features()
     }
 
+    /// Whether the nodes tell which of them leads.
+    pub(crate) fn reports_leader(&self) -> bool {
+        !self.features().has_user_client || self.operations.contains(&Operation::Status)
+    }
+
     /// Whether this is the system of a run without `--system`.
     pub(crate) fn is_default(&self) -> bool {
         self.features().reads_cluster_file && self.path.is_none()
@@ -121,11 +126,6 @@ impl System {
     /// Whether the client offers this operation.
     pub(crate) fn offers(&self, operation: Operation) -> bool {
         self.file.operations.contains(&operation)
-    }
-
-    /// Whether the nodes tell which of them leads.
-    pub(crate) fn reports_leader(&self) -> bool {
-        !self.features().has_user_client || self.offers(Operation::Status)
     }
 
     /// The system as the results record it.

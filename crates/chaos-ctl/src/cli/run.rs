@@ -81,7 +81,7 @@ pub(super) struct RunArgs {
     dir: Option<PathBuf>,
 }
 
-fn system_help() -> String {
+pub(super) fn system_help() -> String {
     let names: Vec<&str> = system::BUILTIN.iter().map(|(name, _)| *name).collect();
     format!("A system file, or {}", names.join(" or "))
 }
@@ -384,7 +384,11 @@ impl RunArgs {
 
 /// The default directory of a run. If an earlier run in it has failed, that run is kept under
 /// another name.
-fn usual_dir(scenario: &str, system: &SystemFile, output: Format) -> Result<PathBuf, Failure> {
+pub(super) fn usual_dir(
+    scenario: &str,
+    system: &SystemFile,
+    output: Format,
+) -> Result<PathBuf, Failure> {
     let whose = if system.is_default() { String::new() } else { format!("-{}", system.name) };
     let dir = PathBuf::from(format!(".raft/run-{scenario}{whose}"));
     if let Some(kept) = archive(&dir)?

@@ -1,20 +1,22 @@
-//! `chaos-ctl check-system`, and the settings of a system file on the command line.
+//! `chaos-ctl check-system` and `search`, and the settings of a system file on the command line.
 
 use std::path::PathBuf;
 
 use clap::Args;
+use raft_console::units::HumanDuration;
 
+use super::run::{system_help, usual_dir};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, own_name};
+use crate::scenario::search::Search;
 use crate::scenario::{self, check_system};
 use crate::system::{SystemFile, quoted};
-use crate::verdict::check_text::ResultDetail;
 
 /// Find errors in a system file and its client
 ///
 /// Starts the cluster, tries each operation, restarts a node, and cuts its links. This does not judge
-/// the system: `chaos-ctl run` does. Exit codes: 0 if everything works; 2 otherwise.
+/// the system: `chaos-ctl search` does. Exit codes: 0 if everything works; 2 otherwise.
 #[derive(Debug, Args)]
 pub(super) struct CheckSystemArgs {
     /// The system file (see `chaos-ctl init --system`)
@@ -35,29 +37,61 @@ impl CheckSystemArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         let nodes = system.nodes.unwrap_or(3);
-        let run = scenario::Run {
-            scenario: check_system::scenario(nodes),
-            seed: 1,
-            dir: self.dir.unwrap_or_else(|| format!(".raft/run-check-{}", system.name).into()),
-            config: None,
-            system,
-            tls: false,
-            bin: self.bin.clone(),
-            env: Vec::new(),
-            against_calm: false,
-            output: Format::Silent,
-            detail: ResultDetail::Short,
-            repro: String::new(),
-            feed: None,
-        };
+        let dir = self.dir.unwrap_or_else(|| format!(".raft/run-check-{}", system.name).into());
+        let run =
+            scenario::Run::silent(check_system::scenario(nodes), system, self.bin.clone(), dir);
         let verdict = Box::pin(run.check_system()).await?;
-        let scenario = if nodes < 3 { "power-loss" } else { "isolate-leader" };
         let bin = self.bin.map(|path| ("--bin", path.display().to_string()));
         let options = options(&self.system, &self.set).into_iter().chain(bin);
         let options = options.map(|(option, value)| format!(" {option} {}", quoted(&value)));
         let options = options.collect::<Vec<_>>().concat();
-        Output::stdout().line(&format!("\nnext     {} run {scenario}{options}", own_name()));
+        Output::stdout().line(&format!("\nnext     {} search{options}", own_name()));
         Ok(verdict)
+    }
+}
+
+/// Run the scenarios that suit a system until one finds a violation
+///
+/// The most promising scenarios come first, and each run has a new seed. Exit codes: 0 if no run found
+/// a violation; 5: a safety guarantee was violated; 6: the cluster did not recover; 9: a node exited by
+/// itself; 10: every run was inconclusive.
+#[derive(Debug, Args)]
+pub(super) struct SearchArgs {
+    #[arg(long, value_name = "SYSTEM", default_value = "raft", help = system_help())]
+    system: String,
+    /// Begin no further run after this time
+    #[arg(long = "for", value_name = "TIME", default_value = "10m")]
+    lasts: HumanDuration,
+    /// Change a setting of the system file; can be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
+    set: Vec<(String, String)>,
+    /// The seed of the first run
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// The server program
+    #[arg(long, value_name = "PATH")]
+    bin: Option<PathBuf>,
+    /// The directory for the files of the latest run [default: .raft/run-search-SYSTEM]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
+impl SearchArgs {
+    pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
+        let system = SystemFile::load(&self.system, &self.set)?;
+        let dir = self.dir.map_or_else(|| usual_dir("search", &system, Format::Brief), Ok)?;
+        let bin =
+            self.bin.as_ref().map(|path| format!(" --bin {}", quoted(&path.to_string_lossy())));
+        let (own, place) = (own_name(), quoted(&dir.to_string_lossy()));
+        let search = Search {
+            repro: format!("{own} replay {place}{}", bin.unwrap_or_default()),
+            bin: self.bin.or_else(|| system.other_server()),
+            seed: self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000)),
+            lasts: self.lasts.0,
+            system,
+            dir,
+        };
+        Box::pin(search.run()).await
     }
 }
 

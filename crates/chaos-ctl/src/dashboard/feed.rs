@@ -166,8 +166,8 @@ impl Feed {
         let mut shared = self.shared.lock();
         shared.board.cluster.has_proxies = !faults.capabilities.nets.is_empty();
         shared.board.cluster.foreign = (!system.features().has_full_status).then_some(title);
-        shared.board.cluster.hides_leader = !system.reports_leader();
-        shared.board.fault.hides_leader = !system.reports_leader();
+        shared.board.cluster.hides_leader = !system.file.reports_leader();
+        shared.board.fault.hides_leader = !system.file.reports_leader();
         drop(shared);
         self.shared.lock().board.fault.costs = faults.supervisor.journal().costs.clone();
         faults.supervisor.send_to(Arc::new(self.clone()));

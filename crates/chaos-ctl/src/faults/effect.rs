@@ -64,7 +64,7 @@ impl FaultInjector {
         if effect.next_look <= now {
             effect.next_look = now + INTERVAL;
             let view = self.supervisor.observe().await;
-            let has_leader = !self.capabilities.system.reports_leader()
+            let has_leader = !self.capabilities.system.file.reports_leader()
                 || view.leader().is_some_and(|(leader, _)| !effect.absent.contains(&leader));
             if has_leader {
                 let writes = self.supervisor.writes_without(&effect.absent, &view);

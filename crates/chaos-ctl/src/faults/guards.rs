@@ -21,7 +21,7 @@ impl FaultInjector {
         }
         // If the system does not report its leader, the nodes take turns in this role.
         let in_turn = nodes.iter().cycle().nth(draw.number as usize).copied();
-        let leader = if self.capabilities.system.reports_leader() { leader } else { in_turn };
+        let leader = if self.capabilities.system.file.reports_leader() { leader } else { in_turn };
         let choice = Choice {
             nodes: &nodes,
             leader,

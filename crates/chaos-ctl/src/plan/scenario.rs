@@ -264,11 +264,15 @@ impl Scenario {
         self.check().map_err(|flaw| flaw.what)
     }
 
+    /// All steps that can take place, without the further steps of their sequences.
+    pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
+        let random = self.random.iter().flat_map(|random| &random.faults);
+        random.filter(|step| step.weight > 0).chain(&self.schedule)
+    }
+
     /// All faults that can take place.
     pub(crate) fn faults(&self) -> impl Iterator<Item = &Fault> {
-        let random = self.random.iter().flat_map(|random| &random.faults);
-        let first = random.filter(|step| step.weight > 0).chain(&self.schedule);
-        first.flat_map(Step::sequence).map(|step| &step.fault)
+        self.steps().flat_map(Step::sequence).map(|step| &step.fault)
     }
 
     /// Whether the scenario plans no fault.
@@ -292,8 +296,8 @@ impl Scenario {
 
     /// Whether some fault has this requirement.
     pub(crate) fn requires(&self, part: Requirement) -> bool {
-        let first = self.random.iter().flat_map(|random| &random.faults).chain(&self.schedule);
-        let counts_syncs = first.flat_map(Step::sequence).any(|it| it.after == Some(Trigger::Sync));
+        let counts_syncs =
+            self.steps().flat_map(Step::sequence).any(|it| it.after == Some(Trigger::Sync));
         counts_syncs && part == Requirement::Disk
             || self.faults().any(|fault| fault.needs() == part)
     }

@@ -44,7 +44,7 @@ impl Sequence {
     pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
         let draw = self.steps[0].clone();
         if let Some(trigger) = draw.after.filter(|_| self.event.is_none()) {
-            if trigger == Trigger::NewLeader && !faults.capabilities.system.reports_leader() {
+            if trigger == Trigger::NewLeader && !faults.capabilities.system.file.reports_leader() {
                 return NextStep::Skipped(draw, "the client has no `status`".to_owned());
             }
             if !self.has_happened(trigger, &draw, faults).await {

@@ -48,7 +48,7 @@ impl Supervisor {
         loop {
             let view = self.watch.poll(TIME_LIMIT).await;
             self.leader = view.leader().map(|(leader, claim)| (leader, claim.term));
-            let has_leader = self.leader.is_some() || !self.cluster.system().reports_leader();
+            let has_leader = self.leader.is_some() || !self.cluster.system().file.reports_leader();
             if has_leader && probes.state().is_ready(view.at) {
                 break;
             }
@@ -88,7 +88,7 @@ impl Supervisor {
         let mut lines: Vec<String> =
             idle.map(|id| format!("{id} accepts no write: {}", state.error(id))).collect();
         let leaders: Vec<String> = state.claimants(now).map(|id| id.to_string()).collect();
-        if self.cluster.system().reports_leader() && leaders.len() != 1 {
+        if self.cluster.system().file.reports_leader() && leaders.len() != 1 {
             let who = if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
             lines.push(format!("`status` says `leader: true` for {who}"));
             let failed = |id| Some(format!("`status` of {id} fails: {}", state.status_error(id)?));

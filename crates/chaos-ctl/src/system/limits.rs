@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_console::units::Count;
 
 use super::System;
-use crate::plan::{Condition, Draw, Fault, Requirement, Scenario, Target};
+use crate::plan::{Condition, Draw, Fault, Requirement, Scenario, Step, Target, Trigger};
 use crate::system::{Operation, SystemFile};
 
 /// The maximum number of operations per second if client scripts send them, or if each sync is
@@ -34,6 +34,32 @@ pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
     }
 }
 
+impl SystemFile {
+    /// Why a step or its sequence cannot have its meaning for this system. `None` if it can.
+    pub(crate) fn cannot_take(&self, step: &Step) -> Option<&'static str> {
+        step.sequence().find_map(|step| match (step.until, step.after) {
+            (Some(Condition::SnapshotNeeded), _) if !self.features().has_full_status => {
+                Some("the nodes do not report whether one needs a snapshot")
+            }
+            (_, Some(Trigger::NewLeader)) if !self.reports_leader() => {
+                Some("the client has no `status`")
+            }
+            _ => self.adapter().cannot(&step.fault),
+        })
+    }
+
+    /// The errors that the operations of the client cannot show, each with the reason.
+    pub(crate) fn blind_spots(&self) -> Vec<(&'static str, &'static str)> {
+        let spots = [
+            (Operation::Get, "stale reads", "the client has no `put` and `get`"),
+            (Operation::Cas, "compare-and-swap", "the client has no `cas`"),
+            (Operation::Append, "no write applied twice", "the client has no `append` and `list`"),
+        ];
+        let lacks = |it| self.features().has_user_client && !self.operations.contains(&it);
+        spots.into_iter().filter(|(it, ..)| lacks(*it)).map(|(_, what, why)| (what, why)).collect()
+    }
+}
+
 impl System {
     /// Replaces an end condition that the nodes do not report.
     pub(crate) fn fit_fault(&self, mut draw: Draw) -> Draw {
@@ -47,7 +73,7 @@ impl System {
     fn reports(&self, condition: Condition) -> bool {
         match condition {
             Condition::SnapshotNeeded => self.features().has_full_status,
-            Condition::NewLeader => self.reports_leader(),
+            Condition::NewLeader => self.file.reports_leader(),
             Condition::NextStep | Condition::LastStep => true,
         }
     }
@@ -63,7 +89,7 @@ impl System {
                 "retries of writes: clients do not repeat a write whose outcome is unknown",
             ),
             (
-                !self.reports_leader() && has_roles && scenario.nodes > 1,
+                !self.file.reports_leader() && has_roles && scenario.nodes > 1,
                 "faults of the leader: the client has no `status`, so the nodes took turns as the target",
             ),
         ];

@@ -211,9 +211,8 @@ impl SeenLeaders {
 /// The failed result if a term has several leaders.
 fn two_leaders(leaders: &Leaders) -> Option<(CheckResult, String)> {
     let (term, nodes) = leaders.iter().find(|(_, nodes)| nodes.len() > 1)?;
-    let names: Vec<String> = nodes.iter().map(|id| format!("n{id}")).collect();
-    let all = if names.len() == 2 { "both" } else { "all" };
-    Some((CheckResult::Fail, format!("{} were {all} leaders in term {term}", names.join(" and "))))
+    let (one, other) = (nodes.first()?, nodes.last()?);
+    Some((CheckResult::Fail, format!("n{one} and n{other} were both leaders in term {term}")))
 }
 
 const HOW_HASHES: &str = "compares the hashes of the nodes' states at the same position";

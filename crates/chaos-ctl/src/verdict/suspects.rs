@@ -15,11 +15,11 @@ const EFFECT_US: u64 = 2_000_000;
 /// The maximum number of faults that a violation names.
 const SUSPECTS_MAX: usize = 3;
 
-/// The order in which failed checks explain a run: causes first, and the least concrete finding last.
+/// The order in which failed checks explain a run, the most concrete finding first.
 pub(super) fn rank(id: CheckId) -> u8 {
     match id {
-        CheckId::OneLeader => 0,
-        CheckId::NoWriteLost => 1,
+        CheckId::NoWriteLost => 0,
+        CheckId::OneLeader => 1,
         CheckId::Linearizable => 3,
         CheckId::NoCrash => 4,
         CheckId::Recovered => 5,

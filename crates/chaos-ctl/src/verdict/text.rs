@@ -70,6 +70,25 @@ pub(crate) fn results_text(
     joined(&blocks)
 }
 
+/// Only what went wrong in a run, and where its files are. The last line has the verdict.
+pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> String {
+    if results.exit == ProgramExit::Usage {
+        return joined(&[files(results, dir, width), usage_error(results, width)]);
+    }
+    let mut failed: Vec<&Check> =
+        results.checks.iter().filter(|check| check.verdict == CheckResult::Fail).collect();
+    failed.sort_by_key(|check| super::suspects::rank(check.id));
+    let details = match failed.first().map(|check| check.id) {
+        Some(CheckId::Linearizable) => violation(results, width),
+        _ => store_violations(results.store.as_ref(), width),
+    };
+    let others: Vec<&str> = failed.iter().skip(1).map(|check| in_short(&check.evidence)).collect();
+    let (report, command) = (dir.join(chaos_report::FILE_NAME), &results.command);
+    let places = format!("report     {}\nagain      {command}", report.display());
+    let others = list_block("also found", &others, width);
+    joined(&[others, suspects(results, width), details, places, verdict_line(results, width)])
+}
+
 fn joined(blocks: &[String]) -> String {
     let blocks = blocks.iter().filter(|block| !block.is_empty());
     blocks.map(|block| format!("\n{block}")).collect::<Vec<_>>().join("\n")
