@@ -6,5 +6,5 @@ ports: [CLIENT, PEER]
 lists:
   OTHERS: {others: "$HOST:$PEER"}
 start: exec python3 "$HERE/pysyncobj_server.py"
-client: exec python3 "$HERE/pysyncobj_client.py"
+client: exec python3 "$HERE/relay_client.py"
 operations: [append, list, status]

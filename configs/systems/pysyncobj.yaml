@@ -7,5 +7,5 @@ settings: {READS: log}
 lists:
   OTHERS: {others: "$HOST:$PEER"}
 start: exec python3 "$HERE/pysyncobj_server.py"
-client: exec python3 "$HERE/pysyncobj_client.py"
+client: exec python3 "$HERE/relay_client.py"
 operations: [put, get, cas, status]

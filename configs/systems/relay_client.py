@@ -1,4 +1,4 @@
-"""Client for pysyncobj_server.py, which takes the requests as they are."""
+"""Client for a server that takes the requests as they are."""
 
 import json
 import os
