@@ -208,6 +208,11 @@ mod tests {
             ("nodes: 5", "nodes: 5\nload: {mix: {append: 1}}", "append"),
             ("nodes: 5", "nodes: 5\nload: {mix: {put: 1000001}}", "the share of put"),
             ("nodes: 5", "nodes: 5\nload: {value: 8B}", "are too short to be unique"),
+            ("nodes: 5", "nodes: 5\nneeds: {faults: [clock]}", "no fault of kind `clock`"),
+            ("nodes: 5", "nodes: 5\nneeds: {checks: [votes]}", "one leader per term"),
+            ("at: 10s, ", "at: 10s, after: sync, ", "only allowed in `then`"),
+            ("at: 10s, ", "at: 10s, then: [{at: 1s, kill: {}}], ", "has no `at`"),
+            ("at: 10s, ", "at: 10s, then: [{kill: {target: 8}}], ", "has the target n8"),
             ("target: 3,", "target: 6,", "a fault has the target n6, but there are only 5 nodes"),
             ("leader: 60, follower: 40", "leader: 60, n7: 40", "a fault has the target n7"),
         ];

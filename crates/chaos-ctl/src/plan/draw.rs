@@ -234,6 +234,17 @@ schedule:
         assert_ne!(all(7), all(8));
     }
 
+    #[test]
+    fn each_needed_kind_is_drawn() {
+        let text = MIX.replace("rounds: 200", "rounds: 2\nneeds: {faults: [kill, partition]}");
+        for seed in 0..50 {
+            let mut plan = Plan::new(Scenario::parse(&text).unwrap(), seed);
+            let kinds: BTreeSet<_> =
+                std::iter::from_fn(|| Some(plan.draw()?.fault.kind())).collect();
+            assert_eq!(kinds, [FaultKind::Kill, FaultKind::Partition].into(), "seed {seed}");
+        }
+    }
+
     /// Keeps the random numbers fixed: a recorded seed must mean the same run in every later
     /// version.
     #[test]

@@ -92,6 +92,22 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     expect_changes_detected(&test_dir, &results);
 }
 
+#[test]
+fn steps_of_a_sequence_follow_an_election() {
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["forgotten-votes", "--rounds", "1"]);
+    expect_pass(&output, &results);
+    let faults = faults(&results);
+    let [_, kill, partition, power_loss] = faults.as_slice() else { panic!("{results:#}") };
+    assert!(kill["term_before"].as_u64() < partition["term_before"].as_u64(), "{results:#}");
+    let mut nodes = [kill, partition, power_loss].map(|fault| fault["nodes"].to_string());
+    nodes.sort();
+    assert_eq!(nodes, ["[1]", "[2]", "[3]"]);
+    let executed = test_dir.path("run/executed.yaml");
+    let plan = chaos(&["plan"]).arg(executed).output().unwrap();
+    assert!(text(&plan.stdout).contains(" after a new leader "), "{plan:?}");
+}
+
 /// The short form of the long tests of kills, restarts, pauses, partitions and flipped bits.
 #[test]
 fn faults_of_processes_links_and_files_take_effect_in_one_run() {

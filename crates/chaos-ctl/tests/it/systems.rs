@@ -70,8 +70,10 @@ impl Lab {
 
     /// Waits for the expected exit code, and returns the output with single blanks between words.
     fn expect_of(&self, code: i32, program: &str, args: &[&str]) -> String {
-        let _permit =
-            args.iter().any(|it| ["short.yaml", "replay"].contains(it)).then(Permit::acquire);
+        let _permit = args
+            .iter()
+            .any(|it| ["short.yaml", "replay", "search"].contains(it))
+            .then(Permit::acquire);
         let output = finish(self.command(program, args).spawn().unwrap());
         let said = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{said}");

@@ -1,12 +1,14 @@
 //! Syncs follow `control.json`, and `ledger.json` counts the effects.
 
 use std::fs;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
+use chaos_intercept::{INTERRUPTED, Launcher};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 
-use crate::node::{TestDisk, eventually};
+use crate::node::{PROGRAM, TestDisk, eventually};
 
 fn control(test: &TestDisk, control: &Value) {
     let new = test.disk.dir.join("control.new");
@@ -120,10 +122,12 @@ fn later_sync_writes_a_failed_block_only_if_it_has_changed() {
     control(&test, &json!({"generation": 1, "sync_error": true}));
     let mut node = test.start(
         "
-fd, again = file('log', b'a' * 8192), file('again', b'kept')
+fd, again = file('log', b'LOST'), file('again', b'kept')
+FAR = 4 << 20  # The kernel may write neighbouring blocks together.
+os.pwrite(fd, b'ke..', FAR)
 assert error(os.fsync, fd) == error(os.fsync, again) == errno.EIO
 pause()
-os.pwrite(fd, b'b', 8191); os.fsync(fd)
+os.pwrite(fd, b'pt', FAR + 2); os.fsync(fd)
 os.ftruncate(again, 0); os.pwrite(again, b'kept', 0); os.fsync(again)",
     );
     node.await_pause();
@@ -131,7 +135,24 @@ os.ftruncate(again, 0); os.pwrite(again, b'kept', 0); os.fsync(again)",
     await_ledger(&test, &json!({"generation": 2}));
     node.resume();
     node.succeeds();
-    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 4096);
-    let log = ["\0".repeat(4096), "a".repeat(4095)].concat();
-    assert_eq!(test.files(), format!("again=kept log={log}b"));
+    assert_eq!(test.disk.lose_power(None).unwrap().bytes, 4);
+    assert_eq!(test.files().replace('\0', ""), "again=kept log=kept");
+}
+
+#[test]
+fn launcher_says_if_it_may_have_caused_an_exit() {
+    let test = TestDisk::new();
+    let launcher = Launcher { disk: Some(test.disk.clone()), ..Launcher::default() };
+    let interrupted = "
+signal.signal(signal.SIGALRM, lambda *_: None); signal.setitimer(signal.ITIMER_REAL, 0.0001, 0.0001)
+while libc.fsync(999) and ctypes.get_errno() != errno.EINTR: pass";
+    for (program, is_excused) in [(interrupted, true), ("libc.fsync(999)", false)] {
+        let program = format!(
+            "import ctypes, errno, os, signal; libc = ctypes.CDLL(None, use_errno=True)\n{program}\nos._exit(1)"
+        );
+        let args = launcher.args(&["python3", "-ISc", &program].map(Into::into));
+        let output = Command::new(PROGRAM).args(args).output().unwrap();
+        let log = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(log.trim_end().ends_with(INTERRUPTED), is_excused, "{output:?}");
+    }
 }

@@ -1,6 +1,6 @@
 """A tiny system for tests: node 1 has the data, and the other nodes forward requests to it.
 
-    star.py server   runs a node; with SYNC=no, it never syncs
+    star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs
     star.py client   the client of a node; BUG selects an error
 """
 
@@ -44,7 +44,11 @@ class Store:
         self.values: list[str] = []
         path = Path(os.environ["DATA"], "log")
         self.log = path.open("a")
-        for line in path.read_text().splitlines():
+        self.has_failed = False
+        # A power loss can leave zeros in place of records.
+        records = path.read_text().split("\0")[0].split("\n")[:-1]
+        self.log.truncate(sum(len(line) + 1 for line in records))
+        for line in records:
             self.apply(json.loads(line))
 
     def apply(self, write: Message) -> None:
@@ -59,9 +63,16 @@ class Store:
                 return {"result": "ok", "value": self.keys.get(request["key"])}
             if request["op"] == "list":
                 return {"result": "ok", "values": list(self.values)}
+            if self.has_failed:
+                return {"result": "fail", "error": "a sync has failed"}
             print(json.dumps(request), file=self.log, flush=True)
-            if os.environ["SYNC"] == "yes":
-                os.fsync(self.log.fileno())
+            try:
+                if os.environ["SYNC"] != "no":
+                    os.fsync(self.log.fileno())
+            except OSError:
+                self.has_failed = os.environ["SYNC"] != "ignore"
+                if self.has_failed:
+                    raise
             self.apply(request)
             return {"result": "ok"}
 
@@ -102,6 +113,8 @@ def client() -> None:
         if bug == "exit" and number == 20:
             sys.exit(1)
         answer = {"result": "ok", "value": None} if bug == "invent" else node.ask(request)
+        if bug == "forget" and os.environ["ID"] == "2" and answer.get("value") and request["key"].startswith("bench"):
+            answer["value"] = None
         if bug == "timeout" and number % 3 == 2 and request["op"] == "put" and request["key"].startswith("bench"):
             answer = {"result": "fail", "error": "timed out"}
         print(json.dumps({"id": request["id"], **answer}), flush=True)

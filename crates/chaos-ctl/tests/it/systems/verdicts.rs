@@ -18,6 +18,7 @@ fn power_loss_without_syncs_is_unsafe() {
     lab.scenario(1, POWER_LOSS);
     let said = lab.run(5, &["--set", "SYNC=no"]);
     let present = ["UNSAFE short on star", "star (SYNC=no)", "lost writes, for example"];
+    assert_says(&said, &["faults at that time 1 ", " s n1 lost power"], &[]);
     assert_says(&said, &present, &["term 0", "lists", "raft-server"]);
     let results = lab.results("run");
     let first = results["lists"]["verify"]["findings"][0].as_str().unwrap();
@@ -59,6 +60,54 @@ fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
     lab.scenario(1, POWER_LOSS);
     let said = lab.run(0, &["--set", "BUG=exit"]);
     assert_says(&said, &["a client exited", "n1 writes $DIR/elsewhere"], &["SIGTERM"]);
+}
+
+#[test]
+fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
+    let lab = Lab::new(&[]);
+    lab.scenario(1, "disk_error: {target: all, for: 500ms}");
+    assert_says(&lab.run(0, &[]), &["a power loss follows"], &[]);
+    assert_says(&lab.run(5, &["--set", "SYNC=ignore"]), &["acknowledged writes lost: "], &[]);
+}
+
+#[test]
+fn node_that_lacks_keys_is_named() {
+    let lab = Lab::new(&[]);
+    lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
+    assert_says(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing at n2"], &[]);
+    assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass", "fail"]);
+}
+
+#[test]
+fn run_without_a_needed_fault_or_check_is_inconclusive() {
+    let lab = Lab::new(&[]);
+    lab.scenario(1, "kill: {target: all, downtime: 100ms}}, {at: 0s, membership: {change: grow}");
+    let needs = "needs: {checks: [one leader per term]}\n";
+    fs::write(lab.test_dir.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
+    let reasons = ["no fault of kind membership was injected", "needs this check, but the client"];
+    assert_says(&lab.run(10, &[]), &reasons, &[]);
+}
+
+#[test]
+fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
+    let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
+    let said =
+        lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
+    let again = "chaos-ctl replay .raft/run-search-star UNSAFE power-loss-all on star";
+    assert_says(&said, &["power-loss-all with strict_names", "report.html", again], &["PASS"]);
+    let scenario = lab.read(".raft/run-search-star/scenario.yaml");
+    assert_says(&scenario, &["seed: 7", "strict_names: true"], &[]);
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn search_without_a_violation_says_what_it_has_not_tested() {
+    let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
+    let said = lab.expect(0, &["search", "--system", "star.yaml", "--for", "1s"]);
+    let untested =
+        ["applied twice: the client has no `append`", "fewer than three nodes", "their turn"];
+    assert_says(&said, &untested, &[]);
+    assert_says(&said, &["power-loss-all 1 0 4 ", "PASS star no violation in 1 run"], &[]);
 }
 
 #[test]
