@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_files::clock::monotonic_ns;
 use futures_util::future::join_all;
 use lin_check::store::{Action, Keys, Step, Tolerance, Txn};
 use raft_api::NodeId;
@@ -87,8 +86,9 @@ impl StoreLoad {
         self.state.set_members(members);
     }
 
-    /// Lets the clients begin their calls.
-    pub(crate) fn begin(&self) {
+    /// Lets the clients begin their calls. Their times count from `zero_us` on the monotonic clock.
+    pub(crate) fn begin(&self, zero_us: u64) {
+        self.state.zero_ns.get_or_init(|| zero_us * 1000);
         self.state.enter(LoadPhase::Running);
     }
 
@@ -194,9 +194,9 @@ async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
     let all = Txn::of(vec![Step::Range { keys: Keys::Prefix(main.state.key("")), revision: 0 }]);
     let mut stable = None;
     loop {
-        let called_ns = monotonic_ns();
+        let called_ns = main.state.now_ns();
         let result = main.txn(all.clone()).await;
-        let now_ns = monotonic_ns();
+        let now_ns = main.state.now_ns();
         stable = stable.filter(|(term, _)| *term == main.term && result.is_some());
         if let Some(result) = result {
             let (_, since_ns) = *stable.get_or_insert((main.term, now_ns));

@@ -228,6 +228,8 @@ pub struct StoreViolation {
     pub text: String,
     /// The calls that show it, for readers.
     pub calls: Vec<String>,
+    /// When the last of these calls began, since the start of the load.
+    pub at_us: u64,
 }
 
 impl StoreResult {

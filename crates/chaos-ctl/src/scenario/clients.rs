@@ -176,8 +176,8 @@ impl Clients {
     }
 
     /// Lets the [`StoreLoad`] begin its calls.
-    pub(crate) fn begin_store_load(&self) {
-        self.store.iter().for_each(StoreLoad::begin);
+    pub(crate) fn begin_store_load(&self, zero_us: u64) {
+        self.store.iter().for_each(|store| store.begin(zero_us));
     }
 
     /// Ends the [`StoreLoad`] at once.

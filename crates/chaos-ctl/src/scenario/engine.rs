@@ -136,7 +136,7 @@ impl Engine {
             self.pass(Duration::from_millis(100)).await?;
         }
         // The checks for enough load do not count this load, so it must not take a slow cluster's time.
-        self.clients.begin_store_load();
+        self.clients.begin_store_load(self.begun_us);
         self.pass(ends.saturating_duration_since(Instant::now())).await
     }
 

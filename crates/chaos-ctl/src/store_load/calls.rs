@@ -5,8 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::OnceLock;
 use std::time::Duration;
 
+use chaos_files::clock::monotonic_ns;
 use futures_util::future::select_ok;
 use futures_util::{StreamExt as _, stream};
 use lin_check::store::messages;
@@ -31,7 +33,6 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 
-use super::monotonic_ns;
 use super::wire::{self, LockService};
 use crate::system::adapter::StorePromises;
 use crate::system::channel;
@@ -70,6 +71,8 @@ pub(super) struct LoadState {
     seed: u64,
     /// Tells the keys and leases of this run from those of earlier runs on the same cluster.
     run: u32,
+    /// The time on the monotonic clock from which the run counts.
+    pub(super) zero_ns: OnceLock<u64>,
     phase: watch::Sender<LoadPhase>,
     recording: Mutex<Recording>,
 }
@@ -99,6 +102,7 @@ impl LoadState {
             promises,
             seed,
             run: rand::random::<u32>() >> 1,
+            zero_ns: OnceLock::new(),
             phase: watch::Sender::new(LoadPhase::Waiting),
             recording: Mutex::default(),
         })
@@ -118,6 +122,11 @@ impl LoadState {
         if !connected.is_empty() {
             recording.members = connected;
         }
+    }
+
+    /// The time of the run.
+    pub(super) fn now_ns(&self) -> u64 {
+        monotonic_ns() - self.zero_ns.get().unwrap_or(&0)
     }
 
     pub(super) fn enter(&self, phase: LoadPhase) {
@@ -201,14 +210,14 @@ impl LoadState {
     /// Replaces the action of a call that has just returned.
     fn complete(&self, call: usize, action: Action) {
         let record = &mut self.recording.lock().records[call];
-        (record.returned_ns, record.action) = (monotonic_ns(), action);
+        (record.returned_ns, record.action) = (self.now_ns(), action);
     }
 
     fn add_response(&self, call: usize, notice: Notice) {
         let mut recording = self.recording.lock();
         recording.events += if let Notice::Events(events) = &notice { events.len() } else { 1 };
         let record = &mut recording.records[call];
-        record.returned_ns = monotonic_ns();
+        record.returned_ns = self.now_ns();
         if let Action::Watch(watch) = &mut record.action {
             watch.responses.push((record.returned_ns, notice));
         }
@@ -281,14 +290,14 @@ impl<'a> Caller<'a> {
     fn record(&self, node: NodeId, called_ns: u64, action: Action) -> usize {
         let records = &mut self.state.recording.lock().records;
         let (client, node) = (self.number, node.0);
-        records.push(Record { client, node, called_ns, returned_ns: monotonic_ns(), action });
+        records.push(Record { client, node, called_ns, returned_ns: self.state.now_ns(), action });
         records.len() - 1
     }
 
     /// Chooses a member, and records the call.
     fn begin(&mut self, action: Action) -> (usize, Channel) {
         let (node, channel) = self.member();
-        (self.record(node, monotonic_ns(), action), channel)
+        (self.record(node, self.state.now_ns(), action), channel)
     }
 
     /// The current revision, and whether the server's progress is reliable. `None` if the cluster
@@ -333,7 +342,7 @@ impl<'a> Caller<'a> {
 
     /// A serializable read. Returns whether it was answered.
     pub(super) async fn read_locally(&mut self, keys: Keys) -> bool {
-        let ((node, channel), called_ns) = (self.member(), monotonic_ns());
+        let ((node, channel), called_ns) = (self.member(), self.state.now_ns());
         let Reply::Done((revision, found)) = outcome(wire::read_locally(channel, &keys)).await
         else {
             return false;
@@ -471,7 +480,7 @@ impl<'a> Caller<'a> {
         let ask = |position, delay, lasts| async move {
             sleep(delay).await;
             let (node, channel) = this.state.member(position);
-            let call = this.record(node, monotonic_ns(), action(Reply::Unknown));
+            let call = this.record(node, this.state.now_ns(), action(Reply::Unknown));
             let answer = timeout(lasts, wire::acquire(channel, service, name, lease)).await;
             let is_held = matches!(answer, Ok(Ok(())));
             this.state

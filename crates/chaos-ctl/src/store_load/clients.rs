@@ -6,8 +6,8 @@ use std::time::Duration;
 use lin_check::store::{Keys, Notice, Step, Txn, Watch, lock_key};
 use tokio::time::{Instant, timeout};
 
+use super::OPERATIONS_MIN;
 use super::calls::{Caller, LoadPhase};
-use super::{OPERATIONS_MIN, monotonic_ns};
 
 /// The number of keys that the transactions share.
 const KEYS: u64 = 4;
@@ -116,10 +116,10 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
     let snapshots = caller.snapshots_received().await;
     // After this read, the member is past every snapshot that it had received before.
     let Some(present) = caller.read(keys()).await else { return };
-    let from_ns = monotonic_ns();
+    let from_ns = state.now_ns();
     let goes_on = |_: &Notice| !state.is_full();
     let ended = caller.watch(from(present.revision + 1), asks_for_progress, goes_on).await;
-    let to_ns = monotonic_ns();
+    let to_ns = state.now_ns();
     if ended.is_ok() && snapshots.is_some() && snapshots == caller.snapshots_received().await {
         caller.note_continuous(from_ns, to_ns);
     }

@@ -90,6 +90,7 @@ impl StoreVerdict {
             rule: json!(violation.rule).as_str().unwrap_or_default().to_owned(),
             text: violation.text,
             calls: violation.calls,
+            at_us: violation.at_ns / 1000,
         });
         let checked = serde_json::from_value(json!(audit.checked)).expect("all fields are counts");
         let result = StoreResult { checked, violations: violations.collect() };
@@ -206,8 +207,8 @@ mod tests {
     #[test]
     fn violation_fails_its_check_even_if_the_load_did_not_finish() {
         use CheckResult::{Fail, Unknown};
-        let violation =
-            StoreViolation { rule: Rule::MissedEvent, text: String::new(), calls: Vec::new() };
+        let (text, calls) = Default::default();
+        let violation = StoreViolation { rule: Rule::MissedEvent, text, calls, at_ns: 0 };
         assert_eq!(results(ENOUGH, &[violation], false), [Unknown, Fail, Unknown, Unknown]);
     }
 

@@ -43,6 +43,10 @@ pub(super) fn of(results: &Results, summary: &Summary, dir: &Path) -> Vec<u32> {
             let since_us = results.judgement.as_ref().and_then(|it| it.violation_us);
             since_us.map(|since_us| results.begun_mono_us + since_us)
         }
+        Some(CheckId::Transactions | CheckId::Watches | CheckId::Leases | CheckId::Locks) => {
+            let first = results.store.iter().flat_map(|it| &it.violations).next();
+            first.map(|violation| results.begun_mono_us + violation.at_us)
+        }
         _ => None,
     };
     at_us.map(|at_us| around(&faults, at_us)).unwrap_or_default()

@@ -99,9 +99,11 @@ impl Rule {
         text: String,
         calls: impl IntoIterator<Item = &'a Record>,
     ) -> StoreViolation {
+        let calls: Vec<&Record> = calls.into_iter().collect();
+        let at_ns = calls.iter().map(|call| call.called_ns).max().unwrap_or(0);
         let mut calls: Vec<String> = calls.into_iter().map(Record::to_string).collect();
         calls.dedup();
-        StoreViolation { rule: self, text, calls }
+        StoreViolation { rule: self, text, calls, at_ns }
     }
 }
 
@@ -114,6 +116,9 @@ pub struct StoreViolation {
     pub text: String,
     /// The calls that show it, for people.
     pub calls: Vec<String>,
+    /// When the last of these calls began.
+    #[serde(default)]
+    pub at_ns: u64,
 }
 
 impl fmt::Display for StoreViolation {
