@@ -326,9 +326,9 @@ async fn end_clients(engine: &mut Engine, recovery: Recovery) -> (ClientResults,
         loop {
             match faults.drive(clients.ended()).await {
                 // Without the Raft logs, only the remaining nodes can show lost writes.
-                Ok(EndReason::GaveUp) if !faults.capabilities.system.features().has_known_log => {
-                    faults.supervisor.go_on_without_crashed_nodes();
-                }
+                Ok(EndReason::GaveUp)
+                    if !faults.capabilities.system.features().has_known_log
+                        && faults.supervisor.go_on_without_crashed_nodes() => {}
                 ended => return ended,
             }
         }

@@ -192,9 +192,10 @@ impl Supervisor {
         }
     }
 
-    /// Lets the cluster run on without the nodes that have crashed too often.
-    pub(crate) fn go_on_without_crashed_nodes(&mut self) {
-        self.gave_up = false;
+    /// Lets the cluster run on without the nodes that have crashed too often. Returns whether any is left.
+    pub(crate) fn go_on_without_crashed_nodes(&mut self) -> bool {
+        self.gave_up = !self.nodes.keys().any(|id| self.is_running(*id) || self.is_awaited(*id));
+        !self.gave_up
     }
 
     /// Keeps a node that is down from being started again.
