@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run broken-elections`.
 version: 1
 name: broken-elections
-shows: A node that loses power in an election, right after a sync, starts again and loses no write.
+shows: A node that loses power in an election, during or right after a sync, starts again and loses no write.
 needs: {faults: [power_loss]}
 rounds: 6
 guards: {max_down: all}
@@ -11,4 +11,10 @@ random:
     - kill: {target: leader, downtime: 500ms-2s}
       then:
         - {after: sync, power_loss: {target: any, downtime: 50-300ms}}
+    # With slow disks, the power loss meets the sync of a term or a vote, and can tear its file.
+    - weight: 2
+      kill: {target: leader, downtime: 500ms-2s}
+      then:
+        - {until: last_step, slow_disk: {target: all, sync: 300ms, for: 30s}}
+        - {after: sync, wait: 0-900ms, power_loss: {target: all, downtime: 50-300ms}}
 expect: {longest_gap: 30s}

@@ -10,16 +10,14 @@ random:
   faults:
     # The slow links keep the entries of the new leader from its voter. The old leader has not heard of the
     # new term, and becomes a second candidate in it.
-    - weight: 2
-      until: last_step
+    - until: last_step
       link: {links: all, delay: 50ms, for: 30s}
       then: &second_candidate
         - {wait: 200ms, until: next_step, kill: {target: leader, downtime: 30s}}
         - {after: new_leader, until: new_leader, partition: {target: leader, for: 4s}}
         - power_loss: {target: follower, downtime: 50-300ms}
     # With slow disks, a vote that is sent before its sync is not durable yet.
-    - weight: 1
-      until: last_step
-      slow_disk: {target: all, sync: 60ms, for: 30s}
+    - until: last_step
+      slow_disk: {target: all, sync: 10-150ms, for: 30s}
       then: *second_candidate
 expect: {longest_gap: 30s}

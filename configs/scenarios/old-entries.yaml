@@ -11,10 +11,10 @@ random:
     # Figure 8 of the Raft paper. The first leader returns, and sends a part of its old entries. Then the second
     # leader returns, whose entries have a higher term.
     - until: last_step
-      link: {links: all, delay: 40ms, rate: 64k, for: 1m}
+      link: {links: all, delay: 40ms, rate: 32k, for: 1m}
       then:
         - {wait: 200ms, partition: {target: leader, mode: refuse, for: 5s}}
         - {after: new_leader, until: next_step, partition: {target: leader, mode: refuse, for: 30s}}
-        - {after: new_leader, wait: 200-600ms, until: new_leader, partition: {target: leader, mode: refuse, for: 5s}}
+        - {after: first_commit, until: new_leader, partition: {target: leader, mode: refuse, for: 5s}}
 load: {concurrency: 30}
 expect: {longest_gap: 30s}

@@ -62,7 +62,7 @@ impl FaultInjector {
         // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
         // Torn files of a node that hardly syncs would only keep it from showing its lost writes.
         let is_drawn = !(draw.random_bits >> 32).is_multiple_of(4);
-        let is_torn = self.has_dropped_data && is_in_sync && is_drawn;
+        let is_torn = is_drawn && (self.is_in_sequence || self.has_dropped_data && is_in_sync);
         self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
         Ok(Undo::Kill)
     }

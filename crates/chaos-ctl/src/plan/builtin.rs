@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and the file of each scenario, in the order of the listing.
-pub(crate) const BUILTINS: [(&str, &str); 32] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 34] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
@@ -31,6 +31,8 @@ pub(crate) const BUILTINS: [(&str, &str); 32] = builtins![
     "snapshot-storm",
     "forgotten-votes",
     "broken-elections",
+    "early-acks",
+    "deposed-leaders",
     "old-entries",
     "resent-writes",
     "failed-syncs",

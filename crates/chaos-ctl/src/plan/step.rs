@@ -41,6 +41,8 @@ impl Step {
 pub(crate) enum Trigger {
     /// A node has won an election, so its voters have just voted.
     NewLeader,
+    /// A new leader has applied its first entries.
+    FirstCommit,
     /// The target has completed a sync.
     Sync,
 }
@@ -49,6 +51,7 @@ impl Trigger {
     pub(crate) fn words(self) -> &'static str {
         match self {
             Self::NewLeader => "a new leader",
+            Self::FirstCommit => "a new leader's commit",
             Self::Sync => "a sync",
         }
     }

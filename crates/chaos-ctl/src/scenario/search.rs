@@ -19,22 +19,23 @@ use crate::system::{SystemFile, fit_load};
 use crate::verdict::text::finding_text;
 
 /// The scenarios that find the most common errors. They run first, in this order.
-const FIRST: [&str; 10] = [
+const FIRST: [&str; 12] = [
     "isolate-leader",
     "power-loss-all",
     "isolate-follower",
     "forgotten-votes",
     "resent-writes",
     "old-entries",
+    "deposed-leaders",
     "power-loss",
     "failed-syncs",
+    "early-acks",
     "broken-elections",
     "pause-leader",
 ];
 
-/// The limits of a single run. A violation shows only at its end.
+/// The limits of a run without sequences. A violation shows only at its end.
 const ROUNDS_MAX: u32 = 4;
-const SEQUENCES_MAX: u32 = 6;
 const DURATION_MAX: Duration = Duration::from_secs(20);
 
 /// The options of a search.
@@ -138,8 +139,9 @@ fn short_form(mut scenario: Scenario, system: &SystemFile) -> Result<Scenario, &
     if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
         return Err("the system has fewer than three nodes");
     }
-    let most = if has_sequence(&scenario) { SEQUENCES_MAX } else { ROUNDS_MAX };
-    scenario.rounds = scenario.rounds.map(|rounds| rounds.min(most));
+    if !has_sequence(&scenario) {
+        scenario.rounds = scenario.rounds.map(|rounds| rounds.min(ROUNDS_MAX));
+    }
     scenario.duration = scenario.duration.map(|it| HumanDuration(it.0.min(DURATION_MAX)));
     // A slow cluster is no violation.
     scenario.expect = Expect::default();
@@ -182,7 +184,7 @@ mod tests {
     fn promising_scenarios_come_first_and_sequences_return() {
         let order = names("operations: [put, get, status]", 200);
         assert_eq!(order[..7], FIRST[..7]);
-        assert_eq!(order[10..14], ["forgotten-votes", "kill-random", "resent-writes", "kill-all"]);
+        assert_eq!(order[12..16], ["forgotten-votes", "kill-random", "resent-writes", "kill-all"]);
         let has = |name: &str| order.iter().any(|it| it == name);
         assert!(has("overlap") && !has("replace-nodes") && !has("failed-syncs"), "{order:?}");
     }

@@ -20,6 +20,8 @@ pub(super) struct Sequence {
     /// The term of the last leader, and the syncs of each node, at that time.
     term: u64,
     syncs: BTreeMap<NodeId, u64>,
+    /// The highest index that a node had applied before a new leader was seen.
+    applied: u64,
     /// When the event of the next step was seen.
     event: Option<Instant>,
 }
@@ -37,14 +39,15 @@ impl Sequence {
     /// The steps that follow a step which has just begun. `None` if there are none.
     pub(super) fn of(steps: VecDeque<Draw>, faults: &FaultInjector) -> Option<Self> {
         let (term, syncs) = (leader_term(faults), syncs(faults));
-        (!steps.is_empty()).then(|| Self { steps, since: Instant::now(), term, syncs, event: None })
+        let (since, applied) = (Instant::now(), applied(faults));
+        (!steps.is_empty()).then_some(Self { steps, since, term, syncs, applied, event: None })
     }
 
     /// Looks for the event of the next step.
     pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
         let draw = self.steps[0].clone();
         if let Some(trigger) = draw.after.filter(|_| self.event.is_none()) {
-            if trigger == Trigger::NewLeader && !faults.capabilities.system.file.reports_leader() {
+            if trigger != Trigger::Sync && !faults.capabilities.system.file.reports_leader() {
                 return NextStep::Skipped(draw, "the client has no `status`".to_owned());
             }
             if !self.has_happened(trigger, &draw, faults).await {
@@ -60,7 +63,7 @@ impl Sequence {
     }
 
     async fn has_happened(
-        &self,
+        &mut self,
         trigger: Trigger,
         draw: &Draw,
         faults: &mut FaultInjector,
@@ -68,6 +71,12 @@ impl Sequence {
         let view = faults.supervisor.observe_within(Duration::from_millis(20)).await;
         match trigger {
             Trigger::NewLeader => self.term < leader_term(faults),
+            Trigger::FirstCommit if self.term == leader_term(faults) => {
+                self.applied = applied(faults);
+                false
+            }
+            // Without an applied index in the status, the election must do.
+            Trigger::FirstCommit => self.applied < applied(faults) || self.applied == 0,
             Trigger::Sync => {
                 let now = syncs(faults);
                 let nodes = faults.victims(draw, view.leader().map(|(leader, _)| leader));
@@ -79,6 +88,11 @@ impl Sequence {
 
 fn leader_term(faults: &FaultInjector) -> u64 {
     faults.supervisor.leader().map_or(0, |(_, term)| term)
+}
+
+fn applied(faults: &FaultInjector) -> u64 {
+    let supervisor = &faults.supervisor;
+    supervisor.members().into_iter().map(|id| supervisor.applied(id)).max().unwrap_or(0)
 }
 
 fn syncs(faults: &FaultInjector) -> BTreeMap<NodeId, u64> {

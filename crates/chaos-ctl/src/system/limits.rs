@@ -41,7 +41,7 @@ impl SystemFile {
             (Some(Condition::SnapshotNeeded), _) if !self.features().has_full_status => {
                 Some("the nodes do not report whether one needs a snapshot")
             }
-            (_, Some(Trigger::NewLeader)) if !self.reports_leader() => {
+            (_, Some(Trigger::NewLeader | Trigger::FirstCommit)) if !self.reports_leader() => {
                 Some("the client has no `status`")
             }
             _ => self.adapter().cannot(&step.fault),

@@ -93,6 +93,18 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
+fn step_follows_the_first_commit_of_a_new_leader() {
+    let test_dir = TestDir::new();
+    let (output, results) = scenario(&test_dir, &["old-entries", "--rounds", "1"]);
+    expect_pass(&output, &results);
+    let faults = faults(&results);
+    let [_, _, second, third] = faults.as_slice() else { panic!("{results:#}") };
+    assert!(second["term_before"].as_u64() < third["term_before"].as_u64(), "{results:#}");
+    assert_ne!(second["nodes"], third["nodes"], "{results:#}");
+}
+
+#[test]
 fn steps_of_a_sequence_follow_an_election() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["forgotten-votes", "--rounds", "1"]);
@@ -371,6 +383,8 @@ fn expect_store_history_judged(test_dir: &TestDir) {
 
     let mut lines: Vec<Value> =
         intact.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+    let first_ns = lines[0]["called_ns"].as_u64().unwrap();
+    assert!(first_ns < 60_000_000_000, "the times count from the start of the load: {first_ns}");
     let watches = lines.iter_mut().filter_map(|it| it.pointer_mut("/action/watch/responses"));
     let responses = watches.flat_map(|it| it.as_array_mut().unwrap());
     let mut events = responses.filter_map(|it| it.pointer_mut("/1/events")?.as_array_mut());

@@ -1,0 +1,26 @@
+# Run it with `chaos-ctl run deposed-leaders`.
+version: 1
+name: deposed-leaders
+shows: A leader that returns right after the next election wins no vote with its old log, and gives no outdated answer.
+needs: {faults: [partition]}
+rounds: 10
+guards: {max_down: all}
+random:
+  every: 200-400ms
+  faults:
+    # The old leader returns with the longer log, and only its successor has the newest entries.
+    - weight: 2
+      until: last_step
+      link: {links: all, delay: 30ms, for: 1m}
+      then:
+        - {wait: 100ms, until: next_step, partition: {target: leader, mode: refuse, for: 30s}}
+        - {after: first_commit, until: new_leader, partition: {target: leader, mode: refuse, for: 5s}}
+    # Its clients still wait when their entries are replaced.
+    - {until: new_leader, partition: {target: leader, mode: refuse, for: 5s}}
+    # It resumes, and has noticed neither the time nor its successor.
+    - weight: 2
+      partition: {target: leader, for: 2s}
+      then:
+        - {until: new_leader, pause: {target: leader, for: 5s}}
+load: {concurrency: 24, keys: 4, mix: {put: 40, get: 60}, read_from: any}
+expect: {longest_gap: 30s}
