@@ -540,8 +540,11 @@ impl<'a> Caller<'a> {
         };
         let opened = WatchClient::new(channel).watch(requests).await;
         let mut responses = opened.inspect_err(on_error)?.into_inner();
+        // etcd's progress can overtake the confirmation of a watch, and then does not concern it.
+        let mut counts = state.promises == StorePromises::Strict;
         while let Some(response) = responses.message().await.inspect_err(on_error)? {
-            let Some(notice) = wire::notice(&response) else { continue };
+            counts |= response.created;
+            let Some(notice) = wire::notice(&response).filter(|_| counts) else { continue };
             let goes_on = on_notice(&notice) && !response.canceled;
             self.state.add_response(call, notice);
             if !goes_on {
