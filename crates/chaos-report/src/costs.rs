@@ -50,5 +50,8 @@ fn writes(results: &Results) -> Option<String> {
     let Some(Verification::Done(found)) = &results.lists.as_ref()?.verify else { return None };
     let [lost, all, twice] =
         [results.writes_lost?, found.checked, found.applied_twice].map(grouped);
-    Some(format!("{lost} of {all} acknowledged writes lost, {twice} applied twice"))
+    // The keys of another system do not show whether a write was applied twice.
+    let is_unknown = results.is_foreign() && found.applied_twice == 0;
+    let twice = if is_unknown { String::new() } else { format!(", {twice} applied twice") };
+    Some(format!("{lost} of {all} acknowledged writes lost{twice}"))
 }

@@ -55,7 +55,8 @@ impl FaultInjector {
         let is_in_sync = !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
         if self.capabilities.is_intercepted {
             // A system that seldom syncs has noticed nothing before the last attempt.
-            record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(HANG_MAX)));
+            let noticed = if is_in_sync { HANG_MAX } else { Duration::ZERO };
+            record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(noticed)));
         }
         let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
         count_kills(record, &ended)?;

@@ -88,8 +88,8 @@ pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
                 let others = [(applied_twice, "applied twice"), (unexpected, "other errors")];
                 let others = others.iter().filter(|(count, _)| **count > 0);
                 let others = others.map(|(count, what)| format!(", {count} {what}"));
-                let (lost, others) = (grouped(*lost), others.collect::<Vec<_>>().concat());
-                format!("{lost} acknowledged writes lost{others}: {first}")
+                let lost = counted(*lost, "acknowledged write");
+                format!("{lost} lost{}: {first}", others.collect::<Vec<_>>().concat())
             } else {
                 format!("0 of {} acknowledged writes lost", grouped(*checked))
             };

@@ -54,7 +54,8 @@ fn outage_text(fault: &FaultResult) -> String {
     }
 }
 
-fn action(fault: &FaultResult) -> String {
+/// What was done to the nodes.
+pub(super) fn action(fault: &FaultResult) -> String {
     let nodes = id_list(&fault.nodes);
     match fault.kind {
         FaultKind::Kill => format!("{nodes} killed"),

@@ -34,7 +34,7 @@ pub(super) fn of(results: &Results, summary: &Summary, dir: &Path) -> Vec<u32> {
         results.faults.iter().filter(|it| it.outcome != FaultOutcome::Skipped).collect();
     let failed = results.checks.iter().filter(|it| it.verdict == CheckResult::Fail);
     let at_us = match failed.map(|check| check.id).min_by_key(|id| rank(*id)) {
-        Some(CheckId::NoWriteLost) => return after_lost_writes(results, &faults),
+        Some(CheckId::NoWriteLost) => return near_lost_write(results, &faults),
         Some(CheckId::OneLeader) => SeenLeaders::read(dir).ok().and_then(|it| it.second_us),
         Some(CheckId::EqualStates) => summary.first_divergence.as_ref().map(|(at_us, _)| *at_us),
         Some(CheckId::NoCrash) => summary.first_crash.as_ref().map(|(at_us, _)| *at_us),
@@ -63,18 +63,13 @@ fn around(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
     numbers
 }
 
-/// The faults during or after which the first and the last lost write were acknowledged.
-fn after_lost_writes(results: &Results, faults: &[&FaultResult]) -> Vec<u32> {
+/// The faults at the time of the first lost write, and the next one that took nodes away. Either can have
+/// caused the loss.
+fn near_lost_write(results: &Results, faults: &[&FaultResult]) -> Vec<u32> {
     let Some(load) = &results.lists else { return Vec::new() };
-    let ends = [load.lost_at_us.iter().min(), load.lost_at_us.iter().max()];
-    let next = |since_us: &u64| {
-        let at_us = load.started_mono_us + since_us;
-        let takes_nodes =
-            faults.iter().filter(|it| !matches!(it.kind, FaultKind::Link | FaultKind::SlowDisk));
-        let mut later = takes_nodes.filter(|it| it.until_mono_us.is_none_or(|until| at_us < until));
-        later.next().map(|fault| fault.number)
-    };
-    let mut numbers: Vec<u32> = ends.into_iter().flatten().filter_map(next).collect();
-    numbers.dedup();
-    numbers
+    let Some(since_us) = load.lost_at_us.iter().min() else { return Vec::new() };
+    let at_us = load.started_mono_us + since_us;
+    let mut later = faults.iter().filter(|fault| at_us < fault.at_mono_us);
+    let next = later.find(|it| !matches!(it.kind, FaultKind::Link | FaultKind::SlowDisk));
+    around(faults, at_us).into_iter().chain(next.map(|fault| fault.number)).collect()
 }

@@ -84,7 +84,8 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
     };
     let others: Vec<&str> = failed.iter().skip(1).map(|check| in_short(&check.evidence)).collect();
     let (report, command) = (dir.join(chaos_report::FILE_NAME), &results.command);
-    let places = format!("report     {}\nagain      {command}", report.display());
+    let report = report.exists().then(|| format!("report     {}\n", report.display()));
+    let places = format!("{}again      {command}", report.unwrap_or_default());
     let others = list_block("also found", &others, width);
     joined(&[others, suspects(results, width), details, places, verdict_line(results, width)])
 }
@@ -105,7 +106,9 @@ fn suspects(results: &Results, width: TextWidth) -> String {
     let lines = faults.flat_map(|fault| {
         let torn = fault.torn.iter().take(TORN_MAX);
         let torn = torn.map(|file| width.fold(&format!("{:16}torn on {file}", ""), 18));
-        [fault_text::line(fault, results.begun_mono_us, width)].into_iter().chain(torn)
+        let time = fault_text::number_and_time(fault, results.begun_mono_us);
+        let line = width.fold(&format!("{time}  {}", fault_text::action(fault)), 16);
+        [line].into_iter().chain(torn)
     });
     let lines = lines.collect::<Vec<_>>().join("\n");
     if lines.is_empty() { lines } else { format!("faults at that time\n{lines}") }
