@@ -1,6 +1,6 @@
 //! `chaos-ctl check-system` and `search`, and the settings of a system file on the command line.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use raft_console::units::HumanDuration;
@@ -41,10 +41,7 @@ impl CheckSystemArgs {
         let run =
             scenario::Run::silent(check_system::scenario(nodes), system, self.bin.clone(), dir);
         let verdict = Box::pin(run.check_system()).await?;
-        let bin = self.bin.map(|path| ("--bin", path.display().to_string()));
-        let options = options(&self.system, &self.set).into_iter().chain(bin);
-        let options = options.map(|(option, value)| format!(" {option} {}", quoted(&value)));
-        let options = options.collect::<Vec<_>>().concat();
+        let options = options_text(&self.system, &self.set, self.bin.as_deref());
         Output::stdout().line(&format!("\nnext     {} search{options}", own_name()));
         Ok(verdict)
     }
@@ -80,11 +77,11 @@ impl SearchArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         let dir = self.dir.map_or_else(|| usual_dir("search", &system, Format::Brief), Ok)?;
-        let bin =
-            self.bin.as_ref().map(|path| format!(" --bin {}", quoted(&path.to_string_lossy())));
-        let (own, place) = (own_name(), quoted(&dir.to_string_lossy()));
+        let options = options_text(&self.system, &self.set, self.bin.as_deref());
+        let scenario = quoted(&dir.join("scenario.yaml").to_string_lossy());
         let search = Search {
-            repro: format!("{own} replay {place}{}", bin.unwrap_or_default()),
+            // A replay would use the run's copy of the system file, without the user's repair.
+            repro: format!("{} run {scenario}{options}", own_name()),
             bin: self.bin.or_else(|| system.other_server()),
             seed: self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000)),
             lasts: self.lasts.0,
@@ -100,6 +97,16 @@ pub(super) fn options(system: &str, set: &[(String, String)]) -> Vec<(&'static s
     let set = set.iter().map(|(name, value)| ("--set", format!("{name}={value}")));
     let is_default = system == SystemFile::default().name;
     (!is_default).then(|| ("--system", system.to_owned())).into_iter().chain(set).collect()
+}
+
+/// These options and `--bin` for a command line, each after a space.
+fn options_text(system: &str, set: &[(String, String)], bin: Option<&Path>) -> String {
+    let bin = bin.map(|path| ("--bin", path.display().to_string()));
+    let options = options(system, set).into_iter().chain(bin);
+    options
+        .map(|(option, value)| format!(" {option} {}", quoted(&value)))
+        .collect::<Vec<_>>()
+        .concat()
 }
 
 pub(super) fn name_and_value(text: &str) -> Result<(String, String), String> {

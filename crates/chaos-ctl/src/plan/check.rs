@@ -1,13 +1,17 @@
 //! Checks that a scenario makes sense, and names the place of an error in its file.
 
+use std::time::Duration;
+
 use chaos_files::check::CheckId;
 use chaos_files::fault::FaultKind;
 use raft_console::numbers::counted;
+use raft_console::units::DurationRange;
 use raft_console::yaml;
 use raft_console::yaml::Step::{Item, Key};
 
 use super::fault::Fault;
 use super::scenario::{LoadPlan, MaxDown, Scenario};
+use super::step::Condition;
 use super::target::TargetSelector;
 
 /// An error in a scenario, with its place in the file.
@@ -29,6 +33,9 @@ const VALUE_BYTES_MIN: u64 = 16;
 
 /// The maximum number of nodes.
 const NODES_MAX: u16 = 9;
+
+/// A longer time before a fault is a mistake, and could overflow the clock.
+const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 impl Scenario {
     pub(super) fn check(&self) -> Result<(), ScenarioError> {
@@ -125,6 +132,14 @@ impl Scenario {
                     "`after` and `wait` are only allowed in `then`",
                 ));
             }
+            let last = step.then.last().unwrap_or(step);
+            if matches!(last.until, Some(Condition::NextStep | Condition::LastStep)) {
+                return Err(ScenarioError::new(at, "`until` names a step, but no step follows"));
+            }
+            let waits = step.sequence().filter_map(|it| it.wait.map(DurationRange::max));
+            if waits.chain(step.at).any(|time| WAIT_MAX < time) {
+                return Err(ScenarioError::new(at, "the step would wait for more than a year"));
+            }
             let targets = step.sequence().filter_map(|step| step.fault.target());
             let mut named = targets.flat_map(TargetSelector::named).filter(|_| has_fixed_nodes);
             if let Some(id) = named.find(|id| u64::from(self.nodes) < id.0) {
@@ -210,6 +225,8 @@ mod tests {
             ("nodes: 5", "nodes: 5\nload: {value: 8B}", "are too short to be unique"),
             ("nodes: 5", "nodes: 5\nneeds: {faults: [clock]}", "no fault of kind `clock`"),
             ("nodes: 5", "nodes: 5\nneeds: {checks: [votes]}", "one leader per term"),
+            ("at: 10s, ", "at: 10s, then: [{wait: 999999999s, kill: {}}], ", "more than a year"),
+            ("at: 10s, ", "at: 10s, then: [{until: next_step, kill: {}}], ", "no step follows"),
             ("at: 10s, ", "at: 10s, after: sync, ", "only allowed in `then`"),
             ("at: 10s, ", "at: 10s, then: [{at: 1s, kill: {}}], ", "has no `at`"),
             ("at: 10s, ", "at: 10s, then: [{kill: {target: 8}}], ", "has the target n8"),

@@ -49,6 +49,8 @@ pub(crate) struct Engine {
     next: Option<(Instant, Draw)>,
     /// The rest of the sequence that has begun. Other faults wait for it.
     sequence: Option<Sequence>,
+    /// Whether a sequence has reached its last step, or else why the latest one has not.
+    completion: Option<Result<(), String>>,
     /// The executed faults with their targets, and their times since the warm-up.
     pub(crate) executed: Vec<Step>,
     /// The end of the warm-up.
@@ -59,7 +61,7 @@ pub(crate) struct Engine {
 
 /// If the cluster does not recover within this time after a fault, the run fails.
 const RECOVERY_MAX: Duration = Duration::from_mins(1);
-/// The time between two attempts to begin a fault that the guards do not allow.
+/// The time between two attempts to begin a fault that waits for a healthy cluster.
 const AGAIN: Duration = Duration::from_millis(100);
 /// A fault that the guards do not allow for this long is skipped.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
@@ -93,6 +95,7 @@ impl Engine {
             scheduled,
             next: None,
             sequence: None,
+            completion: None,
             executed: Vec::new(),
             zero: Instant::now(),
             waiting: None,
@@ -117,7 +120,11 @@ impl Engine {
             self.tell_faults();
             self.begin_what_is_due().await?;
             if self.is_done() {
-                return self.settle().await;
+                self.settle().await?;
+                return self.completion.take().unwrap_or(Ok(())).map_err(|why| {
+                    let what = format!("no sequence reached its last step: {why}");
+                    Failure::new(ProgramExit::Inconclusive, what)
+                });
             }
             let wake = self.next_wake();
             let ending = self.faults.drive(sleep_until(wake.into())).await?;
@@ -296,9 +303,11 @@ impl Engine {
         if over {
             return Ok(());
         }
-        if !overlap && !healthy || !self.attempt(&draw, due).await? {
-            let later = Instant::now() + AGAIN;
-            self.next = Some((due.max(later), draw));
+        if !overlap && !healthy {
+            self.next = Some((now + AGAIN, draw));
+        } else if !self.attempt(&draw, due).await? {
+            // The fault keeps its time, from which the limit for the guards counts.
+            self.next = Some((due, draw));
         }
         Ok(())
     }
@@ -317,12 +326,20 @@ impl Engine {
                 NextStep::Skipped(draw, why) => {
                     let record = FaultRecord::new(Some(self.begun), draw.fault.kind(), [].into());
                     self.begun += 1;
-                    self.faults.skip_step(record, why);
-                    self.set_sequence(Vec::new());
+                    self.skip(record, why);
                 }
             }
         }
         Ok(())
+    }
+
+    /// Records a fault that cannot begin, and gives up the rest of its sequence.
+    fn skip(&mut self, record: FaultRecord, why: String) {
+        if self.sequence.is_some() && self.completion != Some(Ok(())) {
+            self.completion = Some(Err(why.clone()));
+        }
+        self.faults.skip_step(record, why);
+        self.set_sequence(Vec::new());
     }
 
     /// Records a fault that begins now. A further step of a sequence keeps its event.
@@ -368,8 +385,7 @@ impl Engine {
         self.begun += 1;
         if !allowed {
             record.is_blocked = true;
-            self.faults.skip_step(record, "the guards did not allow it".to_owned());
-            self.set_sequence(Vec::new());
+            self.skip(record, "the guards did not allow it".to_owned());
             return Ok(true);
         }
         note_next_fault(self.faults.records());
@@ -379,6 +395,9 @@ impl Engine {
         self.note_executed(&executed);
         self.faults.is_in_sequence |= !draw.then.is_empty();
         self.faults.begin(&executed, record, &view).await?;
+        if self.sequence.is_some() && executed.then.is_empty() {
+            self.completion = Some(Ok(()));
+        }
         self.set_sequence(executed.then);
         Ok(true)
     }

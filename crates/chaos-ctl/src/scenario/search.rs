@@ -13,7 +13,7 @@ use super::Run;
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
-use crate::plan::{BUILTINS, Expect, Fault, Requirement, Scenario, Step, builtin};
+use crate::plan::{BUILTINS, Expect, Fault, Requirement, Scenario, Step, Target, builtin};
 use crate::process::signals::Signals;
 use crate::system::{SystemFile, fit_load};
 use crate::verdict::text::finding_text;
@@ -49,7 +49,7 @@ pub(crate) struct Search {
     pub(crate) seed: u64,
     /// No run begins after this time.
     pub(crate) lasts: Duration,
-    /// The command that repeats the run in the directory.
+    /// The command that repeats the latest run.
     pub(crate) repro: String,
 }
 
@@ -135,7 +135,15 @@ fn short_form(mut scenario: Scenario, system: &SystemFile) -> Result<Scenario, &
     if let Some(why) = scenario.steps().find_map(cannot_take) {
         return Err(why);
     }
-    let needs_peers = scenario.requires(Requirement::Net) || has_sequence(&scenario);
+    let mut blind_spots = system.blind_spots().into_iter();
+    let is_needed = |what| scenario.needs.checks.iter().any(|check| check.title() == what);
+    if let Some((_, why)) = blind_spots.find(|(what, _)| is_needed(*what)) {
+        return Err(why);
+    }
+    let hits_follower =
+        scenario.faults().filter_map(Fault::target).any(|it| it.may_be(&Target::Follower));
+    let needs_peers =
+        scenario.requires(Requirement::Net) || has_sequence(&scenario) || hits_follower;
     if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
         return Err("the system has fewer than three nodes");
     }
@@ -186,7 +194,11 @@ mod tests {
         assert_eq!(order[..7], FIRST[..7]);
         assert_eq!(order[12..16], ["forgotten-votes", "kill-random", "resent-writes", "kill-all"]);
         let has = |name: &str| order.iter().any(|it| it == name);
-        assert!(has("overlap") && !has("replace-nodes") && !has("failed-syncs"), "{order:?}");
+        assert!(has("overlap"), "{order:?}");
+        assert_eq!(
+            ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"].map(has),
+            [false; 4]
+        );
     }
 
     #[test]
@@ -194,5 +206,6 @@ mod tests {
         assert!(!names("", 200).contains(&"forgotten-votes".to_owned()));
         let single = ["power-loss-all", "power-loss", "failed-syncs", "kill-all"];
         assert_eq!(names("nodes: 1", 4), single);
+        assert!(!names("nodes: 1", 50).contains(&"gray-leader".to_owned()), "it has no follower");
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use chaos_files::check::CheckId;
 use raft_console::units::Count;
 
 use super::System;
@@ -53,10 +54,17 @@ impl SystemFile {
         let spots = [
             (Operation::Get, "stale reads", "the client has no `put` and `get`"),
             (Operation::Cas, "compare-and-swap", "the client has no `cas`"),
-            (Operation::Append, "no write applied twice", "the client has no `append` and `list`"),
+            (
+                Operation::Append,
+                CheckId::NoWriteTwice.title(),
+                "the client has no `append` and `list`",
+            ),
         ];
         let lacks = |it| self.features().has_user_client && !self.operations.contains(&it);
-        spots.into_iter().filter(|(it, ..)| lacks(*it)).map(|(_, what, why)| (what, why)).collect()
+        let spots = spots.into_iter().filter(|(it, ..)| lacks(*it));
+        let watches = (CheckId::Watches.title(), "only a built-in client has this load");
+        let watches = self.features().store.is_none().then_some(watches);
+        spots.map(|(_, what, why)| (what, why)).chain(watches).collect()
     }
 }
 

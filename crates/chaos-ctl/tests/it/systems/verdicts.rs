@@ -89,11 +89,30 @@ fn run_without_a_needed_fault_or_check_is_inconclusive() {
 }
 
 #[test]
+fn run_without_a_complete_sequence_is_inconclusive() {
+    let lab = Lab::new(&[(", status", "")]);
+    let then = "then: [{after: new_leader, kill: {target: all}}]";
+    lab.scenario(1, &format!("kill: {{target: all, downtime: 100ms}}, {then}"));
+    assert_says(&lab.run(10, &[]), &["no sequence reached its last step: "], &[]);
+}
+
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn random_fault_without_a_target_is_skipped_in_the_end() {
+    let lab = Lab::new(&[]);
+    let random =
+        "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
+    let scenario = format!("version: 1\nname: short\nnodes: 1\nrounds: 1\n{random}\n");
+    fs::write(lab.test_dir.path("short.yaml"), scenario).unwrap();
+    assert_says(&lab.run(10, &[]), &["the guards did not allow it"], &[]);
+}
+
+#[test]
 fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
     let said =
         lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
-    let again = "chaos-ctl replay .raft/run-search-star UNSAFE power-loss-all on star";
+    let again = "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no UNSAFE";
     assert_says(&said, &["power-loss-all with strict_names", "report.html", again], &["PASS"]);
     let scenario = lab.read(".raft/run-search-star/scenario.yaml");
     assert_says(&scenario, &["seed: 7", "strict_names: true"], &[]);
@@ -104,8 +123,11 @@ fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
 fn search_without_a_violation_says_what_it_has_not_tested() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
     let said = lab.expect(0, &["search", "--system", "star.yaml", "--for", "1s"]);
-    let untested =
-        ["applied twice: the client has no `append`", "fewer than three nodes", "their turn"];
+    let untested = [
+        "applied twice, snapshot-storm: the client has no",
+        "fewer than three nodes",
+        "their turn",
+    ];
     assert_says(&said, &untested, &[]);
     assert_says(&said, &["power-loss-all 1 0 4 ", "PASS star no violation in 1 run"], &[]);
 }
