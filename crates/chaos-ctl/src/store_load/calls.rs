@@ -233,6 +233,8 @@ pub(super) struct Caller<'a> {
     home: Option<Member>,
     /// The term in the last answer to a transaction.
     pub(super) term: u64,
+    /// That term before the last grant of a lease.
+    grant_term: u64,
     /// The time that an answered transaction has taken, until the next pause.
     latency: Duration,
 }
@@ -254,7 +256,7 @@ impl<'a> Caller<'a> {
     pub(super) fn new(state: &'a LoadState, number: u64) -> Self {
         let mut random = ChaCha8Rng::seed_from_u64(state.seed);
         random.set_stream(number + 1);
-        Self { state, number, random, home: None, term: 0, latency: Duration::ZERO }
+        Self { state, number, random, home: None, term: 0, grant_term: 0, latency: Duration::ZERO }
     }
 
     pub(super) fn pick(&mut self, range: Range<u64>) -> u64 {
@@ -382,6 +384,7 @@ impl<'a> Caller<'a> {
     /// Returns the id and the TTL of a new lease. The server may raise the TTL.
     pub(super) async fn grant(&mut self, ttl: i64) -> Option<(i64, Duration)> {
         let lease = i64::from(self.state.run) << 32 | i64::from(self.state.serial());
+        self.grant_term = self.term;
         let (call, channel) = self.begin(Action::Grant { lease, reply: Reply::Unknown });
         let request = etcd::LeaseGrantRequest { ttl, id: lease };
         let reply = outcome(async {
@@ -409,11 +412,20 @@ impl<'a> Caller<'a> {
             // A leader of etcd that was replaced does not know the leases of its successor. Its
             // answer does not show that the lease has ended.
             Reply::Done(None) if self.state.promises == StorePromises::Documented => Reply::Failed,
+            // It can also revoke a lease by its own timer, although its successor has renewed it.
+            Reply::Done(_) if self.may_have_former_leader().await => Reply::Unknown,
             reply => reply,
         };
         let is_confirmed = matches!(reply, Reply::Done(Some(_)));
         self.state.complete(call, Action::Renew { lease, reply });
         is_confirmed
+    }
+
+    /// Whether the cluster is etcd, and its leader may have changed since the last grant.
+    async fn may_have_former_leader(&mut self) -> bool {
+        let key = Keys::One(self.state.key(""));
+        self.state.promises == StorePromises::Documented
+            && (self.read(key).await.is_none() || self.term != self.grant_term)
     }
 
     /// Asks for the time that a lease has left. Returns false if the client needs another answer.
