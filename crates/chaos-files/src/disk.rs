@@ -23,6 +23,9 @@ pub struct Control {
     pub slow_sync_ms: Option<[u64; 2]>,
     /// Whether syncs hang.
     pub sync_hangs: bool,
+    /// Only for a launcher: whether a sync hangs only if it has more blocks than each of the last few.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub only_large: bool,
     /// Whether syncs fail.
     pub sync_error: bool,
     /// Whether syncs report success, and do nothing.

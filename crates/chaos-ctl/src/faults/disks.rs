@@ -23,6 +23,8 @@ use crate::supervisor::Supervisor;
 const SETTLE_MAX: Duration = Duration::from_secs(10);
 /// In this time, a node reads its control file more than once.
 const BETWEEN_HANGS: Duration = Duration::from_millis(25);
+/// How long a power loss waits for a large sync.
+const LARGE_SYNC_MAX: Duration = Duration::from_secs(1);
 /// In this time, a node can repeat a failed sync, and acknowledge its writes.
 const AFTER_FAILED_SYNC: Duration = Duration::from_millis(500);
 /// How long a scenario waits until a node needs space on its full disk.
@@ -269,6 +271,22 @@ impl FaultInjector {
     async fn cut_power_briefly(&mut self, nodes: &BTreeSet<NodeId>) -> Result<(), Failure> {
         let view = self.supervisor.observe().await;
         self.cut_power(nodes, Some(Duration::ZERO), &view).await.map(drop)
+    }
+
+    /// Waits a moment for a sync with more blocks than usual, and lets it hang. Such a sync splits a page of a
+    /// tree, or has a record that crosses a block, so a torn write does the most harm there.
+    pub(super) async fn hang_large_sync(
+        &mut self,
+        nodes: &BTreeSet<NodeId>,
+    ) -> Result<(), Failure> {
+        let generations =
+            self.control_disks(nodes, |it| (it.sync_hangs, it.only_large) = (true, true))?;
+        let disks = self.capabilities.disks.as_ref();
+        let holds = |(id, generation): (&NodeId, &u64)| {
+            disks.is_some_and(|disks| disks.holds_back(*id, *generation))
+        };
+        self.supervisor.wait_until(LARGE_SYNC_MAX, |_| generations.iter().any(holds)).await?;
+        self.control_disks(nodes, |control| control.only_large = false).map(drop)
     }
 
     /// Makes syncs hang until there is unsynced data. Without this, a power loss would often drop

@@ -52,6 +52,15 @@ impl FaultInjector {
         let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
         // In a sequence, the moment counts. A correct node may have synced everything by then.
         record.count(TIMED, self.is_in_sequence.into());
+        // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
+        let is_drawn = !(draw.random_bits >> 32).is_multiple_of(4);
+        if is_drawn
+            && self.has_dropped_data
+            && !self.is_in_sequence
+            && self.capabilities.is_intercepted
+        {
+            self.hang_large_sync(&record.nodes).await?;
+        }
         let is_in_sync = !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
         if self.capabilities.is_intercepted {
             // A system that seldom syncs has noticed nothing before the last attempt.
@@ -60,9 +69,7 @@ impl FaultInjector {
         }
         let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
         count_kills(record, &ended)?;
-        // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
         // Torn files of a node that hardly syncs would only keep it from showing its lost writes.
-        let is_drawn = !(draw.random_bits >> 32).is_multiple_of(4);
         let is_torn = is_drawn && (self.is_in_sequence || self.has_dropped_data && is_in_sync);
         self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
         Ok(Undo::Kill)

@@ -1,6 +1,6 @@
 //! Slow, hanging and failing syncs: reads `control.json` and writes `ledger.json`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,6 +14,16 @@ use super::files::{FileId, replace};
 
 /// How long the exit of the launcher waits for syncs in progress.
 const FINISH_MAX: Duration = Duration::from_secs(10);
+
+/// A large sync has more blocks than each of this many syncs before it.
+const USUAL_SYNCS: usize = 4;
+
+/// The changes of a file that a sync would make durable.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unsynced {
+    pub(super) bytes: u64,
+    pub(super) blocks: u64,
+}
 
 /// The faults of a disk, and their counters.
 #[derive(Debug)]
@@ -32,7 +42,20 @@ struct FaultState {
     ledger: Ledger,
     /// For each file with a hanging sync, the bytes that the sync would make durable.
     unsynced: BTreeMap<FileId, u64>,
+    /// The numbers of blocks in the last syncs that were not large.
+    usual: VecDeque<u64>,
     random: ChaCha8Rng,
+}
+
+impl FaultState {
+    fn is_large(&mut self, blocks: u64) -> bool {
+        let is_large = self.usual.len() == USUAL_SYNCS && self.usual.iter().all(|it| *it < blocks);
+        if !is_large {
+            self.usual.push_front(blocks);
+            self.usual.truncate(USUAL_SYNCS);
+        }
+        is_large
+    }
 }
 
 impl SyncFaults {
@@ -42,6 +65,7 @@ impl SyncFaults {
             control: Control::default(),
             ledger: Ledger::of_this_process(),
             unsynced: BTreeMap::new(),
+            usual: VecDeque::new(),
             random: ChaCha8Rng::seed_from_u64(0),
         };
         let faults = Self {
@@ -85,7 +109,7 @@ impl SyncFaults {
     pub(super) fn run<T>(
         &self,
         can_fail: bool,
-        unsynced: impl Fn() -> BTreeMap<FileId, u64>,
+        unsynced: impl Fn() -> BTreeMap<FileId, Unsynced>,
         sync: impl FnOnce() -> T,
     ) -> Option<T> {
         let mut state = self.state.lock();
@@ -99,7 +123,12 @@ impl SyncFaults {
             let control = state.control.clone();
             let measured = MutexGuard::unlocked(&mut state, &unsynced);
             if state.control == control {
-                state.unsynced.extend(measured);
+                if control.only_large
+                    && !state.is_large(measured.values().map(|it| it.blocks).sum())
+                {
+                    break;
+                }
+                state.unsynced.extend(measured.into_iter().map(|(file, it)| (file, it.bytes)));
             }
             self.changed.wait_while(&mut state, |state| state.control == control);
         }

@@ -16,7 +16,7 @@ use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 
 use super::content::{self, BLOCK};
-use super::faults::SyncFaults;
+use super::faults::{SyncFaults, Unsynced};
 use super::files::{FileId, Handle, Tree, if_found, link_to};
 use super::open::{self, Opened};
 use super::{Disk, Mark, mappings};
@@ -267,13 +267,18 @@ impl RunningDisk {
         self.tracked.lock().values().filter(|file| file.is_file()).cloned().collect()
     }
 
-    /// The number of bytes that a power loss would destroy in a file.
-    fn unsynced(&self, file: &Handle) -> Option<(FileId, u64)> {
+    /// What a power loss would destroy in a file.
+    fn unsynced(&self, file: &Handle) -> Option<(FileId, Unsynced)> {
         if !file.is_file() || self.disk.is_exempt(file.id()) {
             return None;
         }
-        let durable = self.disk.durable(file.id()).ok()?;
-        Some((file.id(), content::difference(&file.read().ok()?, &durable).ok()?))
+        let (present, durable) = (file.read().ok()?, self.disk.durable(file.id()).ok()?);
+        let mut blocks = 0;
+        let bytes = content::compare(&present, present.metadata().ok()?.len(), &durable, |_, _| {
+            blocks += 1;
+            Ok(())
+        });
+        Some((file.id(), Unsynced { bytes: bytes.ok()?, blocks }))
     }
 
     /// Removes the copies of files that can never appear again.

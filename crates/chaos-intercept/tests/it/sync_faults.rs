@@ -49,6 +49,20 @@ for it in [fd, fd, file('other', b'LOST!')]: threading.Thread(target=os.fsync, a
 }
 
 #[test]
+fn only_a_large_sync_hangs_on_request() {
+    let test = TestDisk::new();
+    control(&test, &json!({"generation": 1, "sync_hangs": true, "only_large": true}));
+    let mut node = test.start(
+        "
+fd = file('log', b'')
+for blocks in [1, 2, 1, 1, 2, 3]: os.write(fd, b'a' * 4096 * blocks); os.fsync(fd)",
+    );
+    await_ledger(&test, &json!({"unsynced_bytes": 3 * 4096, "syncs": 5}));
+    node.signal(Signal::SIGKILL);
+    node.wait();
+}
+
+#[test]
 fn hanging_sync_outlasts_signals_and_ends_with_the_fault() {
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_hangs": true}));
