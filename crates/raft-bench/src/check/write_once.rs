@@ -89,13 +89,11 @@ impl KeyCheck<'_> {
         result.wrong_reads = present.iter().map(|key| key.missed_by.len() as u64).sum();
         result.lost = missing.len() as u64;
         result.checked += result.lost;
-        if result.checked < all {
-            let unread = all - result.checked;
-            let unread = format!("{unread} of {all} keys could not be read: {why_unread}");
-            if result.is_clean() {
-                return (Verification::Undone(unread), Losses::default());
-            }
-            result.find(|| unread);
+        let unread = (result.checked < all).then(|| {
+            format!("{} of {all} keys could not be read: {why_unread}", all - result.checked)
+        });
+        if let Some(unread) = unread.clone().filter(|_| result.is_clean()) {
+            return (Verification::Undone(unread), Losses::default());
         }
         missing.sort_by_key(|wanted| wanted.acknowledged);
         for wanted in &missing {
@@ -104,6 +102,7 @@ impl KeyCheck<'_> {
         for key in &present {
             result.find(|| format!("{} is missing at n{}", self.describe(key), key.missed_by[0]));
         }
+        unread.into_iter().for_each(|unread| result.find(|| unread));
         let times =
             missing.iter().map(|it| it.acknowledged.saturating_duration_since(self.started));
         (Verification::Done(result), times.collect())
