@@ -21,6 +21,19 @@ pub fn check(text: &str) -> Result<(), String> {
     Address::parse(text).map(drop)
 }
 
+/// The beginning of an address that is the path of a Unix socket. It is internal to the project.
+#[doc(hidden)]
+pub const UNIX: &str = "unix://";
+
+/// Checks an address at which a node listens. It may also be a Unix socket, or have the port 0.
+pub(crate) fn check_listen(text: &str) -> Result<(), String> {
+    match (text.strip_prefix(UNIX), text.strip_suffix(":0")) {
+        (Some(path), _) if !path.is_empty() => Ok(()),
+        (None, Some(host)) => check_host(host),
+        _ => check(text),
+    }
+}
+
 impl Address {
     pub(crate) fn new(host: &str, port: u64) -> Result<Self, String> {
         match u16::try_from(port) {

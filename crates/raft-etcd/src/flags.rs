@@ -6,11 +6,13 @@
 mod cluster_file;
 mod data_dir;
 mod joining;
+mod settings;
 mod sources;
 mod table;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod urls;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -36,6 +38,7 @@ Member:
   --data-dir DIR                       [default: NAME.etcd]
   --listen-client-urls URLS            [default: http://localhost:2379]
   --advertise-client-urls URLS         [default: the first of --listen-client-urls]
+  --listen-client-http-urls URLS       Further URLs. All serve both gRPC and HTTP
   --listen-peer-urls URLS              [default: http://localhost:2380]
   --listen-metrics-urls URLS           Serve /metrics, /livez and /readyz there
   --log-level LEVEL                    debug, info, warn or error [default: info]
@@ -60,6 +63,8 @@ TLS, for the https URLs:
   --peer-client-key-file FILE          Its key
   --peer-cert-allowed-cn LIST          Peers need one of these common names
   --peer-cert-allowed-hostname LIST    Peers need a certificate for one of these hosts
+  --auto-tls                           Make a self-signed certificate for clients
+  --peer-auto-tls                      The same for peers, which then accept anyone
   --tls-min-version VERSION            TLS1.2 or TLS1.3 [default: TLS1.2]
   --tls-max-version VERSION            [default: TLS1.3]
   --cipher-suites LIST                 [default: all with ECDHE and AES-GCM or ChaCha20]
@@ -74,9 +79,11 @@ Timing and limits:
   --auto-compaction-retention N        Hours, a duration, or revisions [default: 0, which is off]
   --watch-progress-notify-interval D   [default: 5s]
 
-Each flag is also a variable, such as ETCD_DATA_DIR. Flags that only tune etcd are ignored. A flag for
-TLS that cannot take effect stops the start.
+Each flag is also a variable, such as ETCD_DATA_DIR. The log names the flags that have no effect. Such a
+flag stops the start only if data or a protection would be lost.
 ";
+
+const LOG_LEVELS: [&str; 7] = ["info", "debug", "warn", "error", "dpanic", "panic", "fatal"];
 
 /// What the command line asks for.
 #[derive(Debug)]
@@ -88,12 +95,14 @@ pub enum Invocation {
 }
 
 /// The settings of a member.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Flags {
-    /// The values of the flags that take effect, by their names without dashes.
+    /// The values of the flags that take effect, by their names without dashes. A switch that is off is absent.
     values: BTreeMap<String, String>,
     /// The flags and variables without effect.
     ignored: Vec<String>,
+    /// A sentence for each setting whose missing effect the operator should know.
+    warnings: Vec<String>,
 }
 
 /// Whether a process with these arguments, which begin with the program, wants to be etcd. A variable
@@ -143,7 +152,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         let text = format!("etcd Version: {etcd}\nThis program is raft-server {own}\n");
         return Ok(Invocation::Print(text));
     }
-    let mut flags = Flags { values: BTreeMap::new(), ignored: Vec::new() };
+    let mut flags = Flags::default();
     let mut given = sources::environment(environment, &mut flags.ignored)?;
     for (name, flag) in from_command_line {
         let is_contradicted = |it: &&sources::Setting| it.value != flag.value;
@@ -155,21 +164,38 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         }
         given.insert(name, flag);
     }
-    flags.add(given)?;
+    let mut refusals = flags.add(given);
     if let Some(path) = flags.values.remove("config-file") {
         // Like etcd, the program then reads only the file.
-        flags.refuse_tls_beside_file()?;
-        let replaced = std::mem::take(&mut flags.values).into_keys();
-        flags.ignored.extend(replaced.map(|name| format!("--{name} (because of --config-file)")));
-        flags.add(sources::file(Path::new(&path))?)?;
-        if flags.value("config-file").is_some() {
-            let error = format!("`config-file` in {path} is not supported");
-            return Err(Failure::usage(error).hint("write all settings into one file"));
+        for (name, value) in std::mem::take(&mut flags.values) {
+            if table::is_for_tls(&name) || urls::items(&value).any(urls::is_secure) {
+                flags.warn(&format!("--{name}"), "--config-file replaces all flags and variables");
+            } else {
+                flags.ignored.push(format!("--{name} (because of --config-file)"));
+            }
         }
+        refusals = flags.add(sources::file(Path::new(&path))?);
+        flags.ignored.extend(flags.values.remove_entry("config-file").map(|(key, _)| key));
     }
-    flags.choice("log-level", &["info", "debug", "warn", "error", "panic", "fatal"])?;
-    flags.choice("log-format", &["console", "json"])?;
-    Ok(Invocation::Start(flags))
+    refusals.extend(flags.check());
+    flags.warn_of_tls();
+    joined(refusals).map_or(Ok(Invocation::Start(flags)), Err)
+}
+
+/// Makes one error of all refusals, so that the operator needs only one more start.
+fn joined(mut refusals: Vec<Failure>) -> Option<Failure> {
+    if refusals.len() < 2 {
+        return refusals.pop();
+    }
+    let lines = refusals.iter().map(|Failure { error, hint, .. }| match hint {
+        Some(hint) => format!("\n  {error}: {hint}"),
+        None => format!("\n  {error}"),
+    });
+    Some(Failure::usage(format!(
+        "{} settings stop the start:{}",
+        refusals.len(),
+        lines.collect::<String>()
+    )))
 }
 
 impl Flags {
@@ -180,12 +206,12 @@ impl Flags {
 
     /// The value of `--log-level`.
     pub fn log_level(&self) -> Option<&str> {
-        self.value("log-level")
+        self.value("log-level").and_then(|_| self.choice("log-level", &LOG_LEVELS).ok())
     }
 
     /// Whether the log has the format JSON.
     pub fn logs_json(&self) -> bool {
-        self.value("log-format") == Some("json")
+        self.value("log-format").is_some_and(|format| format.eq_ignore_ascii_case("json"))
     }
 
     /// The flags and variables that have no effect.
@@ -193,20 +219,52 @@ impl Flags {
         &self.ignored
     }
 
-    fn add(&mut self, given: sources::Given) -> Result<(), Failure> {
+    /// The sentences that the log should show as warnings.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    fn warn(&mut self, shown: &str, why: &str) {
+        self.warnings.push(format!("{shown} has no effect: {why}"));
+    }
+
+    /// Takes the settings of a source, and returns the refusals.
+    fn add(&mut self, given: sources::Given) -> Vec<Failure> {
+        let mut refusals = Vec::new();
         for (name, sources::Setting { shown, value }) in given {
-            match table::find(&name).map(|flag| flag.treatment) {
-                Some(_) if value.is_empty() => (),
-                Some(Treatment::Used) => drop(self.values.insert(name, value)),
-                Some(Treatment::Ignored) => self.ignored.push(shown),
-                Some(Treatment::Refused(_)) if table::is_off(&name, &value) => (),
-                Some(Treatment::Refused(hint)) => {
-                    return Err(Failure::usage(format!("{shown} is not supported")).hint(hint));
+            // Only a file can have such a key, and etcd ignores it too.
+            let Some(flag) = table::find(&name) else {
+                self.warn(&shown, "etcd has no such setting");
+                continue;
+            };
+            match flag.treatment {
+                _ if value.is_empty() => (),
+                Treatment::Ignored => self.ignored.push(shown),
+                _ if table::is_off(&name, &value) => (),
+                _ if flag.is_switch && table::switch(&value).is_none() => {
+                    refusals.push(invalid(&name, &value, "true or false"));
                 }
-                None => return Err(sources::unknown(&shown)),
+                Treatment::Used => drop(self.values.insert(name, value)),
+                Treatment::Missing(why) => self.warn(&shown, why),
+                Treatment::Refused(hint) => {
+                    refusals.push(Failure::usage(format!("{shown} is not supported")).hint(hint));
+                }
             }
         }
-        Ok(())
+        refusals
+    }
+
+    /// Finds the errors that do not depend on the other members.
+    fn check(&self) -> Vec<Failure> {
+        let choices = [
+            self.choice("log-level", &LOG_LEVELS).err(),
+            self.choice("log-format", &["console", "json"]).err(),
+            self.expects_cluster().err(),
+            self.refuse_discovery().err(),
+        ];
+        let settings = self.settings().into_iter().filter_map(Result::err);
+        let others = self.url_refusals().into_iter().chain(self.tls_refusals());
+        choices.into_iter().flatten().chain(settings).chain(others).collect()
     }
 
     fn value(&self, name: &str) -> Option<&str> {
@@ -224,7 +282,7 @@ impl Flags {
     /// Returns the value of a flag that has one of these values. The first one is the default.
     fn choice(&self, name: &str, values: &[&'static str]) -> Result<&'static str, Failure> {
         let value = self.value(name).unwrap_or(values[0]);
-        let known = values.iter().copied().find(|known| *known == value);
+        let known = values.iter().copied().find(|known| known.eq_ignore_ascii_case(value));
         known.ok_or_else(|| invalid(name, value, &format!("one of {}", values.join(", "))))
     }
 }

@@ -158,6 +158,16 @@ impl Credentials {
         self
     }
 
+    /// Lets a client accept the certificate of any server. Internal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn trusting_any_server(mut self) -> Self {
+        let verifier =
+            hosts::AnyServer(self.client.crypto_provider().signature_verification_algorithms);
+        Arc::make_mut(&mut self.client).dangerous().set_certificate_verifier(Arc::new(verifier));
+        self
+    }
+
     fn server(&self) -> io::Result<Arc<ServerConfig>> {
         self.server.clone().ok_or_else(|| io::Error::other("a server needs a certificate"))
     }

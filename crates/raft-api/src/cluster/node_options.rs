@@ -51,7 +51,7 @@ pub(super) fn check(
         let list = |role, addresses: Option<Vec<String>>| {
             let addresses = addresses.unwrap_or_default();
             let at = [Key("nodes"), Item(position), Key("listen"), Key(role)];
-            let checked = addresses.iter().try_for_each(|it| address::check(it));
+            let checked = addresses.iter().try_for_each(|it| address::check_listen(it));
             checked.map(|()| addresses).map_err(|what| source.error(&at, what))
         };
         let raw::Listen { peer, client, http } = node.listen.clone().unwrap_or_default();

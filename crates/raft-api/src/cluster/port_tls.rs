@@ -25,7 +25,7 @@ pub struct PortTls {
     pub server: [PathBuf; 2],
     /// The same for the connections that a node opens to its peers.
     pub client: [PathBuf; 2],
-    /// The authorities. Without them, which is possible only for clients, nobody needs a certificate.
+    /// The authorities. Without them, nobody needs a certificate, and a node accepts that of any peer.
     pub ca: Option<PathBuf>,
     /// Unless it is empty, the other end needs one of these common names.
     pub allowed_names: Vec<String>,
@@ -107,11 +107,14 @@ pub(super) fn check(
         }
     }
     let is_for_peers = port == "peers";
+    let needs_ca = is_for_peers && raw.verify != Some(false);
     let (has_ca, has_client) = (raw.ca.is_some(), raw.client_cert.is_some());
     let min = raw.min_version.unwrap_or(Version::Tls12);
     let max = raw.max_version.unwrap_or(Version::Tls13);
     for (key, is_wrong, what) in [
-        ("ca", is_for_peers && !has_ca, "is missing: a node cannot check its peers without it"),
+        ("ca", needs_ca && !has_ca, "is missing: a node cannot check its peers without it"),
+        ("verify", raw.verify == Some(false) && has_ca, "is false, so `ca` would have no effect"),
+        ("verify", raw.verify.is_some() && !is_for_peers, "is only for peers"),
         ("allowed_names", raw.allowed_names.is_some() && !has_ca, "needs `ca`"),
         ("allowed_hosts", raw.allowed_hosts.is_some() && !has_ca, "needs `ca`"),
         ("client_cert", has_client && !is_for_peers, "is only for peers"),
@@ -125,7 +128,7 @@ pub(super) fn check(
         }
     }
     let plain = raw.plain.unwrap_or_default();
-    let checked = plain.iter().try_for_each(|it| address::check(it));
+    let checked = plain.iter().try_for_each(|it| address::check_listen(it));
     checked.map_err(|what| source.error(&at("plain"), what))?;
     let path = |key, path: String| {
         if path.trim().is_empty() {

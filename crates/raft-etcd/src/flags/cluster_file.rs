@@ -4,28 +4,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder};
 use std::hash::Hasher as _;
 use std::io;
-use std::net::IpAddr;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
-use std::time::Duration;
 
 use fnv::FnvHasher;
 use raft_api::cluster::TlsMode;
 use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 use raft_console::files::write_whole;
-use raft_console::units::{ByteSize, HumanDuration, parse_duration};
+use serde_json::json;
 
-use super::data_dir::{NODE_DIR, refuse_other_stores};
+use super::data_dir::refuse_other_stores;
+use super::urls::{
+    CLIENT_PORT, LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, PEER_PORT, address_of, is_secure,
+    items, may_be_same,
+};
 use super::{Flags, invalid};
-use crate::{ClusterMembers, split_url};
+use crate::ClusterMembers;
 
 const FILE: &str = "cluster.yaml";
 
 const FIRST_LINE: &str = "# raft-server writes this file from etcd's flags at each start.\n";
-
-/// A command has at most 16 MiB, and is slightly longer than its request.
-const REQUEST_BYTES_MAX: u64 = 15 << 20;
 
 /// Who a member is, according to its directory or to the cluster that it joins.
 #[derive(Debug, PartialEq, Eq)]
@@ -45,8 +44,6 @@ impl Flags {
         &self,
         stored: Option<StoredMember>,
     ) -> Result<(ClusterSpec, NodeId), Failure> {
-        // An invalid value stops every start.
-        self.expects_cluster()?;
         let is_member = stored.is_some();
         let (member, names) = match stored {
             Some(mut stored) => {
@@ -88,9 +85,9 @@ impl Flags {
         let dir = self.data_dir();
         refuse_other_stores(&dir)?;
         refuse_foreign_file(&dir)?;
+        let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
         let text =
-            [FIRST_LINE, &self.nodes(member, names)?, &self.settings()?, &self.tls_section()?]
-                .concat();
+            [FIRST_LINE, &self.nodes(member, names)?, &settings, &self.tls_section()?].concat();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
         created.map_err(|error| self.unwritable(&error))?;
         Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))
@@ -125,7 +122,7 @@ impl Flags {
             let error = format!("--initial-cluster has no member with the name `{name}`");
             return Err(Failure::usage(error).hint("set --name to the name of this member"));
         };
-        let advertised = self.addresses("initial-advertise-peer-urls")?;
+        let advertised = self.addresses("initial-advertise-peer-urls", PEER_PORT)?;
         if !advertised.is_empty() && !advertised.iter().any(|it| may_be_same(it, peer)) {
             return Err(Failure::usage(format!(
                 "--initial-cluster has {peer} for {name}, but --initial-advertise-peer-urls \
@@ -152,7 +149,11 @@ impl Flags {
         for item in items(list) {
             let parts = item.split_once('=');
             let (name, url) = parts.ok_or_else(|| invalid("initial-cluster", item, "NAME=URL"))?;
-            members.entry(name.to_owned()).or_insert(address_of("initial-cluster", url)?);
+            members.entry(name.to_owned()).or_insert(address_of(
+                "initial-cluster",
+                url,
+                PEER_PORT,
+            )?);
         }
         Ok(members)
     }
@@ -173,16 +174,8 @@ impl Flags {
     }
 
     /// The address for peers of a member that no list contains.
-    fn own_peer_address(&self) -> Result<String, Failure> {
-        let advertised = self.addresses("initial-advertise-peer-urls")?;
-        let listen = self.addresses("listen-peer-urls")?;
-        Ok(match advertised.first().or(listen.first()) {
-            Some(address) if advertised.is_empty() && is_unspecified(address) => {
-                format!("localhost:{}", host_and_port(address).1)
-            }
-            Some(address) => address.clone(),
-            None => DEFAULT_PEER.to_owned(),
-        })
+    pub(super) fn own_peer_address(&self) -> Result<String, Failure> {
+        self.own_address(["initial-advertise-peer-urls", LISTEN_PEERS], PEER_PORT)
     }
 
     /// Returns the sections `cluster` and `nodes`.
@@ -191,31 +184,30 @@ impl Flags {
         member: &StoredMember,
         names: &BTreeMap<NodeId, String>,
     ) -> Result<String, Failure> {
-        let listen = |flag, default: &str| {
-            let given = self.addresses(flag)?;
-            Ok::<_, Failure>(if given.is_empty() { vec![default.to_owned()] } else { given })
+        let listen = |flag, port: u16| {
+            let given = self.listen_addresses(flag, |_| true)?;
+            Ok::<_, Failure>(if given.is_empty() {
+                vec![format!("localhost:{port}")]
+            } else {
+                given
+            })
         };
-        let (peers, clients) = (
-            listen("listen-peer-urls", DEFAULT_PEER)?,
-            listen("listen-client-urls", DEFAULT_CLIENT)?,
-        );
-        let http = self.addresses("listen-metrics-urls")?;
-        let client = match self.addresses("advertise-client-urls")?.first() {
-            Some(address) => address.clone(),
-            None if is_unspecified(&clients[0]) => {
-                let error = format!("clients cannot connect to {}", clients[0]);
-                return Err(Failure::usage(error).hint("set --advertise-client-urls"));
-            }
-            None => clients[0].clone(),
-        };
+        let mut clients = listen(LISTEN_CLIENTS[0], CLIENT_PORT)?;
+        clients.extend(self.listen_addresses(LISTEN_CLIENTS[1], |_| true)?);
+        let http = self.listen_addresses(LISTEN_METRICS, |url| !is_secure(url))?;
+        let listen =
+            json!({ "peer": listen(LISTEN_PEERS, PEER_PORT)?, "client": clients, "http": http });
+        let client = self.own_address(["advertise-client-urls", LISTEN_CLIENTS[0]], CLIENT_PORT)?;
+        let mut metrics = self.urls(LISTEN_METRICS).filter_map(|url| url.strip_prefix("http://"));
+        let http = metrics.find(|address| !address.ends_with(":0")).unwrap_or("off");
         let peer = member.peers.get(&member.id).cloned();
         let peer = peer.map_or_else(|| self.own_peer_address(), Ok)?;
         let mut lines = vec![
             format!("cluster: {{name: {}}}\nnodes:", quoted(&member.cluster)),
             format!("  - id: {}\n    name: {}", member.id.0, quoted(self.name())),
             format!("    peer: {}\n    client: {}", quoted(&peer), quoted(&client)),
-            format!("    http: {}", quoted(http.first().map_or("off", String::as_str))),
-            format!("    listen: {{peer: {peers:?}, client: {clients:?}, http: {http:?}}}"),
+            format!("    http: {}", quoted(http)),
+            format!("    listen: {listen}"),
         ];
         // In etcd, a name can be empty, and two members can have the same name.
         let mut taken = BTreeSet::from(["", self.name()]);
@@ -229,77 +221,7 @@ impl Flags {
         }
         Ok(lines.join("\n") + "\n")
     }
-
-    /// Returns the sections `raft`, `storage` and `etcd`.
-    fn settings(&self) -> Result<String, Failure> {
-        let heartbeat = self.positive("heartbeat-interval", 100)?;
-        let timeout = self.positive("election-timeout", 1000)?;
-        if timeout / 3 < heartbeat {
-            return Err(Failure::usage(format!(
-                "--election-timeout {timeout} is less than three times --heartbeat-interval {heartbeat}"
-            )));
-        }
-        let request = self.positive("max-request-bytes", 3 << 19)?.min(REQUEST_BYTES_MAX);
-        let command = ByteSize((request + (1 << 20)).max(4 << 20));
-        let mut lines = vec![
-            format!("raft:\n  heartbeat: {heartbeat}ms"),
-            format!("  election_timeout: {timeout}-{}ms", timeout.saturating_mul(2)),
-            format!("  command_max: {}", command.0),
-            "  snapshot: {entries: 1g, bytes: 128MiB} # The history makes a snapshot large."
-                .to_owned(),
-            format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB"),
-        ];
-        if let Some(value) = self.value("quota-backend-bytes") {
-            let bytes = value.parse::<i64>().ok();
-            let bytes = bytes.ok_or_else(|| invalid("quota-backend-bytes", value, "a number"))?;
-            // 0 asks for the default, and a negative number for no quota.
-            lines
-                .extend((bytes > 0).then(|| format!("  quota: {}", bytes.clamp(4 << 10, 1 << 50))));
-        }
-        lines.push(format!("etcd:\n  request_max: {request}"));
-        lines.push(format!("  operations_max: {}", self.positive("max-txn-ops", 128)?));
-        lines.extend(self.duration("watch-progress-notify-interval", "progress_interval")?);
-        lines.extend(self.retention()?);
-        Ok(lines.join("\n") + "\n")
-    }
-
-    /// Returns the line for automatic compaction, if it is on.
-    fn retention(&self) -> Result<Option<String>, Failure> {
-        const FLAG: &str = "auto-compaction-retention";
-        let mode = self.choice("auto-compaction-mode", &["periodic", "revision"])?;
-        let value = self.value(FLAG).unwrap_or("0");
-        match (mode, value.parse::<u64>()) {
-            (_, Ok(0)) => Ok(None),
-            ("revision", Ok(count)) => Ok(Some(format!("  keep_revisions: {count}"))),
-            ("revision", Err(_)) => Err(invalid(FLAG, value, "a number of revisions")),
-            (_, Ok(hours)) => Ok(Some(format!("  keep_age: {hours}h"))),
-            (_, Err(_)) => self.duration(FLAG, "keep_age"),
-        }
-    }
-
-    /// Returns the line with this key for a flag with a duration, unless the duration is 0.
-    fn duration(&self, flag: &str, key: &str) -> Result<Option<String>, Failure> {
-        let Some(value) = self.value(flag).filter(|value| *value != "0") else { return Ok(None) };
-        let time = parse_duration(value).ok();
-        let time = time.ok_or_else(|| invalid(flag, value, "a duration such as 30s or 1h30m"))?;
-        let raised = HumanDuration(time.max(Duration::from_millis(100)));
-        Ok((!time.is_zero()).then(|| format!("  {key}: {raised}")))
-    }
-
-    fn positive(&self, flag: &str, default: u64) -> Result<u64, Failure> {
-        let Some(value) = self.value(flag) else { return Ok(default) };
-        let number = value.parse().ok().filter(|&number| number > 0);
-        number.ok_or_else(|| invalid(flag, value, "a number from 1 on"))
-    }
-
-    /// The addresses in a flag with URLs, as `host:port`.
-    fn addresses(&self, flag: &str) -> Result<Vec<String>, Failure> {
-        items(self.value(flag).unwrap_or_default()).map(|url| address_of(flag, url)).collect()
-    }
 }
-
-const DEFAULT_PEER: &str = "localhost:2380";
-const DEFAULT_CLIENT: &str = "localhost:2379";
 
 /// Refuses a directory with a cluster file that must not be replaced.
 fn refuse_foreign_file(dir: &Path) -> Result<(), Failure> {
@@ -319,31 +241,6 @@ fn refuse_foreign_file(dir: &Path) -> Result<(), Failure> {
         return Err(Failure::usage(error).hint(hint));
     }
     Ok(())
-}
-
-pub(super) fn items(list: &str) -> impl Iterator<Item = &str> {
-    list.split(',').map(str::trim).filter(|item| !item.is_empty())
-}
-
-fn address_of(flag: &str, url: &str) -> Result<String, Failure> {
-    split_url(url)
-        .map(|(_scheme, address)| address.to_owned())
-        .ok_or_else(|| invalid(flag, url, "a URL such as http://10.0.0.1:2379"))
-}
-
-fn host_and_port(address: &str) -> (Option<IpAddr>, &str) {
-    let (host, port) = address.rsplit_once(':').unwrap_or_default();
-    (host.trim_matches(['[', ']']).parse().ok(), port)
-}
-
-fn is_unspecified(address: &str) -> bool {
-    host_and_port(address).0.is_some_and(|ip| ip.is_unspecified())
-}
-
-/// Whether two addresses can be equal after a lookup of their host names.
-fn may_be_same(one: &str, other: &str) -> bool {
-    let ((ip, port), (other_ip, other_port)) = (host_and_port(one), host_and_port(other));
-    port == other_port && (ip == other_ip || ip.is_none() || other_ip.is_none())
 }
 
 fn quoted(text: &str) -> String {

@@ -4,7 +4,8 @@ use raft_api::contact::MemberRecord;
 use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 
-use super::cluster_file::items;
+use super::table::DISCOVERY;
+use super::urls::{items, unix_path};
 use super::{Flags, StoredMember};
 use crate::{ClusterMember, ClusterMembers, split_url};
 
@@ -24,6 +25,17 @@ impl Flags {
     /// Whether the flags say that the cluster exists.
     pub fn expects_cluster(&self) -> Result<bool, Failure> {
         Ok(self.choice("initial-cluster-state", &["new", "existing"])? == "existing")
+    }
+
+    /// Without discovery, each member would found a cluster of its own. As in etcd, a restart needs none.
+    pub(super) fn refuse_discovery(&self) -> Result<(), Failure> {
+        match DISCOVERY.split(' ').find(|flag| self.value(flag).is_some()) {
+            Some(flag) if !self.node_dir().join("IDENTITY").exists() => {
+                let error = format!("--{flag} is not supported");
+                Err(Failure::usage(error).hint("list all members in --initial-cluster"))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The settings with which the process asks the other nodes before its first start, and its place
@@ -107,6 +119,7 @@ impl Flags {
         if client_urls.is_empty() {
             client_urls.extend(all("listen-client-urls").next());
         }
+        client_urls.retain(|url| split_url(url).is_some() || unix_path(url).is_some());
         MemberRecord { peer_urls, client_urls, ..MemberRecord::default() }
     }
 }

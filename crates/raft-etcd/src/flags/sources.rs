@@ -86,15 +86,17 @@ pub(super) fn file(path: &Path) -> Result<Given, Failure> {
         }
     };
     for (key, value) in keys.into_iter().flatten() {
-        match (key.strip_suffix("-transport-security"), &value) {
+        // etcd reads its file as JSON, whose keys Go compares without regard to case.
+        let name = key.to_ascii_lowercase();
+        match (name.strip_suffix("-transport-security"), &value) {
             (Some("client" | "peer"), Value::Null) => (),
             (Some(port @ ("client" | "peer")), Value::Mapping(section)) => {
                 for (inner, value) in section {
-                    let inner = flag_value(inner);
+                    let inner = flag_value(inner).to_ascii_lowercase();
                     add(&flag_in_section(port, &inner), &format!("{key}.{inner}"), value)?;
                 }
             }
-            _ => add(&key, &key, &value)?,
+            _ => add(&name, &key, &value)?,
         }
     }
     Ok(given)
@@ -118,7 +120,11 @@ fn flag_value(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
         Value::Bool(value) => value.to_string(),
-        Value::Number(value) => value.to_string(),
+        // Helm writes a large number with an exponent. Rust prints it without one.
+        Value::Number(value) => match value.as_f64().filter(|_| value.is_f64()) {
+            Some(number) => number.to_string(),
+            None => value.to_string(),
+        },
         Value::String(value) => value.clone(),
         Value::Sequence(items) => list(items.iter().collect()),
         Value::Mapping(keys) => list(keys.values().collect()),
@@ -126,7 +132,7 @@ fn flag_value(value: &Value) -> String {
     }
 }
 
-pub(super) fn unknown(shown: &str) -> Failure {
+fn unknown(shown: &str) -> Failure {
     Failure::usage(format!("{shown} is not a flag of etcd that this program knows"))
         .hint("`etcd --help` lists the flags")
 }

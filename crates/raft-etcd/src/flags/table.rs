@@ -6,7 +6,10 @@ pub(super) enum Treatment {
     Used,
     /// The flag tunes a part that this program does not have, or asks for what it always does.
     Ignored,
-    /// The program does not start, and gives this hint, unless the flag is switched off.
+    /// The program lacks the feature, and warns with this text unless the flag is switched off.
+    Missing(&'static str),
+    /// Without the feature, data or a protection would be lost. The program does not start, and gives this
+    /// hint, unless the flag is switched off.
     Refused(&'static str),
 }
 
@@ -21,9 +24,13 @@ pub(super) struct Flag {
 const TLS: [&str; 2] = [
     "cert-file key-file trusted-ca-file client-cert-allowed-cn client-cert-allowed-hostname \
      peer-cert-file peer-key-file peer-trusted-ca-file peer-client-cert-file peer-client-key-file \
-     peer-cert-allowed-cn peer-cert-allowed-hostname cipher-suites tls-min-version tls-max-version",
-    "client-cert-auth peer-client-cert-auth peer-skip-client-san-verification",
+     peer-cert-allowed-cn peer-cert-allowed-hostname cipher-suites tls-min-version tls-max-version \
+     client-crl-file peer-crl-file",
+    "client-cert-auth peer-client-cert-auth peer-skip-client-san-verification auto-tls peer-auto-tls",
 ];
+
+/// The flags with which etcd finds the initial members by itself. The last one is a section of its file.
+pub(super) const DISCOVERY: &str = "discovery discovery-srv discovery-endpoints discovery-config";
 
 /// Each row has the flags with a value, and then the switches.
 const FLAGS: &[(Treatment, &str, &str)] = &[
@@ -33,9 +40,10 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          listen-metrics-urls advertise-client-urls initial-advertise-peer-urls initial-cluster \
          initial-cluster-state initial-cluster-token heartbeat-interval election-timeout \
          quota-backend-bytes max-request-bytes max-txn-ops auto-compaction-mode \
-         auto-compaction-retention watch-progress-notify-interval",
+         auto-compaction-retention watch-progress-notify-interval listen-client-http-urls",
         "",
     ),
+    (Treatment::Used, DISCOVERY, ""),
     (
         Treatment::Ignored,
         "snapshot-count snapshot-catchup-entries max-snapshots max-wals max-learners feature-gates \
@@ -48,63 +56,37 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          log-rotation-config-json metrics distributed-tracing-address distributed-tracing-service-name \
          distributed-tracing-instance-id distributed-tracing-sampling-rate v2-deprecation \
          discovery-fallback proxy-failure-wait proxy-refresh-interval proxy-dial-timeout \
-         proxy-write-timeout proxy-read-timeout bcrypt-cost auth-token-ttl self-signed-cert-validity",
+         proxy-write-timeout proxy-read-timeout bcrypt-cost auth-token-ttl self-signed-cert-validity \
+         socket-options distributed-tracing-sampling-rate-per-million discovery-srv-name \
+         discovery-proxy discovery-token discovery-dial-timeout discovery-request-timeout \
+         discovery-keepalive-time discovery-keepalive-timeout discovery-cert discovery-key \
+         discovery-cacert discovery-user discovery-password",
         "initial-election-tick-advance pre-vote strict-reconfig-check socket-reuse-port \
          socket-reuse-address enable-grpc-gateway enable-pprof enable-log-rotation debug \
          enable-distributed-tracing initial-corrupt-check compact-hash-check-enabled \
          enable-lease-checkpoint enable-lease-checkpoint-persist memory-mlock \
-         txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag unsafe-no-fsync",
+         txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag unsafe-no-fsync \
+         discovery-insecure-transport discovery-insecure-skip-tls-verify",
     ),
     (Treatment::Used, TLS[0], TLS[1]),
     // With this certificate, etcd's gateway for JSON connects to its own member.
     (Treatment::Ignored, "client-cert-file client-key-file", ""),
+    (Treatment::Missing("this server has no users and no passwords"), "auth-token", ""),
+    (Treatment::Missing("this server refuses all requests from web pages"), "cors", ""),
+    (Treatment::Missing("this server has only the v3 API"), "enable-v2v3", "enable-v2"),
+    (Treatment::Missing("the log is always in the data directory"), "wal-dir", ""),
     (
         Treatment::Refused(
-            "such certificates identify nobody: name files with --cert-file or --peer-cert-file",
+            "remove the list: web pages can read only /metrics and the health checks",
         ),
-        "",
-        "auto-tls peer-auto-tls",
-    ),
-    (
-        Treatment::Refused(
-            "this server reads no revocation lists: list the allowed names, or replace the authority",
-        ),
-        "client-crl-file peer-crl-file",
+        "host-whitelist",
         "",
     ),
     (
-        Treatment::Refused("write --trusted-ca-file or --peer-trusted-ca-file"),
-        "ca-file peer-ca-file",
+        Treatment::Refused("this program is no proxy: let the clients connect to the members"),
+        "proxy",
         "",
     ),
-    (
-        Treatment::Refused(
-            "this server has no users and no passwords. The section `access` of a cluster file gives \
-             rights to certificates",
-        ),
-        "auth-token",
-        "",
-    ),
-    (
-        Treatment::Refused("the URLs of --listen-client-urls serve both gRPC and HTTP"),
-        "listen-client-http-urls",
-        "",
-    ),
-    (
-        Treatment::Refused(
-            "remove this setting: the server refuses every JSON request with the header `Origin`, \
-             which web pages send",
-        ),
-        "cors host-whitelist",
-        "",
-    ),
-    (
-        Treatment::Refused("list all members in --initial-cluster"),
-        "discovery discovery-srv discovery-srv-name discovery-proxy discovery-token discovery-endpoints",
-        "",
-    ),
-    (Treatment::Refused("this server has only the v3 API"), "proxy enable-v2v3", "enable-v2"),
-    (Treatment::Refused("the log is always in the data directory"), "wal-dir", ""),
     (
         Treatment::Refused("`raft-server recover` makes a new cluster from the data of one member"),
         "",
@@ -132,15 +114,31 @@ pub(super) fn may_protect(name: &str) -> bool {
     is_for_tls(name) || find(name).is_some_and(|it| matches!(it.treatment, Treatment::Refused(_)))
 }
 
-/// Whether this value of a switch or of a refused flag asks for nothing.
+/// Whether this value of a flag asks for nothing.
 pub(super) fn is_off(name: &str, value: &str) -> bool {
     match name {
         "proxy" => value == "off",
         "auth-token" => value == "simple",
         "cors" | "host-whitelist" => value == "*",
-        _ => {
-            find(name).is_some_and(|flag| flag.is_switch)
-                && ["false", "False", "FALSE", "f", "F", "0"].contains(&value)
-        }
+        _ => find(name).is_some_and(|flag| flag.is_switch) && switch(value) == Some(false),
     }
+}
+
+/// Reads a switch, in the spellings of Go and of YAML 1.1.
+pub(super) fn switch(value: &str) -> Option<bool> {
+    match value.to_ascii_lowercase().as_str() {
+        "1" | "t" | "true" | "y" | "yes" | "on" => Some(true),
+        "0" | "f" | "false" | "n" | "no" | "off" => Some(false),
+        _ => None,
+    }
+}
+
+/// Reads a whole number in the spellings of Go, such as `0x400`, `02000` and `1_024`.
+pub(super) fn integer(value: &str) -> Option<i64> {
+    let value = value.replace('_', "").to_ascii_lowercase();
+    let bases = [("0x", 16), ("0b", 2), ("0o", 8)];
+    let prefixed =
+        bases.iter().find_map(|(prefix, base)| Some((value.strip_prefix(prefix)?, *base)));
+    let (digits, base) = prefixed.unwrap_or((&value, if value.starts_with('0') { 8 } else { 10 }));
+    i64::from_str_radix(digits, base).ok()
 }

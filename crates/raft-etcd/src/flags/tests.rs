@@ -102,7 +102,7 @@ fn limits_and_listen_addresses_reach_the_cluster_file() {
     let node = config.node(id).unwrap();
     assert_eq!([&node.peer, &node.client, &node.http], ["localhost:9", "[::1]:1", "h:3"]);
     let listen = config.listen_lists(node);
-    assert_eq!([listen.peer, listen.client].concat(), ["0.0.0.0:9", "[::1]:1", "localhost:2"]);
+    assert_eq!([listen.peer, listen.client].concat(), ["[::]:9", "[::1]:1", "localhost:2"]);
     assert_eq!(
         (config.node_name(id), config.memory_limits.quota),
         ("it's".to_owned(), Some(8 << 30))
@@ -135,15 +135,75 @@ fn flag_replaces_variable_and_file_replaces_both() {
     fs::write(&file, text).unwrap();
     let given = flags(&line, "").unwrap();
     assert_eq!((given.data_dir(), given.value("max-txn-ops")), ("c.etcd".into(), Some("9")));
-    assert!(flags(&line, "ETCD_CERT_FILE=f").is_err());
-    for (text, error) in [
-        (text.replace("client-cert-auth: false", "auto-tls: true"), "is not supported"),
-        (text.replace("client-transport", "clients-transport"), "is not a flag"),
-        (format!("{text}config-file: other.yml"), "`config-file` in "),
-    ] {
-        fs::write(&file, text).unwrap();
-        assert!(flags(&line, "").unwrap_err().error.contains(error));
+    let warning = "--cert-file has no effect: --config-file replaces all flags and variables";
+    assert_eq!(flags(&line, "ETCD_CERT_FILE=f").unwrap().warnings(), [warning]);
+    fs::write(&file, format!("{text}nmae: d\nconfig-file: other.yml")).unwrap();
+    assert!(flags(&line, "").unwrap().warnings()[0].starts_with("`nmae` in "));
+}
+
+/// The cluster file for a configuration file of etcd.
+fn start_with_file(text: &str) -> ClusterSpec {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("etcd.yml");
+    fs::write(&file, format!("data-dir: {}\n{text}\n", dir.path().display())).unwrap();
+    let given = flags(&format!("--config-file {}", file.display()), "").expect(text);
+    given.write_cluster_file(None).expect(text).0
+}
+
+#[test]
+fn values_of_the_file_mean_what_they_mean_in_etcd() {
+    for quota in ["8589934592", "8.589934592e+09", "0x200000000", "8_589_934_592", "0100000000000"]
+    {
+        let config = start_with_file(&format!("quota-backend-bytes: {quota}"));
+        assert_eq!(config.memory_limits.quota, Some(8 << 30), "{quota}");
     }
+    for interval in ["1500000000", "1.5e+9", "1.5s", "1s500ms", "1500000us"] {
+        let config = start_with_file(&format!("watch-progress-notify-interval: {interval}"));
+        assert_eq!(config.etcd.progress_interval, Duration::from_millis(1500), "{interval}");
+    }
+    let secure = "listen-client-urls: https://h:1\nClient-Transport-Security:\n  Cert-File: /c\n  \
+                  key-file: /k\n  client-cert-auth:";
+    for off in ["no", "No", "off", "n", "false", "0"] {
+        assert_eq!(start_with_file(&format!("{secure} {off}")).tls.client_scheme(), "https");
+    }
+    assert_eq!(flags("--log-level INFO", "").unwrap().log_level(), Some("info"));
+}
+
+#[test]
+fn one_error_has_all_refusals() {
+    let line = "--proxy on --discovery-srv example.com --max-txn-ops many --quota-backend-bytes much \
+                --listen-peer-urls h:1 --listen-client-urls https://h:2";
+    let error = flags(line, "").unwrap_err().error;
+    assert!(error.starts_with("6 settings stop the start:\n"), "{error}");
+    assert!(
+        line.split(' ').filter(|it| it.starts_with("--")).all(|it| error.contains(it)),
+        "{error}"
+    );
+}
+
+#[test]
+fn missing_feature_that_protects_nothing_is_a_warning() {
+    for line in ["--enable-v2", "--auth-token jwt", "--cors http://h", "--wal-dir wal"] {
+        let given = flags(line, "").unwrap();
+        let flag = line.split(' ').next().unwrap();
+        assert!(given.warnings()[0].starts_with(&format!("{flag} has no effect: ")), "{line}");
+    }
+}
+
+#[test]
+fn member_listens_at_unix_sockets_and_free_ports() {
+    let (config, id) = start(
+        "--listen-client-urls unix:///run/a=b.sock --listen-client-http-urls http://0.0.0.0:0 \
+         --advertise-client-urls http://127.0.0.111:0 --listen-peer-urls http://localhost:0",
+    )
+    .unwrap();
+    let node = config.node(id).unwrap();
+    assert_eq!([&node.peer, &node.client], ["localhost:2380", "127.0.0.111:2379"]);
+    let listen = config.listen_lists(node);
+    assert_eq!(
+        [listen.peer, listen.client].concat(),
+        ["localhost:0", "unix:///run/a=b.sock", "[::]:0"]
+    );
 }
 
 #[test]
@@ -164,12 +224,11 @@ fn flag_that_contradicts_a_protecting_variable_is_refused() {
 #[test]
 fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
     for (line, error) in [
-        ("--peer-crl-file false", "--peer-crl-file is not supported"),
-        ("--auth-token jwt", "--auth-token is not supported"),
-        ("--cors http://h", "--cors is not supported"),
+        ("--host-whitelist h", "--host-whitelist is not supported"),
+        ("--proxy on", "--proxy is not supported"),
+        ("--discovery https://h/token", "--discovery is not supported"),
         ("--force-new-cluster", "--force-new-cluster is not supported"),
-        ("--listen-client-urls unix://h:1", "`unix://h:1` is not a URL"),
-        ("--listen-client-urls http://0.0.0.0:1", "clients cannot connect"),
+        ("--listen-peer-urls unix://h:1", "`unix://h:1` is not a URL"),
         ("--initial-cluster-state old", "is not one of"),
         ("--initial-cluster a=http://h:1", "no member with the name `default`"),
         (

@@ -1,15 +1,20 @@
-//! Turns etcd's flags for TLS into the section `tls`. Each of them takes effect, or stops the start.
+//! Turns etcd's flags for TLS into the section `tls`. The start stops if the member would lack a
+//! protection that etcd gives with the same flags.
+
+use std::path::PathBuf;
 
 use raft_console::exit::Failure;
 use serde_yaml::{Mapping, Value};
 
-use super::{Flags, invalid, table};
+use super::urls::{LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, is_secure};
+use super::{Flags, invalid};
+use crate::split_url;
 
 /// The flags of a port.
 struct PortFlags {
     /// The key in the section `tls`.
     section: &'static str,
-    listen: &'static str,
+    listen: &'static [&'static str],
     /// The flags with the URLs at which others reach the port.
     advertised: &'static [&'static str],
     /// The flags with the paths of files, by their keys. The first three keys are `cert`, `key` and `ca`.
@@ -18,11 +23,14 @@ struct PortFlags {
     lists: [(&'static str, &'static str); 2],
     /// The switch that requires certificates. As in etcd, an authority requires them too.
     auth: &'static str,
+    /// The switch for a self-signed certificate, which counts only without `cert` and `key`.
+    automatic: &'static str,
+    revocations: &'static str,
 }
 
 const CLIENTS: PortFlags = PortFlags {
     section: "clients",
-    listen: "listen-client-urls",
+    listen: &LISTEN_CLIENTS,
     advertised: &["advertise-client-urls"],
     files: &[("cert", "cert-file"), ("key", "key-file"), ("ca", "trusted-ca-file")],
     lists: [
@@ -30,11 +38,13 @@ const CLIENTS: PortFlags = PortFlags {
         ("allowed_hosts", "client-cert-allowed-hostname"),
     ],
     auth: "client-cert-auth",
+    automatic: "auto-tls",
+    revocations: "client-crl-file",
 };
 
 const PEERS: PortFlags = PortFlags {
     section: "peers",
-    listen: "listen-peer-urls",
+    listen: &[LISTEN_PEERS],
     advertised: &["initial-advertise-peer-urls", "initial-cluster"],
     files: &[
         ("cert", "peer-cert-file"),
@@ -48,6 +58,8 @@ const PEERS: PortFlags = PortFlags {
         ("allowed_hosts", "peer-cert-allowed-hostname"),
     ],
     auth: "peer-client-cert-auth",
+    automatic: "peer-auto-tls",
+    revocations: "peer-crl-file",
 };
 
 const SKIP_HOST: &str = "peer-skip-client-san-verification";
@@ -59,74 +71,149 @@ const VERSIONS: [(&str, &str, &str); 2] =
 /// The parts of the names of cipher suites that etcd offers, and this program never does.
 const WEAK_SUITES: [&str; 3] = ["TLS_RSA_WITH_", "_CBC_", "_RC4_"];
 
-const HTTPS: &str = "https://";
+impl PortFlags {
+    fn is_for_peers(&self) -> bool {
+        self.section == PEERS.section
+    }
+
+    /// The flags that have no effect on a self-signed certificate.
+    fn for_files(&self) -> impl Iterator<Item = &'static str> {
+        let named = self.files.iter().chain(&self.lists).map(|(_, flag)| *flag);
+        named.chain([self.auth, self.revocations])
+    }
+}
 
 impl Flags {
     /// Returns the section `tls`, or nothing if no port uses TLS.
     pub(super) fn tls_section(&self) -> Result<String, Failure> {
-        if self.urls("listen-metrics-urls").any(|url| url.starts_with(HTTPS)) {
-            return Err(Failure::usage("--listen-metrics-urls: https is not supported")
-                .hint("remove the URL: the URLs for clients serve /metrics and /health too, with their TLS"));
-        }
-        let (protocols, mut ports) = (self.protocols()?, Mapping::new());
-        for port in [CLIENTS, PEERS] {
-            self.check_schemes(&port)?;
-            if self.has_https(port.listen) {
-                let mut keys = self.port_keys(&port)?;
-                keys.extend(protocols.iter().map(|(_, key, value)| ((*key).into(), value.clone())));
-                ports.insert(port.section.into(), keys.into());
-            }
+        let mut ports = Mapping::new();
+        for port in self.secure_ports() {
+            let mut keys = self.port_keys(&port)?;
+            keys.extend(self.protocols()?);
+            ports.insert(port.section.into(), keys.into());
         }
         if ports.is_empty() {
-            return match protocols.first() {
-                Some((flag, ..)) => Err(without_https(flag, CLIENTS.listen)),
-                None => Ok(String::new()),
-            };
+            return Ok(String::new());
         }
         let section = Mapping::from_iter([("tls".into(), ports.into())]);
         Ok(serde_yaml::to_string(&section).expect("all keys are texts"))
     }
 
-    /// Checks that the URLs of a port agree with each other, and with its flags.
-    fn check_schemes(&self, port: &PortFlags) -> Result<(), Failure> {
-        let listen = port.listen;
-        if !self.has_https(listen) {
-            let mut flags = port.files.iter().chain(&port.lists).map(|(_, flag)| *flag);
-            let given = flags.find(|flag| self.value(flag).is_some());
-            let given = given.or(self.switch(port.auth)?.then_some(port.auth));
-            if let Some(flag) = given {
-                return Err(without_https(flag, listen));
-            }
-            return match port.advertised.iter().find(|flag| self.has_https(flag)) {
-                Some(flag) => Err(Failure::usage(format!(
-                    "--{flag} has an https URL, but --{listen} has none"
-                ))),
-                None => Ok(()),
+    pub(super) fn tls_refusals(&self) -> Vec<Failure> {
+        let ports = self.secure_ports().filter_map(|port| self.port_keys(&port).err());
+        let mut refusals: Vec<_> = ports.collect();
+        refusals.extend(self.secure_ports().next().and_then(|_| self.protocols().err()));
+        // etcd would use TLS for its connections to these URLs.
+        let advertised = PEERS.advertised.iter().find(|flag| self.urls(flag).any(is_secure));
+        refusals.extend(advertised.filter(|_| !self.is_secure(&PEERS)).map(|flag| {
+            Failure::usage(format!("--{flag} has an https URL, but --{LISTEN_PEERS} has none"))
+        }));
+        refusals
+    }
+
+    /// Warns of the flags that protect nothing, as in etcd, and of the URLs that the member does not serve.
+    pub(super) fn warn_of_tls(&mut self) {
+        let mut warnings = Vec::new();
+        for port in [CLIENTS, PEERS] {
+            let given = port.for_files().filter(|flag| self.value(flag).is_some());
+            let why = if !self.is_secure(&port) {
+                format!("--{} has no https URL", port.listen[0])
+            } else if self.is_automatic(&port) {
+                format!("--{} replaces it", port.automatic)
+            } else {
+                continue;
             };
+            warnings.extend(given.map(|flag| format!("--{flag} protects nothing: {why}")));
         }
-        let mut all = port.advertised.iter().copied().chain([listen]);
-        let has_http = |flag: &&str| self.urls(flag).any(|url| !url.starts_with(HTTPS));
-        match all.find(has_http) {
-            Some(flag) if port.section == PEERS.section => Err(Failure::usage(format!(
-                "--{flag} has a URL without https, but the peers use TLS"
-            ))
-            .hint("all URLs for peers must have the same scheme")),
-            Some(_) | None => Ok(()),
+        for port in self.secure_ports() {
+            let secure = self.listen_list(&port, is_secure).unwrap_or_default();
+            let mut plain = self.listen_list(&port, |url| !is_secure(url)).unwrap_or_default();
+            plain.retain(|address| port.is_for_peers() || secure.contains(address));
+            warnings.extend(
+                plain
+                    .iter()
+                    .map(|it| format!("{it} accepts only TLS, although it has an http URL")),
+            );
         }
+        for url in self.urls(LISTEN_METRICS).filter(|url| is_secure(url)) {
+            let why = "the URLs for clients serve /metrics and /health, with their TLS";
+            warnings.push(format!("{url} in --{LISTEN_METRICS} has no effect: {why}"));
+        }
+        self.warnings.extend(warnings);
+    }
+
+    /// The files for self-signed certificates and their keys, each with the hosts of its port.
+    pub fn automatic_certificates(&self) -> Vec<(PathBuf, Vec<String>)> {
+        let certificate = |port: PortFlags| {
+            let flags = port.listen.iter().chain(&port.advertised[..1]);
+            let addresses = flags.flat_map(|flag| self.urls(flag)).filter_map(split_url);
+            let hosts = addresses.filter_map(|(_, address)| Some(address.rsplit_once(':')?.0));
+            let hosts = hosts.map(|host| host.trim_matches(['[', ']'])).chain(["localhost"]);
+            (self.automatic_file(&port), hosts.map(str::to_owned).collect())
+        };
+        self.secure_ports().filter(|port| self.is_automatic(port)).map(certificate).collect()
+    }
+
+    fn automatic_file(&self, port: &PortFlags) -> PathBuf {
+        self.data_dir().join(format!("fixtures/{}.pem", port.section))
+    }
+
+    fn is_automatic(&self, port: &PortFlags) -> bool {
+        let has_files = port.files[..2].iter().any(|(_, flag)| self.value(flag).is_some());
+        self.value(port.automatic).is_some() && !has_files
+    }
+
+    fn is_secure(&self, port: &PortFlags) -> bool {
+        port.listen.iter().any(|flag| self.urls(flag).any(is_secure))
+    }
+
+    fn secure_ports(&self) -> impl Iterator<Item = PortFlags> {
+        [CLIENTS, PEERS].into_iter().filter(|port| self.is_secure(port))
+    }
+
+    fn listen_list(
+        &self,
+        port: &PortFlags,
+        is_wanted: fn(&str) -> bool,
+    ) -> Result<Vec<String>, Failure> {
+        let lists = port.listen.iter().map(|flag| self.listen_addresses(flag, is_wanted));
+        Ok(lists.collect::<Result<Vec<_>, _>>()?.concat())
     }
 
     /// The keys of a port that uses TLS.
     fn port_keys(&self, port: &PortFlags) -> Result<Mapping, Failure> {
-        let is_for_peers = port.section == PEERS.section;
+        let mut keys = Mapping::new();
+        if self.is_automatic(port) {
+            let file = absolute("data-dir", &self.automatic_file(port).to_string_lossy())?;
+            keys.extend([("cert".into(), file.clone()), ("key".into(), file)]);
+            keys.extend(port.is_for_peers().then(|| ("verify".into(), false.into())));
+        } else {
+            keys = self.file_keys(port)?;
+        }
+        // An invalid URL has its own error.
+        let secure = self.listen_list(port, is_secure).unwrap_or_default();
+        let mut plain = self.listen_list(port, |url| !is_secure(url)).unwrap_or_default();
+        plain.retain(|address| !port.is_for_peers() && !secure.contains(address));
+        keys.extend((!plain.is_empty()).then(|| ("plain".into(), plain.into())));
+        Ok(keys)
+    }
+
+    /// The keys for the certificates that the flags name.
+    fn file_keys(&self, port: &PortFlags) -> Result<Mapping, Failure> {
         let needs = |reason: &str, flag: &str| match self.value(flag) {
             Some(_) => Ok(()),
             None => Err(Failure::usage(format!("{reason} needs --{flag}"))),
         };
         let (mut keys, ca) = (Mapping::new(), port.files[2].1);
-        for (_, flag) in &port.files[..if is_for_peers { 3 } else { 2 }] {
-            needs(&format!("an https URL in --{}", port.listen), flag)?;
+        for (_, flag) in &port.files[..if port.is_for_peers() { 3 } else { 2 }] {
+            needs(&format!("an https URL in --{}", port.listen[0]), flag)?;
         }
-        if self.switch(port.auth)? {
+        if self.value(port.revocations).is_some() {
+            return Err(Failure::usage(format!("--{} is not supported", port.revocations)).hint(
+                "this server reads no revocation lists: list the allowed names, or replace the authority",
+            ));
+        }
+        if self.value(port.auth).is_some() {
             needs(&format!("--{}", port.auth), ca)?;
         }
         if let [(_, cert), (_, key)] = port.files[3..]
@@ -137,42 +224,25 @@ impl Flags {
         }
         for &(key, flag) in port.files {
             let Some(path) = self.value(flag) else { continue };
-            let absolute = std::path::absolute(path).ok();
-            let absolute = absolute.and_then(|it| it.into_os_string().into_string().ok());
-            keys.insert(
-                key.into(),
-                absolute.ok_or_else(|| invalid(flag, path, "a usable path"))?.into(),
-            );
+            keys.insert(key.into(), absolute(flag, path)?);
         }
         for (key, flag) in port.lists {
             let Some(names) = self.list(flag)? else { continue };
             needs(&format!("--{flag}"), ca)?;
             keys.insert(key.into(), names.into());
         }
-        if is_for_peers && self.switch(SKIP_HOST)? {
+        if port.is_for_peers() && self.value(SKIP_HOST).is_some() {
             keys.insert("check_host".into(), false.into());
-        }
-        let plain: Vec<_> =
-            self.urls(port.listen).filter_map(|url| url.strip_prefix("http://")).collect();
-        let mut secured = self.urls(port.listen).filter_map(|url| url.strip_prefix(HTTPS));
-        if let Some(both) = secured.find(|address| plain.contains(address)) {
-            return Err(Failure::usage(format!(
-                "--{} has {both} with http and with https",
-                port.listen
-            )));
-        }
-        if !plain.is_empty() {
-            keys.insert("plain".into(), plain.into());
         }
         Ok(keys)
     }
 
-    /// The flags that restrict versions or cipher suites at both ports, with their keys and values.
-    fn protocols(&self) -> Result<Vec<(&'static str, &'static str, Value)>, Failure> {
-        let mut keys = Vec::new();
+    /// The keys that restrict versions or cipher suites at both ports.
+    fn protocols(&self) -> Result<Mapping, Failure> {
+        let mut keys = Mapping::new();
         for (flag, key, default) in VERSIONS {
             if self.value(flag).is_some_and(|value| value != default) {
-                keys.push((flag, key, self.choice(flag, &["TLS1.2", "TLS1.3"])?.into()));
+                keys.insert(key.into(), self.choice(flag, &["TLS1.2", "TLS1.3"])?.into());
             }
         }
         if keys.len() == VERSIONS.len() {
@@ -186,7 +256,7 @@ impl Flags {
                 )
                 .hint("add a suite with ECDHE, and with AES-GCM or ChaCha20-Poly1305"));
             }
-            keys.push(("cipher-suites", "cipher_suites", suites.into()));
+            keys.insert("cipher_suites".into(), suites.into());
         }
         Ok(keys)
     }
@@ -197,43 +267,13 @@ impl Flags {
         let items: Vec<_> = value.split(',').map(str::trim).filter(|it| !it.is_empty()).collect();
         if items.is_empty() { Err(invalid(flag, value, "a list")) } else { Ok(Some(items)) }
     }
-
-    /// The URLs in a flag, without the names that `--initial-cluster` has before them.
-    fn urls(&self, flag: &str) -> impl Iterator<Item = &str> + use<'_> {
-        let items = self.value(flag).unwrap_or_default().split(',').map(str::trim);
-        items.filter(|it| !it.is_empty()).map(|it| it.split_once('=').map_or(it, |(_, url)| url))
-    }
-
-    fn has_https(&self, flag: &str) -> bool {
-        self.urls(flag).any(|url| url.starts_with(HTTPS))
-    }
-
-    fn switch(&self, flag: &str) -> Result<bool, Failure> {
-        match self.value(flag) {
-            Some("true" | "True" | "TRUE" | "t" | "T" | "1") => Ok(true),
-            Some(value) if !table::is_off(flag, value) => {
-                Err(invalid(flag, value, "true or false"))
-            }
-            Some(_) | None => Ok(false),
-        }
-    }
-
-    /// Refuses the flags and variables for TLS, because `--config-file` is about to replace them.
-    pub(super) fn refuse_tls_beside_file(&self) -> Result<(), Failure> {
-        let asks_for_tls = |(name, value): &(&String, &String)| {
-            (table::is_for_tls(name) && !table::is_off(name, value)) || value.contains(HTTPS)
-        };
-        let Some((name, _)) = self.values.iter().find(asks_for_tls) else { return Ok(()) };
-        Err(Failure::usage(format!(
-            "--{name} asks for TLS, but has no effect beside --config-file"
-        ))
-        .hint("move the setting into the file, and remove its flag or variable"))
-    }
 }
 
-fn without_https(flag: &str, listen: &str) -> Failure {
-    Failure::usage(format!("--{flag} would protect nothing: --{listen} has no https URL"))
-        .hint("write https:// in the URLs, or remove the flags for TLS")
+/// The cluster file is in another directory than the process.
+fn absolute(flag: &str, path: &str) -> Result<Value, Failure> {
+    let absolute =
+        std::path::absolute(path).ok().and_then(|it| it.into_os_string().into_string().ok());
+    absolute.map(Value::from).ok_or_else(|| invalid(flag, path, "a usable path"))
 }
 
 #[cfg(test)]

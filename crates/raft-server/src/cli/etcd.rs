@@ -12,6 +12,7 @@ use raft_replica::{Identity, LockError, ReadOnlyDisk, StateMachine};
 
 use super::{NodeProcess, emit};
 use crate::logging::{LogFormat, LogLevel};
+use crate::security::certificates::ports::write_self_signed;
 use crate::service::Services;
 use crate::start::{self, ServerBuilder};
 
@@ -52,11 +53,18 @@ fn serve<S: StateMachine + Default>(flags: Flags) -> Result<ExitCode, Failure> {
     if !flags.ignored().is_empty() {
         tracing::info!("these settings of etcd have no effect: {}", flags.ignored().join(", "));
     }
+    for warning in flags.warnings() {
+        tracing::warn!("{warning}");
+    }
     let identity = Identity::load(&ReadOnlyDisk, &flags.node_dir());
     let identity = identity.map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
     // The cluster file belongs to the running member. The start reports any other trouble with the lock.
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
+    }
+    for (path, hosts) in flags.automatic_certificates() {
+        let failed = |error| Failure::usage(format!("could not write {}: {error}", path.display()));
+        write_self_signed(&path, hosts).map_err(failed)?;
     }
     let stored = match identity {
         Some(identity) => Some(stored_member(identity)),

@@ -2,15 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
-use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::FileTypeExt as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::task::Poll;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
+use std::{fs, io};
 
+use raft_api::address::UNIX;
 use raft_core::NodeId;
 use rustix::net::sockopt::set_ipv6_v6only;
-use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
+use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixListener, lookup_host};
 use tokio::time::{Instant, sleep};
 
 use crate::error::ServerError;
@@ -24,15 +27,23 @@ pub(crate) struct Port {
     sockets: Sockets,
     /// The addresses that are exempt from TLS.
     plain: BTreeSet<SocketAddr>,
+    /// The paths of Unix sockets, each with whether it is exempt from TLS.
+    paths: BTreeMap<String, bool>,
     whom: &'static str,
     address: String,
+}
+
+#[derive(Debug)]
+enum Listener {
+    Tcp(TcpListener),
+    Unix(UnixListener),
 }
 
 /// A port that accepts connections at all addresses of its host name.
 #[derive(Debug)]
 pub(crate) struct OpenPort {
     /// Each with whether it is exempt from TLS.
-    listeners: Vec<(TcpListener, bool)>,
+    listeners: Vec<(Listener, bool)>,
     /// The listener that is polled first. It changes with every call, so that no busy listener
     /// delays the other listeners.
     next: AtomicUsize,
@@ -56,11 +67,14 @@ impl Port {
         node: NodeId,
     ) -> Result<Self, ServerError> {
         let (mut sockets, mut exempt) = (Sockets::new(), Sockets::new());
-        for address in addresses.iter().filter(|address| !plain.contains(address)) {
-            sockets.extend(Self::bind_one(whom, address, node).await?);
-        }
-        for address in plain {
-            exempt.extend(Self::bind_one(whom, address, node).await?);
+        let mut paths = BTreeMap::new();
+        for address in addresses.iter().chain(plain).collect::<BTreeSet<_>>() {
+            let is_plain = plain.contains(address);
+            match address.strip_prefix(UNIX) {
+                Some(path) => drop(paths.insert(path.to_owned(), is_plain)),
+                None if is_plain => exempt.extend(Self::bind_one(whom, address, node).await?),
+                None => sockets.extend(Self::bind_one(whom, address, node).await?),
+            }
         }
         if let Some(both) = exempt.keys().find(|address| sockets.contains_key(address)) {
             let error = io::Error::other("the address is listed with and without TLS");
@@ -68,7 +82,7 @@ impl Port {
         }
         let plain = exempt.keys().copied().collect();
         sockets.extend(exempt);
-        Ok(Self { sockets, plain, whom, address: addresses.join(", ") })
+        Ok(Self { sockets, plain, paths, whom, address: addresses.join(", ") })
     }
 
     /// Binds to one address, and waits for a while if it is in use.
@@ -105,12 +119,42 @@ impl Port {
 
     /// Starts to accept connections.
     pub(crate) fn listen(self) -> Result<OpenPort, ServerError> {
-        let Self { sockets, plain, whom, address } = self;
-        OpenPort::open(sockets, &plain).map_err(|error| ServerError::Listen {
-            whom,
-            address,
-            error,
-        })
+        let Self { sockets, plain, paths, whom, address } = self;
+        let failed = |address, error| ServerError::Listen { whom, address, error };
+        let mut port = OpenPort::open(sockets, &plain).map_err(|error| failed(address, error))?;
+        for (path, is_plain) in paths {
+            let listener = Listener::at_path(&path).map_err(|error| failed(path, error))?;
+            port.listeners.push((listener, is_plain));
+        }
+        Ok(port)
+    }
+}
+
+impl Listener {
+    /// Listens at a Unix socket. It replaces the socket of a process that has ended, and no other file.
+    fn at_path(path: &str) -> io::Result<Self> {
+        let is_refused = |error: io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
+        if fs::symlink_metadata(path).is_ok_and(|it| it.file_type().is_socket())
+            && std::os::unix::net::UnixStream::connect(path).is_err_and(is_refused)
+        {
+            fs::remove_file(path)?;
+        }
+        UnixListener::bind(path).map(Self::Unix)
+    }
+
+    fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(TcpStream, SocketAddr)>> {
+        match self {
+            // A socket for both families shows an IPv4 address in the form of IPv6.
+            Self::Tcp(listener) => listener.poll_accept(context).map_ok(|(stream, address)| {
+                (stream, SocketAddr::new(address.ip().to_canonical(), address.port()))
+            }),
+            // Both kinds of sockets are read and written with the same system calls.
+            Self::Unix(listener) => {
+                let socket = OwnedFd::from(ready!(listener.poll_accept(context))?.0.into_std()?);
+                let stream = TcpStream::from_std(socket.into())?;
+                Poll::Ready(Ok((stream, (Ipv4Addr::LOCALHOST, 0).into())))
+            }
+        }
     }
 }
 
@@ -131,7 +175,7 @@ impl OpenPort {
     fn open(sockets: Sockets, plain: &BTreeSet<SocketAddr>) -> io::Result<Self> {
         let listeners = sockets
             .into_iter()
-            .map(|(at, socket)| Ok((socket.listen(BACKLOG)?, plain.contains(&at))));
+            .map(|(at, socket)| Ok((Listener::Tcp(socket.listen(BACKLOG)?), plain.contains(&at))));
         Ok(Self { listeners: listeners.collect::<io::Result<_>>()?, next: AtomicUsize::new(0) })
     }
 
@@ -173,7 +217,8 @@ fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<Bound> {
     let mut failed = None;
     for address in addresses {
         match bind_to(address, has_ipv4) {
-            Ok(socket) => drop(bound.sockets.insert(address, socket)),
+            // The system chooses the port 0.
+            Ok(socket) => drop(bound.sockets.insert(socket.local_addr()?, socket)),
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
                 bound.taken = Some((address, error));
             }
@@ -226,6 +271,19 @@ mod tests {
                 assert_eq!(dialled.unwrap().local_addr().unwrap(), accepted.unwrap().1);
             }
         }
+    }
+
+    #[tokio::test]
+    async fn unix_socket_replaces_only_that_of_an_ended_process() {
+        let dir = tempfile::tempdir().unwrap();
+        let [path, file] = ["socket", "file"].map(|it| dir.path().join(it).display().to_string());
+        let running = Listener::at_path(&path).unwrap();
+        assert_eq!(Listener::at_path(&path).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+        drop(running);
+        Listener::at_path(&path).unwrap();
+        fs::write(&file, "data").unwrap();
+        Listener::at_path(&file).unwrap_err();
+        assert_eq!(fs::read(&file).unwrap(), b"data");
     }
 
     /// A host name can have addresses of other machines, and another program can use the port at an

@@ -71,7 +71,8 @@ impl Security {
     /// Whether peers that know this node at `address` accept its certificates.
     pub(crate) fn fits_address(&self, address: &str) -> bool {
         let Some(tls) = &self.0 else { return true };
-        let Some(peers) = tls.naming.port(PortRole::Peers) else { return true };
+        let verified = tls.naming.port(PortRole::Peers).filter(|peers| peers.ca.is_some());
+        let Some(peers) = verified else { return true };
         let in_use = tls.in_use();
         let [server, client] = [in_use.peers, in_use.dialing].map(|it| it?.presented().ok());
         server.is_some_and(|it| it.covers(address))

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use hyper::Version;
 use raft_rpc::tls::TlsStream;
+use rustix::io::Errno;
 use rustix::net::sockopt;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
@@ -54,23 +55,28 @@ const PROBES_MAX: u32 = 3;
 
 /// Lets TCP detect a client whose machine is gone, because HTTP/1 has no pings.
 pub(super) fn enable_keepalive(stream: &TcpStream) -> io::Result<()> {
-    sockopt::set_tcp_keepidle(stream, PROBE_INTERVAL)?;
-    sockopt::set_tcp_keepintvl(stream, PROBE_INTERVAL)?;
-    sockopt::set_tcp_keepcnt(stream, PROBES_MAX)?;
+    if_tcp(sockopt::set_tcp_keepidle(stream, PROBE_INTERVAL))?;
+    if_tcp(sockopt::set_tcp_keepintvl(stream, PROBE_INTERVAL))?;
+    if_tcp(sockopt::set_tcp_keepcnt(stream, PROBES_MAX))?;
     Ok(sockopt::set_socket_keepalive(stream, true)?)
+}
+
+/// Ignores that a Unix socket lacks the options of TCP.
+fn if_tcp(set: Result<(), Errno>) -> io::Result<()> {
+    if set == Err(Errno::OPNOTSUPP) { Ok(()) } else { Ok(set?) }
 }
 
 impl Socket {
     /// Creates a socket without TLS.
     pub(crate) fn new(stream: TcpStream) -> io::Result<Self> {
         // Small writes are sent at once, because a request waits for its answer.
-        stream.set_nodelay(true)?;
+        if_tcp(sockopt::set_tcp_nodelay(&stream, true))?;
         Ok(Self::of(Either::Left(stream)))
     }
 
     /// Prepares a stream for a TLS connection.
     pub(crate) fn prepared(stream: TcpStream) -> io::Result<MovableStream> {
-        stream.set_nodelay(true)?;
+        if_tcp(sockopt::set_tcp_nodelay(&stream, true))?;
         Ok(MovableStream(Some(stream)))
     }
 

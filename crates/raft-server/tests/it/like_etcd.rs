@@ -3,6 +3,7 @@
 mod comparison;
 mod etcdctl;
 mod flags;
+mod installers;
 mod json;
 mod lost_data;
 mod members;

@@ -54,6 +54,8 @@ pub(in crate::cluster) struct PortSettings {
     pub(in crate::cluster) allowed_hosts: Option<Vec<String>>,
     /// Only for peers: whether a peer that connects needs a certificate for the host of its address.
     pub(in crate::cluster) check_host: Option<bool>,
+    /// Only for peers: with false, they need no `ca`. Their connections are encrypted, but anyone can be a peer.
+    pub(in crate::cluster) verify: Option<bool>,
     /// Only for clients: addresses at which the node listens without TLS, as `host:port`.
     pub(in crate::cluster) plain: Option<Vec<String>>,
     /// The oldest allowed version. By default, TLS1.2.

@@ -1,4 +1,4 @@
-//! No flag for TLS is ignored.
+//! A flag for TLS protects what it protects in etcd.
 
 use std::fs;
 
@@ -20,35 +20,57 @@ fn ports(line: &str) -> TlsPorts {
 }
 
 #[test]
-fn flag_that_cannot_take_effect_stops_the_start() {
+fn flag_that_protects_nothing_in_etcd_is_a_warning() {
+    for (line, warning) in [
+        ("--cert-file /c", "--cert-file protects nothing: --listen-client-urls has no https URL"),
+        ("--client-cert-auth", "--client-cert-auth protects nothing"),
+        ("--peer-crl-file /r", "--peer-crl-file protects nothing"),
+        ("CLIENTS --peer-cert-allowed-cn a", "--peer-cert-allowed-cn protects nothing"),
+        ("PEERS --trusted-ca-file /a", "--trusted-ca-file protects nothing"),
+        (
+            "--listen-client-urls https://h:1 --auto-tls --trusted-ca-file /a",
+            "--auto-tls replaces it",
+        ),
+        ("CLIENTS --listen-client-urls https://h:1,http://h:1", "h:1 accepts only TLS"),
+        ("PEERS --listen-peer-urls https://h:2,http://h:3", "h:3 accepts only TLS"),
+        (
+            "CLIENTS --listen-metrics-urls https://h:3",
+            "https://h:3 in --listen-metrics-urls has no",
+        ),
+    ] {
+        let warnings = flags(&expanded(line), "").unwrap().warnings().join("\n");
+        assert!(warnings.contains(warning), "{line}: {warnings}");
+        start(&expanded(line)).expect(line);
+    }
+    let both = ports("CLIENTS --listen-client-urls https://h:1,http://h:1");
+    assert!(both.clients.unwrap().plain.is_empty());
+}
+
+#[test]
+fn certificate_is_automatic_only_without_files() {
+    let automatic = ports("CLIENTS --auto-tls --peer-auto-tls --listen-peer-urls https://h:2");
+    assert_eq!(automatic.clients.unwrap().server[0].to_str(), Some("/c"));
+    let peers = automatic.peers.unwrap();
+    assert!(peers.server[0].ends_with("fixtures/peers.pem") && peers.ca.is_none(), "{peers:?}");
+    assert!(ports("PEERS --peer-auto-tls").peers.unwrap().ca.is_some());
+}
+
+#[test]
+fn protection_that_cannot_take_effect_stops_the_start() {
     for (line, error) in [
-        ("--cert-file /c --key-file /k", "--cert-file would protect nothing"),
-        ("--client-cert-auth", "--client-cert-auth would protect nothing"),
-        ("--tls-min-version TLS1.3", "--tls-min-version would protect nothing"),
-        ("--cipher-suites TLS_AES_128_GCM_SHA256", "--cipher-suites would protect nothing"),
-        ("CLIENTS --peer-cert-allowed-cn a", "--peer-cert-allowed-cn would protect nothing"),
-        ("PEERS --trusted-ca-file /a", "--trusted-ca-file would protect nothing"),
         ("--listen-client-urls https://h:1", "needs --cert-file"),
         ("--listen-client-urls https://h:1 --cert-file /c", "needs --key-file"),
-        ("--advertise-client-urls https://h:1", "--listen-client-urls has none"),
         ("--initial-cluster default=https://h:2", "--listen-peer-urls has none"),
         ("CLIENTS --client-cert-auth", "--client-cert-auth needs --trusted-ca-file"),
-        ("CLIENTS --client-cert-auth=yes", "is not true or false"),
+        ("CLIENTS --client-cert-auth=maybe", "is not true or false"),
         ("CLIENTS --client-cert-allowed-hostname a", "needs --trusted-ca-file"),
-        ("CLIENTS --listen-client-urls https://h:1,http://h:1", "with http and with https"),
-        ("CLIENTS --listen-metrics-urls https://h:3", "https is not supported"),
         ("CLIENTS --tls-min-version TLS1.1", "is not one of"),
         ("CLIENTS --tls-min-version TLS1.3 --tls-max-version TLS1.2", "is above"),
         ("CLIENTS --cipher-suites TLS_RSA_WITH_AES_128_GCM_SHA256", "has no suite"),
         ("CLIENTS --client-crl-file /r", "is not supported"),
-        ("CLIENTS --auto-tls", "is not supported"),
         ("PEERS --peer-trusted-ca-file=", "needs --peer-trusted-ca-file"),
         ("PEERS --peer-client-key-file /k", "needs --peer-client-cert-file"),
         ("PEERS --peer-cert-allowed-cn ,", "is not a list"),
-        ("PEERS --listen-peer-urls https://h:2,http://h:3", "the peers use TLS"),
-        ("PEERS --initial-cluster default=https://h:2,b=http://b:2", "the peers use TLS"),
-        ("--config-file /f --client-cert-auth", "no effect beside --config-file"),
-        ("--config-file /f --listen-peer-urls https://h:2", "no effect beside --config-file"),
     ] {
         let dir = tempfile::tempdir().unwrap();
         let found = start_in(dir.path(), &expanded(line), None).unwrap_err().error;
@@ -95,13 +117,8 @@ fn sections_of_the_config_file_equal_the_flags() {
                 --peer-cert-allowed-cn n";
     let expected = flags(&expanded(line), "").unwrap().tls_section().unwrap();
     assert_eq!(section(text).unwrap(), expected);
-    for (old, new, error) in [
-        ("auto-tls: false", "auto-tls: true", "is not supported"),
-        ("allowed-cn", "alowed-cn", "is not a flag"),
-        ("trusted-ca-file: /a, ", "", "needs --trusted-ca-file"),
-    ] {
-        assert!(section(&text.replace(old, new)).unwrap_err().error.contains(error), "{new}");
-    }
+    let without_ca = section(&text.replace("trusted-ca-file: /a, ", ""));
+    assert!(without_ca.unwrap_err().error.contains("needs --trusted-ca-file"));
 }
 
 #[test]

@@ -1,6 +1,9 @@
 //! Reads and checks the certificates of `tls.clients` and `tls.peers`.
 
-use std::path::PathBuf;
+use std::fs::{self, DirBuilder};
+use std::io::{self, Write as _};
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
 
 use raft_api::cluster::PortTls;
 use raft_rpc::tls::hosts::Protocols;
@@ -10,6 +13,21 @@ use time::OffsetDateTime;
 
 use super::node::{CertificatesError, NodeCertificates, NodeFiles};
 use crate::security::presented::PresentedCertificate;
+
+/// Writes a self-signed certificate for these hosts, and its key, unless the file exists. It does not expire.
+pub(crate) fn write_self_signed(path: &Path, hosts: Vec<String>) -> io::Result<()> {
+    if fs::exists(path)? {
+        return Ok(());
+    }
+    let made = rcgen::generate_simple_self_signed(hosts).map_err(io::Error::other)?;
+    let dir = path.parent().unwrap_or(path);
+    DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
+    // Only its owner can read this file.
+    let mut file = tempfile::NamedTempFile::new_in(dir)?;
+    file.write_all((made.cert.pem() + &made.signing_key.serialize_pem()).as_bytes())?;
+    file.as_file().sync_all()?;
+    Ok(file.persist(path).map(drop)?)
+}
 
 impl NodeFiles {
     /// Reads a certificate and its key, and the authorities of a port.
@@ -32,6 +50,8 @@ impl NodeFiles {
         let roots = port.ca.is_some().then_some(&**roots);
         let credentials = Credentials::with_protocols(chain, key, roots, &protocols);
         let credentials = credentials.map_err(|error| self.invalid(error))?;
+        let credentials =
+            if roots.is_some() { credentials } else { credentials.trusting_any_server() };
         let checked = self.with_expiry(credentials)?;
         if checked.own.at < OffsetDateTime::now_utc() {
             return Err(checked.files.refused("it has expired".to_owned()));

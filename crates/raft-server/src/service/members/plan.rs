@@ -19,11 +19,12 @@ pub(super) fn check(change: &MemberChange, scheme: &str) -> Result<(), MemberErr
     let MemberRecord { peer, client, http, peer_urls, client_urls, .. } = &change.record;
     let addresses =
         NodeAddresses { peer: peer.clone(), client: client.clone(), http: http.clone() };
+    let tcp_urls = client_urls.iter().filter(|url| !url.starts_with("unix"));
     let sets_urls = matches!(change.kind(), ChangeKind::Add | ChangeKind::Update);
     if change.record.encoded_len() > RECORD_BYTES_MAX
         || addresses.check().is_err()
         || sets_urls && peer_urls.is_empty()
-        || peer_urls.iter().chain(client_urls).any(|url| split_url(url).is_none())
+        || peer_urls.iter().chain(tcp_urls).any(|url| split_url(url).is_none())
     {
         return Err(MemberError::InvalidUrls);
     }

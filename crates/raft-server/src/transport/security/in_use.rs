@@ -103,6 +103,7 @@ impl InUse {
         }
         if let (true, Some(port), Some(server), Some(client)) =
             (has_changed, &ports.peers, &new.peers, &new.dialing)
+            && port.ca.is_some()
         {
             check_as_peer(server, client, port)?;
         }

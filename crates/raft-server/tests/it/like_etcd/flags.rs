@@ -93,12 +93,29 @@ async fn second_start_leaves_the_cluster_file_of_the_running_member() {
     assert_eq!((output.status.code(), file()), (Some(2), before));
 }
 
+#[tokio::test]
+async fn peers_with_automatic_certificates_form_a_cluster() {
+    let mut cluster = Cluster::new(2);
+    let url = |id| format!("https://{}", cluster.peer_address(id));
+    let (list, urls) = (format!("m1={},m2={}", url(1), url(2)), [1, 2].map(url));
+    for (id, url) in (1..).zip(urls) {
+        let mut command = restarted_member(raft_server(), &cluster, id);
+        command.args(["--peer-auto-tls", "--listen-peer-urls", &url, "--initial-cluster", &list]);
+        cluster.run(id, command);
+    }
+    for id in cluster.ids() {
+        let kv = KvClient::new(connect(&cluster.client_address(id)).await);
+        let put = PutRequest { key: "k".into(), ..PutRequest::default() };
+        until("a write", async || kv.clone().put(put.clone()).await.is_ok()).await;
+    }
+}
+
 #[test]
-fn flag_for_tls_without_https_stops_the_start() {
+fn refused_flag_leaves_no_directory() {
     let cluster = Cluster::new(1);
-    let output = member(raft_server(), &cluster, 1).arg("--client-cert-auth").output().unwrap();
+    let output = member(raft_server(), &cluster, 1).arg("--proxy=on").output().unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
-    assert!(error.starts_with("error: --client-cert-auth would protect nothing"), "{error}");
+    assert!(error.starts_with("error: --proxy is not supported"), "{error}");
     assert_eq!((output.status.code(), cluster.data_dir(1).exists()), (Some(2), false));
 }
 

@@ -1,0 +1,98 @@
+//! Turns etcd's flags for times and limits into the sections `raft`, `storage` and `etcd`.
+
+use std::time::Duration;
+
+use raft_console::exit::Failure;
+use raft_console::units::{HumanDuration, parse_duration};
+
+use super::data_dir::NODE_DIR;
+use super::table::integer;
+use super::{Flags, invalid};
+
+/// A command has at most 16 MiB, and is slightly longer than its request.
+const REQUEST_BYTES_MAX: u64 = 15 << 20;
+
+type Lines = Result<String, Failure>;
+
+impl Flags {
+    /// Returns the text in parts, so that each wrong flag has an error of its own.
+    pub(super) fn settings(&self) -> [Lines; 6] {
+        let operations = self.positive("max-txn-ops", 128);
+        [
+            self.times(),
+            self.sizes(),
+            operations.map(|count| format!("  operations_max: {count}\n")),
+            self.duration("watch-progress-notify-interval", "progress_interval"),
+            self.retention(),
+            self.storage(),
+        ]
+    }
+
+    fn times(&self) -> Lines {
+        let heartbeat = self.positive("heartbeat-interval", 100)?;
+        let timeout = self.positive("election-timeout", 1000)?;
+        if timeout / 3 < heartbeat {
+            return Err(Failure::usage(format!(
+                "--election-timeout {timeout} is less than three times --heartbeat-interval {heartbeat}"
+            )));
+        }
+        let longest = timeout.saturating_mul(2);
+        Ok(format!(
+            "raft:\n  heartbeat: {heartbeat}ms\n  election_timeout: {timeout}-{longest}ms\n"
+        ))
+    }
+
+    /// Returns the end of the section `raft`, and the beginning of `etcd`.
+    fn sizes(&self) -> Lines {
+        let request = self.positive("max-request-bytes", 3 << 19)?.min(REQUEST_BYTES_MAX);
+        let command = (request + (1 << 20)).max(4 << 20);
+        Ok(format!(
+            "  command_max: {command}\n  \
+             snapshot: {{entries: 1g, bytes: 128MiB}} # The history makes a snapshot large.\n\
+             etcd:\n  request_max: {request}\n"
+        ))
+    }
+
+    fn storage(&self) -> Lines {
+        const FLAG: &str = "quota-backend-bytes";
+        let value = self.value(FLAG).unwrap_or("0");
+        let quota = match integer(value).ok_or_else(|| invalid(FLAG, value, "a number"))? {
+            // 0 asks for the default, and a negative number for no quota.
+            ..=0 => String::new(),
+            bytes => format!("  quota: {}\n", bytes.clamp(4 << 10, 1 << 50)),
+        };
+        Ok(format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB\n{quota}"))
+    }
+
+    /// Returns the line for automatic compaction, if it is on.
+    fn retention(&self) -> Lines {
+        const FLAG: &str = "auto-compaction-retention";
+        let mode = self.choice("auto-compaction-mode", &["periodic", "revision"])?;
+        let value = self.value(FLAG).unwrap_or("0");
+        match (mode, value.parse::<u64>()) {
+            (_, Ok(0)) => Ok(String::new()),
+            ("revision", Ok(count)) => Ok(format!("  keep_revisions: {count}\n")),
+            // etcd keeps a revision for each nanosecond of a duration, so it never compacts.
+            ("revision", Err(_)) => self.duration(FLAG, "").map(|_| String::new()),
+            (_, Ok(hours)) => Ok(format!("  keep_age: {hours}h\n")),
+            (_, Err(_)) => self.duration(FLAG, "keep_age"),
+        }
+    }
+
+    /// Returns the line with this key for a flag with a duration, unless the duration is 0. In etcd's file, a
+    /// plain number counts nanoseconds.
+    fn duration(&self, flag: &str, key: &str) -> Lines {
+        let value = self.value(flag).unwrap_or("0");
+        let nanos = integer(value).and_then(|nanos| u64::try_from(nanos).ok());
+        let time = nanos.map(Duration::from_nanos).or_else(|| parse_duration(value).ok());
+        let time = time.ok_or_else(|| invalid(flag, value, "a duration such as 30s or 1h30m"))?;
+        let raised = HumanDuration(time.max(Duration::from_millis(100)));
+        Ok(if time.is_zero() { String::new() } else { format!("  {key}: {raised}\n") })
+    }
+
+    fn positive(&self, flag: &str, default: u64) -> Result<u64, Failure> {
+        let Some(value) = self.value(flag) else { return Ok(default) };
+        let number = integer(value).and_then(|it| u64::try_from(it).ok()).filter(|&it| it > 0);
+        number.ok_or_else(|| invalid(flag, value, "a number from 1 on"))
+    }
+}

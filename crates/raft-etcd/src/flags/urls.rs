@@ -1,0 +1,115 @@
+//! Turns the URLs in etcd's flags into addresses.
+
+use std::net::{IpAddr, Ipv6Addr, UdpSocket};
+
+use raft_api::address::UNIX;
+use raft_console::exit::Failure;
+
+use super::{Flags, invalid};
+use crate::split_url;
+
+pub(super) const CLIENT_PORT: u16 = 2379;
+pub(super) const PEER_PORT: u16 = 2380;
+
+/// The flags with the URLs at which the member listens.
+pub(super) const LISTEN_CLIENTS: [&str; 2] = ["listen-client-urls", "listen-client-http-urls"];
+pub(super) const LISTEN_PEERS: &str = "listen-peer-urls";
+pub(super) const LISTEN_METRICS: &str = "listen-metrics-urls";
+
+impl Flags {
+    /// The URLs in a flag, without the names that `--initial-cluster` has before them.
+    pub(super) fn urls(&self, flag: &str) -> impl Iterator<Item = &str> + use<'_> {
+        let has_names = flag == "initial-cluster";
+        let items = items(self.value(flag).unwrap_or_default());
+        items.map(move |it| it.split_once('=').filter(|_| has_names).map_or(it, |(_, url)| url))
+    }
+
+    /// The addresses at which the member listens for a flag. Only the URLs that `is_wanted` selects count.
+    pub(super) fn listen_addresses(
+        &self,
+        flag: &str,
+        is_wanted: fn(&str) -> bool,
+    ) -> Result<Vec<String>, Failure> {
+        let address = |url: &str| match unix_path(url) {
+            Some(path) if LISTEN_CLIENTS.contains(&flag) => Ok(format!("{UNIX}{path}")),
+            _ => {
+                let address = address_of(flag, url, PEER_PORT)?;
+                let (host, port) = address.rsplit_once(':').unwrap_or_default();
+                let host = if is_unspecified(&address) { all_addresses() } else { host };
+                Ok(format!("{host}:{}", if url.ends_with(":0") { "0" } else { port }))
+            }
+        };
+        self.urls(flag).filter(|url| is_wanted(url)).map(address).collect()
+    }
+
+    /// The addresses in a flag that others can dial with TCP.
+    pub(super) fn addresses(&self, flag: &str, port: u16) -> Result<Vec<String>, Failure> {
+        let urls = self.urls(flag).filter(|url| port == PEER_PORT || unix_path(url).is_none());
+        urls.map(|url| address_of(flag, url, port)).collect()
+    }
+
+    /// The first address of `advertised`, or else an address at which the member listens.
+    pub(super) fn own_address(
+        &self,
+        [advertised, listen]: [&str; 2],
+        port: u16,
+    ) -> Result<String, Failure> {
+        if let Some(address) = self.addresses(advertised, port)?.into_iter().next() {
+            return Ok(address);
+        }
+        Ok(match self.addresses(listen, port)?.first() {
+            Some(address) if is_unspecified(address) => {
+                format!("localhost:{}", host_and_port(address).1)
+            }
+            Some(address) => address.clone(),
+            None => format!("localhost:{port}"),
+        })
+    }
+
+    pub(super) fn url_refusals(&self) -> Vec<Failure> {
+        let listen = LISTEN_CLIENTS.into_iter().chain([LISTEN_PEERS, LISTEN_METRICS]);
+        let listen = listen.map(|flag| self.listen_addresses(flag, |_| true));
+        let all = listen.chain([self.addresses("advertise-client-urls", CLIENT_PORT)]);
+        all.filter_map(Result::err).collect()
+    }
+}
+
+pub(super) fn items(list: &str) -> impl Iterator<Item = &str> {
+    list.split(',').map(str::trim).filter(|item| !item.is_empty())
+}
+
+pub(super) fn is_secure(url: &str) -> bool {
+    url.starts_with("https://") || url.starts_with("unixs://")
+}
+
+pub(super) fn unix_path(url: &str) -> Option<&str> {
+    url.strip_prefix(UNIX).or(url.strip_prefix("unixs://")).filter(|path| !path.is_empty())
+}
+
+/// The address in a URL. Nobody can dial the port 0, so `port` takes its place, as etcd's default does.
+pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Failure> {
+    let fixed = url.strip_suffix(":0").map_or(url.to_owned(), |start| format!("{start}:{port}"));
+    split_url(&fixed)
+        .map(|(_scheme, address)| address.to_owned())
+        .ok_or_else(|| invalid(flag, url, &format!("a URL such as http://10.0.0.1:{port}")))
+}
+
+/// The host at which a socket accepts all connections. In etcd, both `0.0.0.0` and `[::]` mean this.
+fn all_addresses() -> &'static str {
+    if UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok() { "[::]" } else { "0.0.0.0" }
+}
+
+fn host_and_port(address: &str) -> (Option<IpAddr>, &str) {
+    let (host, port) = address.rsplit_once(':').unwrap_or_default();
+    (host.trim_matches(['[', ']']).parse().ok(), port)
+}
+
+fn is_unspecified(address: &str) -> bool {
+    host_and_port(address).0.is_some_and(|ip| ip.is_unspecified())
+}
+
+/// Whether two addresses can be equal after a lookup of their host names.
+pub(super) fn may_be_same(one: &str, other: &str) -> bool {
+    let ((ip, port), (other_ip, other_port)) = (host_and_port(one), host_and_port(other));
+    port == other_port && (ip == other_ip || ip.is_none() || other_ip.is_none())
+}
