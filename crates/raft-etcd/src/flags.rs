@@ -6,6 +6,7 @@
 mod cluster_file;
 mod data_dir;
 mod joining;
+mod recovery;
 mod settings;
 mod sources;
 mod table;
@@ -23,6 +24,7 @@ use raft_console::exit::Failure;
 pub use self::cluster_file::StoredMember;
 pub use self::data_dir::keep_etcd_out;
 pub use self::joining::FirstStart;
+pub use self::recovery::Takeover;
 use self::table::Treatment;
 
 /// The environment variables of a process.
@@ -43,6 +45,7 @@ Member:
   --listen-metrics-urls URLS           Serve /metrics, /livez and /readyz there
   --log-level LEVEL                    debug, info, warn or error [default: info]
   --log-format FORMAT                  console or json [default: console]
+  --force-new-cluster                  After the loss of a majority, go on as the only member
   --config-file FILE                   Read all settings from this YAML file of etcd
 
 First start:
@@ -103,6 +106,8 @@ pub struct Flags {
     ignored: Vec<String>,
     /// A sentence for each setting whose missing effect the operator should know.
     warnings: Vec<String>,
+    /// Whether `etcdutl snapshot restore` has written the data directory.
+    is_restored: bool,
 }
 
 /// Whether a process with these arguments, which begin with the program, wants to be etcd. A variable

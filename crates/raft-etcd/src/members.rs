@@ -71,7 +71,7 @@ pub enum MemberError {
     Stopped = 2,
     /// A URL is invalid, or the URLs are too long.
     InvalidUrls = 3,
-    /// A URL has another scheme than the peers use.
+    /// A URL has another scheme than the peers use. Only older programs give this answer.
     WrongScheme = 4,
     /// Another member has one of the URLs, or any member serves clients at its address.
     UrlExists = 5,

@@ -6,6 +6,7 @@
 //! new cluster has its own id, and the node is its only member. The nodes of the old cluster cannot
 //! communicate with it, even if they start again later.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -118,17 +119,16 @@ pub fn force_new_cluster<S: StateMachine>(
         return Err(ForceNewClusterError::Nothing { dir: from.into() });
     }
     let term = old.log.hard_state.term;
-    found_cluster(state, disk, into, node, new, term)
+    found_cluster(state, (disk, into), (node, new), BTreeMap::new(), term)
 }
 
-/// Creates the data directory `into` of a new cluster with this state, whose only member is `node`.
-/// The terms of the new cluster are later than `term`.
+/// Creates the data directory `into` of a new cluster with this state, whose only voter is `node`.
+/// `learners` has the contacts of its other members. The terms of the new cluster are later than `term`.
 pub(crate) fn found_cluster<S: StateMachine>(
     mut state: State<S>,
-    disk: &Arc<dyn Disk>,
-    into: &Path,
-    node: NodeId,
-    new: NewCluster,
+    (disk, into): (&Arc<dyn Disk>, &Path),
+    (node, new): (NodeId, NewCluster),
+    learners: BTreeMap<NodeId, Bytes>,
     term: Term,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // With the id of the old cluster, old clients and nodes would accept the new cluster as their
@@ -140,7 +140,13 @@ pub(crate) fn found_cluster<S: StateMachine>(
     // The entry binds the member to this data directory. Older directories with the same id do not
     // count.
     let peers = [(MemberId { node, since: member.since }, new.incarnation)].into();
-    let membership = Membership { seats: [(node, member)].into(), ..Membership::of_voters([node]) };
+    let mut membership =
+        Membership { seats: [(node, member)].into(), ..Membership::of_voters([node]) };
+    for (id, contact) in learners {
+        membership.learners.insert(id);
+        // An empty directory can join only as a member that an entry has added.
+        membership.seats.insert(id, Member { since: state.applied, contact });
+    }
     let term = term.max(state.applied.term);
     let hard_state = HardState { term, vote: None, peers };
     write_new(disk, into, node, new, |store, wal| {

@@ -2,6 +2,7 @@
 //!
 //! A backup is a copy of a snapshot file. It contains only committed entries.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -91,21 +92,23 @@ pub fn restore_backup<S: StateMachine>(
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
-    Ok(found_cluster(state, disk, into, node, new, meta.last.term)?)
+    Ok(found_cluster(state, (disk, into), (node, new), BTreeMap::new(), meta.last.term)?)
 }
 
-/// Like [`restore_backup`], for a store that comes from no log. Internal.
+/// Like [`restore_backup`], for a store that comes from no log. The cluster also has `learners`, with
+/// these contacts. Internal.
 #[cfg(feature = "kv")]
 pub fn restore_store(
     store: raft_kv::Store,
     (disk, into): (&Arc<dyn Disk>, &Path),
     (node, new): (NodeId, NewCluster),
+    learners: BTreeMap<NodeId, bytes::Bytes>,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // A snapshot must stand for at least one entry.
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
     let rules = store.rules();
     let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };
-    found_cluster(state, disk, into, node, new, applied.term)
+    found_cluster(state, (disk, into), (node, new), learners, applied.term)
 }
 
 fn read<S: StateMachine>(

@@ -36,7 +36,7 @@ use tokio_util::task::TaskTracker;
 use self::addresses::describe;
 pub use self::builder::ServerBuilder;
 use self::disk_threads::{DiskThreads, Queues};
-pub(crate) use self::joining::first_start;
+pub(crate) use self::joining::{ask_members, first_start};
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};

@@ -83,7 +83,9 @@ impl Flags {
         names: &BTreeMap<NodeId, String>,
     ) -> Result<(ClusterSpec, String), Failure> {
         let dir = self.data_dir();
-        refuse_other_stores(&dir)?;
+        if !self.is_restored {
+            refuse_other_stores(&dir)?;
+        }
         refuse_foreign_file(&dir)?;
         let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
         let text =
@@ -101,7 +103,7 @@ impl Flags {
         write_whole(&path, text.as_bytes()).map_err(|error| self.unwritable(&error))
     }
 
-    fn unwritable(&self, error: &io::Error) -> Failure {
+    pub(super) fn unwritable(&self, error: &io::Error) -> Failure {
         Failure::usage(format!("could not write to {}: {error}", self.data_dir().display()))
     }
 
@@ -173,9 +175,12 @@ impl Flags {
         names.collect()
     }
 
-    /// The address for peers of a member that no list contains.
-    pub(super) fn own_peer_address(&self) -> Result<String, Failure> {
-        self.own_address(["initial-advertise-peer-urls", LISTEN_PEERS], PEER_PORT)
+    /// The address for peers of a member that knows no cluster.
+    fn own_peer_address(&self) -> Result<String, Failure> {
+        match self.own_urls().peer_urls.first() {
+            Some(url) => address_of("initial-cluster", url, PEER_PORT),
+            None => self.own_address(["initial-advertise-peer-urls", LISTEN_PEERS], PEER_PORT),
+        }
     }
 
     /// Returns the sections `cluster` and `nodes`.

@@ -11,7 +11,7 @@ use raft_console::exit::Failure;
 pub(super) const NODE_DIR: &str = "raft";
 
 /// The directory in which etcd keeps its data.
-const ETCD_DIR: &str = "member";
+pub(super) const ETCD_DIR: &str = "member";
 
 /// Takes the name of etcd's directory, so that etcd cannot start with the data directory `dir`. The link
 /// leads nowhere, because older versions of this program refuse a file or a directory with this name.
@@ -40,10 +40,11 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
     }
     if of_etcd.is_dir() {
         let error = format!("{shown} contains data of etcd, which this program cannot read");
-        return Err(Failure::usage(error).hint(
-            "move the data with `etcdctl snapshot save` and `raft-server restore`, into another \
-             --data-dir: see docs/etcd-migration.md",
-        ));
+        return Err(Failure::usage(error).hint(format!(
+            "move the data into another --data-dir with `etcdctl snapshot save` and `raft-server restore`. \
+             Without a running etcd, restore {}/snap/db: see docs/etcd-migration.md",
+            of_etcd.display()
+        )));
     }
     let dir = dir.canonicalize().or_else(|_| absolute(dir)).unwrap_or_default();
     // A store that an older program has created inside another one may have data by now.

@@ -17,6 +17,8 @@ const ADD: &str = "run `etcdctl member add NAME --peer-urls URL`, and start the 
 pub enum FirstStart {
     /// The process is an initial member.
     Found,
+    /// The process is an initial member that starts late. Its flags would give the cluster another name.
+    Late(StoredMember),
     /// The process waits for the log of a leader.
     Join(StoredMember),
 }
@@ -68,7 +70,13 @@ impl Flags {
         };
         let address = &initial.peers[&initial.id];
         let is_initial_cluster = cluster.cluster == initial.cluster;
-        let own = cluster.members.iter().find(|member| member.record.peer == *address);
+        // `member add` may have had the URLs in another order.
+        let urls = self.own_urls().peer_urls;
+        let is_own = |peer: &str| {
+            peer == address
+                || urls.iter().filter_map(|url| split_url(url)).any(|(_, it)| it == peer)
+        };
+        let own = cluster.members.iter().find(|member| is_own(&member.record.peer));
         match own {
             Some(ClusterMember { id, is_initial: false, record }) if record.name.is_empty() => {
                 Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
@@ -90,12 +98,16 @@ impl Flags {
                 )))
             }
             Some(_) if is_initial_cluster => Ok(FirstStart::Found),
-            Some(_) => {
+            // Until the process has the log, it takes the present members for the initial ones.
+            Some(own) if cluster.members.iter().all(|member| member.is_initial) => {
+                Ok(FirstStart::Late(StoredMember::of(&cluster, NodeId(own.id))))
+            }
+            Some(ClusterMember { id, .. }) => {
                 let error = format!("{address} is an initial member that has never started");
-                Err(Failure::usage(error).hint(
-                    "start it with the --initial-cluster and the --initial-cluster-token of the \
-                     first start of the cluster",
-                ))
+                Err(Failure::usage(error).hint(format!(
+                    "start it with the first --initial-cluster and --initial-cluster-token of the cluster, \
+                     or run `etcdctl member remove {id:x}`. Then {ADD}"
+                )))
             }
             None => {
                 let error = format!("the cluster exists, and has no member at {address}");

@@ -41,7 +41,7 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          initial-cluster-state initial-cluster-token heartbeat-interval election-timeout \
          quota-backend-bytes max-request-bytes max-txn-ops auto-compaction-mode \
          auto-compaction-retention watch-progress-notify-interval listen-client-http-urls",
-        "",
+        "force-new-cluster",
     ),
     (Treatment::Used, DISCOVERY, ""),
     (
@@ -86,11 +86,6 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
         Treatment::Refused("this program is no proxy: let the clients connect to the members"),
         "proxy",
         "",
-    ),
-    (
-        Treatment::Refused("`raft-server recover` makes a new cluster from the data of one member"),
-        "",
-        "force-new-cluster",
     ),
 ];
 

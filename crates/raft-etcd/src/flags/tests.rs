@@ -227,7 +227,6 @@ fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
         ("--host-whitelist h", "--host-whitelist is not supported"),
         ("--proxy on", "--proxy is not supported"),
         ("--discovery https://h/token", "--discovery is not supported"),
-        ("--force-new-cluster", "--force-new-cluster is not supported"),
         ("--listen-peer-urls unix://h:1", "`unix://h:1` is not a URL"),
         ("--initial-cluster-state old", "is not one of"),
         ("--initial-cluster a=http://h:1", "no member with the name `default`"),
@@ -280,7 +279,7 @@ fn first_start_follows_the_answer_of_the_cluster() {
         ("existing", None, "no other member"),
         ("new", Some((ours, (2, "h2:2380", ""))), "Found"),
         ("existing", Some((ours, (2, "h2:2380", ""))), "Found"),
-        ("existing", Some(("other", (2, "h2:2380", ""))), "has never started"),
+        ("existing", Some(("other", (2, "h2:2380", ""))), "Late 2"),
         ("new", Some((ours, (2, "h2:2380", "b"))), "member 2 (b) has run before"),
         ("new", Some(("other", (2, "h2:2380", "b"))), "runs already"),
         ("new", Some(("other", (3, "h3:2380", "c"))), "runs already"),
@@ -293,11 +292,20 @@ fn first_start_follows_the_answer_of_the_cluster() {
         let answer = answer.map(|(name, member)| cluster_of(name, &[(1, "h1:2380", "a"), member]));
         let found = match given.unwrap().first_start(answer.ok_or_else(String::new)) {
             Ok(FirstStart::Found) => "Found".to_owned(),
+            Ok(FirstStart::Late(member)) => format!("Late {}", member.id.0),
             Ok(FirstStart::Join(member)) => format!("Join {}", member.id.0),
             Err(failure) => failure.error,
         };
         assert!(found.contains(expected), "{state}, {expected}: {found}");
     }
+}
+
+#[test]
+fn new_member_may_list_its_urls_in_another_order() {
+    let list = "a=http://h1:2380,b=http://second:2380,b=http://h2:2380";
+    let given = flags(&format!("--name b --initial-cluster {list}"), "").unwrap();
+    let answer = cluster_of("other", &[(1, "h1:2380", "a"), (255, "h2:2380", "")]);
+    assert!(matches!(given.first_start(Ok(answer)), Ok(FirstStart::Join(it)) if it.id.0 == 255));
 }
 
 #[test]

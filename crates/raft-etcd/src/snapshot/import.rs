@@ -131,6 +131,40 @@ impl Importer {
     }
 }
 
+/// A member in a database of etcd.
+#[derive(Debug, serde::Deserialize)]
+pub(crate) struct RestoredMember {
+    /// The name that `etcdutl snapshot restore` has got in `--initial-cluster`.
+    #[serde(default)]
+    pub(crate) name: String,
+    /// The URLs that it has got there.
+    #[serde(rename = "peerURLs")]
+    pub(crate) peer_urls: Vec<String>,
+}
+
+/// Returns the index of the last entry that etcd has applied to a database, and the members.
+pub(crate) fn index_and_members(
+    read_at: ReadAt<'_>,
+) -> Result<(u64, Vec<RestoredMember>), SnapshotError> {
+    let mut database = Database::open(read_at)?;
+    let (mut index, mut members) = (0, Vec::new());
+    let [meta, listed] = buckets(&mut database, ["meta", "members"])?;
+    database.visit_backwards(&meta.ok_or(Damaged("it lacks the bucket `meta`"))?, |mut item| {
+        if item.key == "consistent_index" {
+            index = item.value.try_get_u64().or(Err(Damaged("its index is wrong")))?;
+        }
+        Ok(())
+    })?;
+    if let Some(listed) = listed {
+        database.visit_backwards(&listed, |item| {
+            members
+                .push(serde_json::from_slice(&item.value).or(Err(Damaged("a member is wrong")))?);
+            Ok(())
+        })?;
+    }
+    Ok((index, members))
+}
+
 fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), SnapshotError> {
     let &KeyValue { ref key, ref value, create_revision, mod_revision, version, lease } = put;
     if mod_revision != revision

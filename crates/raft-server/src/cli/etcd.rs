@@ -1,5 +1,8 @@
 //! Runs a node with etcd's flags.
 
+mod recovery;
+
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -40,7 +43,7 @@ pub(super) fn warn_of_tls_variables(tls: &TlsMode) {
     }
 }
 
-fn serve<S: StateMachine + Default>(flags: Flags) -> Result<ExitCode, Failure> {
+fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failure> {
     let level = flags.log_level().map(|level| match level {
         "debug" => LogLevel::Debug,
         "info" => LogLevel::Info,
@@ -56,8 +59,6 @@ fn serve<S: StateMachine + Default>(flags: Flags) -> Result<ExitCode, Failure> {
     for warning in flags.warnings() {
         tracing::warn!("{warning}");
     }
-    let identity = Identity::load(&ReadOnlyDisk, &flags.node_dir());
-    let identity = identity.map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
     // The cluster file belongs to the running member. The start reports any other trouble with the lock.
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
@@ -66,19 +67,30 @@ fn serve<S: StateMachine + Default>(flags: Flags) -> Result<ExitCode, Failure> {
         let failed = |error| Failure::usage(format!("could not write {}: {error}", path.display()));
         write_self_signed(&path, hosts).map_err(failed)?;
     }
-    let stored = match identity {
-        Some(identity) => Some(stored_member(identity)),
+    if let Some(takeover) = flags.take_over()? {
+        recovery::take_over::<S>(&flags, takeover)?;
+    } else if flags.forces_new_cluster() && identity_in(&flags.node_dir())?.is_some() {
+        recovery::force_new_cluster::<S>(&flags)?;
+    }
+    // Only a new directory of an initial member begins with the members in the file.
+    let (stored, joins) = match identity_in(&flags.node_dir())? {
+        Some(identity) => (Some(stored_member(identity)), true),
         None => match start::first_start(&flags)? {
-            FirstStart::Found => None,
-            FirstStart::Join(member) => Some(member),
+            FirstStart::Found => (None, false),
+            FirstStart::Late(member) => (Some(member), false),
+            FirstStart::Join(member) => (Some(member), true),
         },
     };
-    // Only a new directory of an initial member begins with the members in the file.
-    let joins = stored.is_some();
     let (config, id) = flags.write_cluster_file(stored)?;
+    flags.note_forced_start()?;
     let etcd_flags = Some(Arc::new(flags));
     let options = ServerBuilder { joins, etcd_flags, ..ServerBuilder::new(config, id) };
     process.serve::<S>(options, Failure::from)
+}
+
+pub(super) fn identity_in(dir: &Path) -> Result<Option<Identity>, Failure> {
+    Identity::load(&ReadOnlyDisk, dir)
+        .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))
 }
 
 fn stored_member(identity: Identity) -> StoredMember {

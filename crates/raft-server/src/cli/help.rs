@@ -12,6 +12,7 @@ pub(super) fn adapt(command: Command, services: Services) -> Command {
         _ if services == Services::WithKv => command,
         "inspect" => inspect::without_etcd(command),
         "restore" => restore::without_etcd(command),
+        "recover" => restore::without_etcd_flags(command),
         _ => command,
     });
     rename(command).name(program::name()).version(program::version())

@@ -11,8 +11,11 @@ use raft_core::{LogId, NodeId};
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
+use super::etcd::identity_in;
+use super::restore::{EtcdFlags, steps_with_flags};
 use crate::admin::recover::{Recovered, recover};
 use crate::program;
+use crate::service::Services;
 
 const AFTER_HELP: &str = "\
 Without a majority of its nodes, a cluster cannot accept writes or elect a leader. This command \
@@ -49,7 +52,8 @@ cluster had not committed. Their clients may have got an error or no answer.";
 #[command(after_long_help = AFTER_HELP)]
 pub(super) struct Recover {
     /// The data directory of the surviving node, or a copy of it
-    data_dir: PathBuf,
+    #[arg(value_name = "DATA_DIR")]
+    survivor: PathBuf,
 
     /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
@@ -59,17 +63,43 @@ pub(super) struct Recover {
     /// Confirm that acknowledged writes that this node had not received may be lost
     #[arg(long)]
     accept_data_loss: bool,
+
+    #[command(flatten)]
+    etcd: EtcdFlags,
 }
 
 impl Recover {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
-        let config = super::load_config(self.config.as_deref())?;
-        if !self.accept_data_loss {
-            print(&preview(&self.data_dir)?);
+        let Self { survivor, config, accept_data_loss, mut etcd } = self;
+        // A member with etcd's flags has the directory of its node inside its own.
+        let inner = Some(survivor.join("raft")).filter(|dir| dir.join("IDENTITY").exists());
+        let inner = inner.filter(|_| !survivor.join("IDENTITY").exists());
+        let is_member = inner.is_some() || etcd != EtcdFlags::default();
+        let has_etcd_flags =
+            is_member && config.is_none() && Services::of::<S>() == Services::WithKv;
+        let config =
+            (!has_etcd_flags).then(|| super::load_config(config.as_deref())).transpose()?;
+        let dir = inner.as_ref().unwrap_or(&survivor);
+        if !accept_data_loss {
+            print(&preview(dir)?);
             return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
         }
-        let recovered = recover::<S>(&self.data_dir, &config)?;
-        print(&describe::<S>(&recovered, &config));
+        let config = config.map_or_else(
+            || {
+                etcd.data_dir = etcd.data_dir.take().or(inner.is_some().then(|| survivor.clone()));
+                // Without an identity, the recovery reports the error.
+                etcd.recovered_cluster(identity_in(dir)?.map_or(NodeId(1), |it| it.node))
+            },
+            Ok,
+        )?;
+        let mut recovered = recover::<S>(dir, &config)?;
+        let found = id_and_upgrade::<S>(&recovered.data_dir);
+        let steps = if has_etcd_flags {
+            steps_with_flags(&mut recovered.data_dir)
+        } else {
+            next_steps(recovered.state.node, &config)
+        };
+        print(&describe(&recovered, found, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -118,9 +148,13 @@ fn preview(data_dir: &Path) -> Result<String, Failure> {
 }
 
 /// Describes the new cluster and the next steps.
-fn describe<S: StateMachine + Default>(recovered: &Recovered, config: &ClusterSpec) -> String {
+fn describe(
+    recovered: &Recovered,
+    (cluster_id, upgrade): (String, &str),
+    config: &ClusterSpec,
+    steps: &str,
+) -> String {
     let Recovered { state, data_dir, backup } = recovered;
-    let (cluster_id, upgrade) = id_and_upgrade::<S>(data_dir);
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
          It has all writes up to entry {index} of term {term} of the old log: {items} items, {sessions} client \
@@ -138,7 +172,6 @@ fn describe<S: StateMachine + Default>(recovered: &Recovered, config: &ClusterSp
         sessions = state.sessions,
         hash = state.state_hash,
         backup = backup.display(),
-        steps = next_steps(state.node, config),
     )
 }
 

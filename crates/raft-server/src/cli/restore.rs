@@ -5,12 +5,13 @@ mod etcd_flags;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use clap::builder::BoolishValueParser;
 use raft_api::cluster::ClusterSpec;
 use raft_core::NodeId;
 use raft_etcd::flags::keep_etcd_out;
 use raft_replica::{BackupError, StateMachine};
 
-use self::etcd_flags::EtcdFlags;
+pub(super) use self::etcd_flags::EtcdFlags;
 use super::Failure;
 use super::recover::{id_and_upgrade, next_steps, print};
 use crate::admin::recover::{RestoreError, RestoreOptions, Restored, restore};
@@ -53,19 +54,18 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
-    /// The backup or snapshot, or `-` for standard input
+    /// The backup or snapshot, a data directory of etcd, or `-` for standard input
     ///
-    /// A file from a pipe needs its size once more on the disk of the data directory, until the command ends.
+    /// A file from a pipe or in the format of gzip needs its size once more on the disk of the data directory, until the command ends.
     file: PathBuf,
 
     /// The id of the new cluster's first node
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..),
-          required_unless_present = "etcd")]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "etcd")]
     id: Option<u64>,
 
     /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
-    #[arg(short = 'f', long, value_name = "FILE")]
+    #[arg(short = 'f', long, value_name = "FILE", requires = "id")]
     config: Option<PathBuf>,
 
     /// Accept a snapshot of etcd with authentication enabled. Its users, passwords and roles are lost
@@ -74,8 +74,17 @@ pub(super) struct Restore {
 
     /// Do not verify the checksum of etcd's file. The file member/snap/db of a data directory has none, and lacks
     /// the last writes unless its member has stopped cleanly
-    #[arg(long, hide_short_help = true)]
-    skip_hash_check: bool,
+    #[arg(long, hide_short_help = true, value_name = "BOOL", num_args = 0..=1, require_equals = true,
+          default_missing_value = "true", value_parser = BoolishValueParser::new())]
+    skip_hash_check: Option<bool>,
+
+    /// These flags of etcdutl ask for what the command always does, or have no meaning here
+    #[arg(long, hide = true, num_args = 0..=1, require_equals = true)]
+    mark_compacted: Option<Vec<String>>,
+    #[arg(long, hide = true, value_parser = clap::value_parser!(u64).range(..=1_000_000_000))]
+    bump_revision: Option<u64>,
+    #[arg(long, hide = true, alias = "initial-memory-map-size", overrides_with = "wal_dir")]
+    wal_dir: Option<String>,
 
     #[command(flatten)]
     etcd: EtcdFlags,
@@ -85,34 +94,46 @@ impl Restore {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let (config, id) = match self.id {
             Some(id) => (super::load_config(self.config.as_deref())?, NodeId(id)),
+            None if self.etcd == EtcdFlags::default() && super::load_config(None).is_ok() => {
+                return Err(Failure::usage("the new node needs --id")
+                    .hint("for etcd's flags, set --data-dir"));
+            }
             None if Services::of::<S>() == Services::WithKv => self.etcd.cluster()?,
             None => return Err(Failure::usage("this program has no etcd flags").hint("set --id")),
         };
+        let has_etcd_flags = self.id.is_none();
         let options = RestoreOptions {
-            skips_checksum: self.skip_hash_check,
+            skips_checksum: self.skip_hash_check == Some(true),
             ignores_auth: self.without_auth,
-            has_etcd_flags: self.id.is_none(),
+            has_etcd_flags,
+            ..RestoreOptions::default()
         };
-        let mut restored = restore::<S>(&self.file, (id, &config), options).map_err(|error| {
+        let file =
+            Some(self.file.join("member/snap/db")).filter(|it| it.exists()).unwrap_or(self.file);
+        let mut restored = restore::<S>(&file, (id, &config), options).map_err(|error| {
             let is_same = matches!(error, RestoreError::Backup(BackupError::SameCluster { .. }));
-            if is_same && options.has_etcd_flags {
+            if is_same && has_etcd_flags {
                 return Failure::usage(error).hint("set another --initial-cluster-token");
             }
             error.into()
         })?;
         let found = id_and_upgrade::<S>(&restored.data_dir);
-        let steps = if options.has_etcd_flags {
-            // The flag --data-dir names the directory above that of the node.
-            restored.data_dir.pop();
-            // After an error, the start tries again and warns.
-            drop(keep_etcd_out(&restored.data_dir));
-            NEXT_STEPS_WITH_FLAGS.to_owned()
+        let steps = if has_etcd_flags {
+            steps_with_flags(&mut restored.data_dir)
         } else {
             next_steps(id, &config)
         };
         print(&describe(&restored, found, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
+}
+
+/// Turns the directory of a new node into the `--data-dir` of its member, and returns the next steps.
+pub(super) fn steps_with_flags(data_dir: &mut PathBuf) -> String {
+    data_dir.pop();
+    // After an error, the start tries again and warns.
+    drop(keep_etcd_out(data_dir));
+    NEXT_STEPS_WITH_FLAGS.to_owned()
 }
 
 /// Removes etcd from the help, for a program that has neither its flags nor its snapshots.
@@ -126,8 +147,13 @@ pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
          command has succeeded."
     );
     let command = command.about(about).long_about(long_about).after_long_help(AFTER_HELP);
+    without_etcd_flags(command)
+}
+
+/// Hides the arguments of `restore` or `recover` that concern etcd.
+pub(super) fn without_etcd_flags(command: clap::Command) -> clap::Command {
     command.mut_args(|argument| match argument.get_id().as_str() {
-        "file" | "id" | "config" => argument,
+        "file" | "id" | "config" | "survivor" | "accept_data_loss" => argument,
         _ => argument.hide(true).hide_short_help(true).hide_long_help(true),
     })
 }

@@ -66,10 +66,13 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
         if name.is_empty() && !client.is_empty() {
             name = node.config.node_name(id);
         }
+        // The members may have restarted with TLS since the URLs were written.
+        let peer_urls =
+            peer_urls.iter().map(|url| url.replace("http://", &format!("{peer_scheme}://")));
         Member {
             id: id.0,
             name,
-            peer_ur_ls: urls(peer_urls, peer_scheme, &peer),
+            peer_ur_ls: urls(peer_urls.collect(), peer_scheme, &peer),
             client_ur_ls: urls(client_urls, client_scheme, &client),
             is_learner: !membership.is_voter(id) && !wants_vote,
         }
@@ -83,7 +86,7 @@ pub(crate) async fn change(
     change: &MemberChange,
     until: Instant,
 ) -> Result<ChangedMembers, MemberError> {
-    plan::check(change, context.node.config.tls.peer_scheme())?;
+    plan::check(change)?;
     let mut view = context.handle.watch();
     loop {
         let now = *view.borrow_and_update();
@@ -129,7 +132,7 @@ pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream
         let message = stream.message().await.and_then(Result::ok);
         let change = message.and_then(|message| MemberChange::decode(message).ok());
         let change = change.ok_or(MemberError::InvalidUrls)?;
-        plan::check(&change, context.node.config.tls.peer_scheme())?;
+        plan::check(&change)?;
         at_leader(&context, &change).await
     };
     let ended = timeout(CHANGE_TIMEOUT, Box::pin(attempt)).await;

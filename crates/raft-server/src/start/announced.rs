@@ -35,7 +35,8 @@ pub(super) fn spawn(
     tasks.spawn(claims::exit_when_claimed(context.clone(), own.peer.clone(), flags.is_some()));
     tasks.spawn(publish(context.clone(), own, announces));
     if let Some(flags) = flags {
-        if let Some(Err(error)) = config.path.parent().map(keep_etcd_out) {
+        let keep_out = |dir| flags.set_restored_aside().and_then(|()| keep_etcd_out(dir));
+        if let Some(Err(error)) = config.path.parent().map(keep_out) {
             tracing::warn!(node = %id, %error, "could not create the link that keeps etcd out of the data directory");
         }
         tasks.spawn(log_elections(context.clone()));

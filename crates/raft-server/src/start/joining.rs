@@ -33,9 +33,12 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let addresses: Vec<_> = others.map(|node| node.peer.clone()).collect();
     let security = preflight::security(&draft, id)?;
     let waits = flags.expects_cluster()?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(ServerError::Thread)?;
-    let answer = runtime.block_on(async {
+    if flags.is_restored() {
+        tracing::info!(
+            "waiting for the restored member whose name sorts first: it founds the cluster"
+        );
+    }
+    let answer = block_on(async {
         // No other machine dials the default address, so a member for a trial starts without the wait.
         if addresses.is_empty() && !draft.nodes[0].peer.starts_with("localhost:") {
             return ask_callers(&draft, id, security).await;
@@ -43,15 +46,32 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
         let give_up = Instant::now() + JOIN_TIMEOUT;
         loop {
             let answer = members::ask(&security, &addresses).await;
-            if !waits || answer.as_ref().is_ok_and(|it| it.is_current) || give_up < Instant::now() {
+            let is_late = give_up < Instant::now() && !flags.is_restored();
+            if !waits || answer.as_ref().is_ok_and(|it| it.is_current) || is_late {
                 return Ok(answer);
             }
             sleep(PAUSE).await;
         }
-    });
+    })?;
+    flags.first_start(answer?)
+}
+
+/// Asks the nodes at these addresses once for their members. `config` has the certificates.
+pub(crate) fn ask_members(
+    config: &ClusterSpec,
+    addresses: &[String],
+) -> Result<Option<ClusterMembers>, ServerError> {
+    let security = preflight::security(config, config.nodes[0].id)?;
+    Ok(block_on(members::ask(&security, addresses))?.ok())
+}
+
+fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(ServerError::Thread)?;
+    let output = runtime.block_on(future);
     // The lookup of a host name may still run.
     runtime.shutdown_background();
-    flags.first_start(answer?)
+    Ok(output)
 }
 
 /// Listens until every running peer has dialled. Returns the list of a caller whose cluster has this

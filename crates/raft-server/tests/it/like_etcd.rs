@@ -8,6 +8,7 @@ mod json;
 mod lost_data;
 mod members;
 mod requests;
+mod runbooks;
 mod snapshots;
 mod tls;
 

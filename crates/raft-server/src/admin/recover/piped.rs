@@ -10,6 +10,8 @@ use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use flate2::read::MultiGzDecoder;
+use parking_lot::Mutex;
 use raft_replica::disk::{DirLock, DiskFile};
 use raft_replica::{Disk, LockError, ReadOnlyDisk};
 
@@ -34,6 +36,8 @@ pub(crate) struct BackupSource {
 #[derive(Clone, Debug)]
 struct Pipe {
     input: Arc<File>,
+    /// Reads `input`, if that is compressed.
+    gunzip: Option<Arc<Mutex<MultiGzDecoder<Arc<File>>>>>,
     copy: Arc<File>,
     /// The directory of the copy.
     scratch: PathBuf,
@@ -50,6 +54,7 @@ impl BackupSource {
     pub(crate) fn is_pipe(path: &Path) -> bool {
         path.as_os_str() == STANDARD_INPUT
             || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
+            || is_gzip(path)
     }
 
     /// The name of the backup in messages.
@@ -63,6 +68,12 @@ impl BackupSource {
         file.and_then(|file| fs::remove_file(&path).map(|()| file))
             .map_err(|error| copy_error(&self.scratch, &error))
     }
+}
+
+fn is_gzip(path: &Path) -> bool {
+    let mut magic = [0; 2];
+    let read = |file: File| file.read_exact_at(&mut magic, 0);
+    path.is_file() && File::open(path).and_then(read).is_ok() && magic == [0x1f, 0x8b]
 }
 
 fn copy_error(scratch: &Path, error: &io::Error) -> io::Error {
@@ -85,8 +96,11 @@ impl Disk for BackupSource {
         if input.is_terminal() {
             return Err(io::Error::other("it is a terminal"));
         }
+        let input = Arc::new(input);
+        let gunzip = || Arc::new(Mutex::new(MultiGzDecoder::new(Arc::clone(&input))));
         let pipe = Pipe {
-            input: Arc::new(input),
+            gunzip: is_gzip(&self.path).then(gunzip),
+            input,
             copy: Arc::new(self.nameless_file()?),
             scratch: self.scratch.clone(),
             failure: Arc::default(),
@@ -132,7 +146,11 @@ impl Pipe {
             }
             let (copied, mut part) = (self.copy.metadata()?.len(), Vec::new());
             let missing = end.saturating_sub(copied).min(PART_BYTES);
-            if (&*self.input).take(missing).read_to_end(&mut part)? == 0 {
+            let count = match &self.gunzip {
+                Some(gunzip) => (&mut *gunzip.lock()).take(missing).read_to_end(&mut part)?,
+                None => (&*self.input).take(missing).read_to_end(&mut part)?,
+            };
+            if count == 0 {
                 return Ok(copied);
             }
             if let Err(error) = (&*self.copy).write_all(&part) {

@@ -1,8 +1,10 @@
 //! Makes a new cluster from a backup, or from a snapshot of etcd.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::NodeId;
 use raft_etcd::snapshot::{Importer, SnapshotError};
@@ -17,12 +19,14 @@ use super::{BackupSource, RecoveryError, new_cluster, place, wrong_nodes};
 use crate::memory::budget::MemoryBudget;
 
 /// The choices of the operator that concern etcd.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct RestoreOptions {
     pub(crate) skips_checksum: bool,
     pub(crate) ignores_auth: bool,
     /// Whether etcd's flags describe the new cluster.
     pub(crate) has_etcd_flags: bool,
+    /// The contacts of further members, if the file is a snapshot of etcd.
+    pub(crate) learners: BTreeMap<NodeId, Bytes>,
 }
 
 /// The result of a restoration.
@@ -58,7 +62,7 @@ pub(crate) fn restore<S: StateMachine>(
     (id, config): (NodeId, &ClusterSpec),
     options: RestoreOptions,
 ) -> Result<Restored, RestoreError> {
-    let RestoreOptions { skips_checksum, ignores_auth, has_etcd_flags } = options;
+    let RestoreOptions { skips_checksum, ignores_auth, has_etcd_flags, learners } = options;
     let member = only_member(config, id)?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
@@ -72,7 +76,8 @@ pub(crate) fn restore<S: StateMachine>(
         let read = read_etcd_snapshot(&Importer { skips_checksum, ignores_auth, ..strict }, &*file);
         let store = read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?.store;
         let numbers = (store.revision(), store.lease_count());
-        let state = restore_store(store, (&disk, into), (id, new)).map_err(BackupError::from)?;
+        let state =
+            restore_store(store, (&disk, into), (id, new), learners).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(numbers)))
     };
     let mark = member.data_dir.join(UNFINISHED_RECOVERY);

@@ -1,27 +1,28 @@
-//! The flags of `etcdutl snapshot restore`, which describe the new member in place of a cluster file.
+//! The flags of `etcdutl snapshot restore`. In `restore` and `recover`, they describe the new member in place
+//! of a cluster file.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 use raft_api::cluster::ClusterSpec;
 use raft_core::NodeId;
-use raft_etcd::flags::{self, Environment, Invocation};
+use raft_etcd::flags::{self, Environment, Flags, Invocation};
 
 use super::Failure;
 use crate::admin::recover::{missing_dirs, remove_empty};
 
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
-#[derive(Debug, clap::Args)]
-#[group(id = "etcd", conflicts_with_all = ["id", "config"])]
+#[derive(Debug, Default, PartialEq, clap::Args)]
+#[group(id = "etcd", conflicts_with = "config")]
 #[command(next_help_heading = "For a member that starts with etcd's flags")]
-pub(super) struct EtcdFlags {
+pub(in crate::cli) struct EtcdFlags {
     /// The name of the member [default: default]
     #[arg(long)]
     name: Option<String>,
 
     /// The data directory of the member [default: NAME.etcd]
     #[arg(long, value_name = "DIR")]
-    data_dir: Option<PathBuf>,
+    pub(in crate::cli) data_dir: Option<PathBuf>,
 
     /// The URL of the member for its peers [default: http://localhost:2380]
     #[arg(long, value_name = "URLS")]
@@ -41,11 +42,19 @@ pub(super) struct EtcdFlags {
 }
 
 impl EtcdFlags {
-    /// Returns the cluster of the member, and its id. Leaves no file.
+    /// Returns the new cluster of a recovered member. Leaves no file.
+    pub(in crate::cli) fn recovered_cluster(self, id: NodeId) -> Result<ClusterSpec, Failure> {
+        let flags = self.parse()?;
+        let node_dir = flags.node_dir();
+        let missing = missing_dirs(&node_dir);
+        let config = flags.recovered_cluster(id);
+        remove_empty(&missing);
+        config
+    }
+
+    /// Returns the cluster of a restored member, and its id. Leaves no file.
     pub(super) fn cluster(self) -> Result<(ClusterSpec, NodeId), Failure> {
-        let Invocation::Start(flags) = flags::parse(&self.arguments(), &Environment::new())? else {
-            unreachable!("no argument asks for help");
-        };
+        let flags = self.parse()?;
         let node_dir = flags.node_dir();
         // The cluster file belongs to the member that has this directory.
         if node_dir.join("IDENTITY").exists() {
@@ -65,7 +74,7 @@ impl EtcdFlags {
         Ok((config, id))
     }
 
-    fn arguments(self) -> Vec<OsString> {
+    fn parse(self) -> Result<Flags, Failure> {
         // `https` would need certificates, and the data directory contains no scheme.
         let plain = |urls: String| urls.replace("https://", "http://").into();
         let values: [(_, Option<OsString>); 6] = [
@@ -77,6 +86,9 @@ impl EtcdFlags {
             ("--quota-backend-bytes", self.quota_backend_bytes.map(|it| it.to_string().into())),
         ];
         let given = values.into_iter().filter_map(|(flag, value)| Some([flag.into(), value?]));
-        given.flatten().collect()
+        match flags::parse(&given.flatten().collect::<Vec<_>>(), &Environment::new())? {
+            Invocation::Start(flags) => Ok(flags),
+            Invocation::Print(_) => unreachable!("no argument asks for help"),
+        }
     }
 }

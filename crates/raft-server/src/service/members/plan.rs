@@ -14,8 +14,9 @@ const ID_BASE: u64 = 100;
 /// The maximum size of the name and the URLs in a change. Every configuration repeats them.
 const RECORD_BYTES_MAX: usize = 8 << 10;
 
-/// Checks the URLs and the addresses in a change. `scheme` is that of the ports for peers.
-pub(super) fn check(change: &MemberChange, scheme: &str) -> Result<(), MemberError> {
+/// Checks the URLs and the addresses in a change. A URL may have either scheme, because an operator
+/// changes it before the member restarts with TLS.
+pub(super) fn check(change: &MemberChange) -> Result<(), MemberError> {
     let MemberRecord { peer, client, http, peer_urls, client_urls, .. } = &change.record;
     let addresses =
         NodeAddresses { peer: peer.clone(), client: client.clone(), http: http.clone() };
@@ -27,10 +28,6 @@ pub(super) fn check(change: &MemberChange, scheme: &str) -> Result<(), MemberErr
         || peer_urls.iter().chain(tcp_urls).any(|url| split_url(url).is_none())
     {
         return Err(MemberError::InvalidUrls);
-    }
-    let mut schemes = peer_urls.iter().filter_map(|url| Some(split_url(url)?.0));
-    if sets_urls && schemes.any(|given| given != scheme) {
-        return Err(MemberError::WrongScheme);
     }
     Ok(())
 }

@@ -41,7 +41,7 @@ fn apply(
     record: MemberRecord,
 ) -> Result<Membership, MemberError> {
     let change = MemberChange::new(kind, id.0, record);
-    plan::check(&change, "http")?;
+    plan::check(&change)?;
     let member = |id: NodeId| Member {
         id: id.0,
         peer_ur_ls: vec![format!("http://{}", MemberRecord::of(present, id).peer)],
@@ -79,12 +79,11 @@ fn invalid_and_existing_peer_urls_are_refused() {
         (&["http://b:1", "http://b:1/path"], MemberError::InvalidUrls),
         (&["unix://b:1"], MemberError::InvalidUrls),
         (&many, MemberError::InvalidUrls),
-        (&["https://b:1"], MemberError::WrongScheme),
         (&["http://b:1", "http://A:1"], MemberError::UrlExists),
     ] {
         assert_eq!(apply(&single(), ChangeKind::Add, FIRST, with_urls(urls)), Err(error));
     }
-    assert!(apply(&single(), ChangeKind::Update, FIRST, with_urls(&["http://a:1"])).is_ok());
+    assert!(apply(&single(), ChangeKind::Update, FIRST, with_urls(&["https://a:1"])).is_ok());
 }
 
 #[test]

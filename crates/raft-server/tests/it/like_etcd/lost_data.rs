@@ -21,13 +21,13 @@ fn lose_directory(cluster: &mut Cluster) {
     std::fs::remove_dir_all(cluster.data_dir(1)).unwrap();
 }
 
-async fn put(cluster: &Cluster, at: u64, value: &'static str) {
+pub(super) async fn put(cluster: &Cluster, at: u64, value: &'static str) {
     let kv = KvClient::new(connect(&cluster.client_address(at)).await);
     let put = PutRequest { key: "k".into(), value: value.into(), ..PutRequest::default() };
     until("a write", async || kv.clone().put(put.clone()).await.is_ok()).await;
 }
 
-async fn get(cluster: &Cluster, at: u64) -> String {
+pub(super) async fn get(cluster: &Cluster, at: u64) -> String {
     let kv = KvClient::new(connect(&cluster.client_address(at)).await);
     let read = RangeRequest { key: "k".into(), ..RangeRequest::default() };
     until("a read", async || kv.clone().range(read.clone()).await.is_ok()).await;

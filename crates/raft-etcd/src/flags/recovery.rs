@@ -1,0 +1,134 @@
+//! etcd's two ways to a new cluster with the old data: `--force-new-cluster`, and a data directory that
+//! `etcdutl snapshot restore` has written.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
+
+use raft_api::contact::MemberRecord;
+use raft_api::{ClusterSpec, NodeId};
+use raft_console::exit::Failure;
+
+use super::data_dir::ETCD_DIR;
+use super::urls::{PEER_PORT, address_of};
+use super::{Flags, StoredMember};
+use crate::snapshot::{RestoredMember, index_and_members};
+
+/// This file shows that the last start had `--force-new-cluster`.
+const FORCED: &str = "force-new-cluster.done";
+
+/// The data with which a member founds a cluster.
+#[derive(Debug)]
+pub struct Takeover {
+    /// etcd's database.
+    pub database: PathBuf,
+    /// The other members. They have restored the same snapshot, and join.
+    pub others: Vec<MemberRecord>,
+}
+
+impl Flags {
+    /// Whether this start asks for a recovery. The flag counts only if the previous start lacked it, so a
+    /// forgotten flag does not split the cluster at a later restart.
+    pub fn forces_new_cluster(&self) -> bool {
+        let (is_on, mark) =
+            (self.value("force-new-cluster").is_some(), self.data_dir().join(FORCED));
+        let is_repeated = is_on && !matches!(fs::exists(&mark), Ok(false));
+        if is_repeated {
+            tracing::warn!(
+                "--force-new-cluster has no effect, because the previous start had it too: remove the flag. \
+                 To recover from another loss, first delete {}",
+                mark.display()
+            );
+        }
+        is_on && !is_repeated
+    }
+
+    /// Records durably whether this start has `--force-new-cluster`. The data directory must exist.
+    pub fn note_forced_start(&self) -> Result<(), Failure> {
+        let (dir, is_on) = (self.data_dir(), self.value("force-new-cluster").is_some());
+        let mark = dir.join(FORCED);
+        if mark.exists() == is_on {
+            return Ok(());
+        }
+        let changed = if is_on { File::create(mark).map(drop) } else { fs::remove_file(mark) };
+        changed.and_then(|()| File::open(dir)?.sync_all()).map_err(|error| self.unwritable(&error))
+    }
+
+    /// The settings of a new cluster whose only member has this id. The cluster's name is random, so that
+    /// former members cannot connect to it.
+    pub fn recovered_cluster(&self, id: NodeId) -> Result<ClusterSpec, Failure> {
+        let cluster = format!("etcd-{:016x}", rand::random::<u64>());
+        let member = StoredMember { cluster, id, peers: BTreeMap::new() };
+        Ok(self.new_file(&member, &BTreeMap::new())?.0)
+    }
+
+    /// Adopts the members from a directory that `etcdutl snapshot restore` has written. The member whose name
+    /// sorts first gets the database, and the others will join it.
+    pub fn take_over(&mut self) -> Result<Option<Takeover>, Failure> {
+        let Some((database, mut members)) = self.restored_members() else { return Ok(None) };
+        members.sort_by(|one, other| one.name.cmp(&other.name));
+        let own = members.iter().position(|member| member.name == self.name());
+        if members.len() > 1 && own.is_none() {
+            let (dir, name) = (self.data_dir(), self.name());
+            let error =
+                format!("{} was restored for members without the name `{name}`", dir.display());
+            return Err(Failure::usage(error).hint("use the --name of `etcdutl snapshot restore`"));
+        }
+        self.is_restored = true;
+        if members.len() > 1 {
+            let list = members
+                .iter()
+                .flat_map(|it| it.peer_urls.iter().map(|url| format!("{}={url}", it.name)));
+            self.values.insert("initial-cluster".to_owned(), list.collect::<Vec<_>>().join(","));
+            self.values.insert("initial-cluster-state".to_owned(), "existing".to_owned());
+        }
+        if own > Some(0) {
+            return Ok(None);
+        }
+        let record = |RestoredMember { peer_urls, .. }| {
+            let first = peer_urls.first().map_or("", String::as_str);
+            let peer = address_of("initial-cluster", first, PEER_PORT)?;
+            Ok::<_, Failure>(MemberRecord {
+                peer,
+                peer_urls,
+                wants_vote: true,
+                ..MemberRecord::default()
+            })
+        };
+        let others = members.into_iter().skip(1).map(record).collect::<Result<_, _>>()?;
+        Ok(Some(Takeover { database, others }))
+    }
+
+    /// Whether the member takes over a restored directory.
+    pub fn is_restored(&self) -> bool {
+        self.is_restored
+    }
+
+    /// Renames etcd's directory after a takeover. The member must have its own directory by now.
+    pub fn set_restored_aside(&self) -> io::Result<()> {
+        let (dir, number) = (self.data_dir(), rand::random::<u32>());
+        if !self.is_restored || !dir.join(ETCD_DIR).is_dir() {
+            return Ok(());
+        }
+        fs::rename(dir.join(ETCD_DIR), dir.join(format!("{ETCD_DIR}.restored-{number:08x}")))?;
+        File::open(dir)?.sync_all()
+    }
+
+    /// The database and its members, if no server has run in the data directory since the restoration. After a
+    /// run of etcd, only its log may have the last writes.
+    fn restored_members(&self) -> Option<(PathBuf, Vec<RestoredMember>)> {
+        let dir = self.data_dir().join(ETCD_DIR).join("snap");
+        let database = dir.join("db");
+        let file =
+            File::open(&database).ok().filter(|_| !self.node_dir().join("IDENTITY").exists())?;
+        let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
+        let (index, members) = index_and_members(&read_at).ok()?;
+        // The restored log has an entry of term 1 for each member, and a snapshot of these entries. A leader
+        // appends an entry at once. etcd 3.4 lists no members in the database.
+        let is_complete = index == 1 || index == members.len() as u64;
+        (is_complete && dir.join(format!("{:016x}-{index:016x}.snap", 1)).exists())
+            .then_some((database, members))
+    }
+}
