@@ -21,7 +21,7 @@ use crate::snapshot::SnapshotParts;
 use crate::{Backend, Freshness, LeaderQuery, NodeError};
 
 /// The version of etcd whose API the services have. Clients choose their features by it.
-pub(crate) const VERSION: &str = "3.5.30";
+pub const VERSION: &str = "3.5.30";
 
 /// After this time, a node judges by its own quota instead of the leader's.
 const ALARM_TIMEOUT: Duration = Duration::from_millis(100);

@@ -31,7 +31,7 @@ pub mod snapshot;
 mod testing;
 mod watch;
 
-pub use self::admin::unsupported;
+pub use self::admin::{VERSION, unsupported};
 pub use self::backend::Backend;
 pub use self::caller::{Client, until_of};
 pub use self::json::json_error;

@@ -46,7 +46,7 @@ const LIMITS_MICROS: [u64; 12] = [
     10_000_000,
 ];
 
-/// The calls that have ended since the start.
+/// The calls since the start.
 #[derive(Debug)]
 pub struct CallCounters {
     /// In the order of the schema.
@@ -58,6 +58,8 @@ pub struct CallCounters {
 
 #[derive(Debug, Default)]
 struct MethodCounters {
+    /// It stays 0 for `KV`.
+    started: AtomicU64,
     codes: [AtomicU64; CODES.len()],
     buckets: [AtomicU64; LIMITS_MICROS.len() + 1],
     sum_micros: AtomicU64,
@@ -68,6 +70,8 @@ struct MethodCounters {
 pub struct MethodCounts {
     /// The values of the labels `grpc_type`, `grpc_service` and `grpc_method`.
     pub labels: [&'static str; 3],
+    /// The number of calls that have begun. A call of `KV` counts when it ends.
+    pub started: u64,
     /// The number of calls for `OK`, and for each other code that has occurred.
     pub codes: Vec<(&'static str, u64)>,
     /// For `KV`: the upper limit and the number of calls of each bucket, and the time of all calls. Other
@@ -113,13 +117,16 @@ impl CallCounters {
             };
             let (service, name) = method.path[1..].split_once('/').unwrap_or_default();
             let codes = CODES.into_iter().zip(counters.codes.iter().map(read));
-            let codes = codes.filter(|&(code, count)| count > 0 || code == CODES[0]).collect();
+            let codes: Vec<_> =
+                codes.filter(|&(code, count)| count > 0 || code == CODES[0]).collect();
+            let ended = codes.iter().map(|(_, count)| count).sum();
+            let started = read(&counters.started).max(ended);
             let times = KvMethod::of(&method.path).map(|_| {
                 let limits = LIMITS_MICROS.into_iter().map(Duration::from_micros);
                 let buckets = limits.chain([Duration::MAX]).zip(counters.buckets.iter().map(read));
                 (buckets.collect(), Duration::from_micros(read(&counters.sum_micros)))
             });
-            MethodCounts { labels: [kind, service, name], codes, times }
+            MethodCounts { labels: [kind, service, name], started, codes, times }
         })
     }
 }
@@ -163,6 +170,9 @@ where
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let (backend, method) = (self.1.clone(), SCHEMA.position(request.uri().path()));
+        if let Some(method) = method {
+            add(&backend.counters().methods[method].started, 1);
+        }
         let mut call = CountedCall { backend, method, code: Code::Cancelled, body: Body::empty() };
         let response = self.0.call(request);
         Box::pin(async move {

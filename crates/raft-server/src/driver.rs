@@ -497,6 +497,7 @@ impl<S: StateMachine> Driver<S> {
         let now = self.clock.now();
         for message in batch {
             self.leader_commit.on_message(&message);
+            self.outputs.peers.note_reply(&message);
             if matches!(message.body, Body::PreVote(_)) {
                 self.pre_vote = Some((now, message.clone()));
             }

@@ -12,8 +12,7 @@ use hdrhistogram::serialization::{Serializer as _, V2Serializer};
 use parking_lot::Mutex;
 use raft_api::pb;
 
-use self::buckets::LatencyBuckets;
-pub(crate) use self::buckets::{BucketCounts, LIMITS};
+pub(crate) use self::buckets::{BucketCounts, LIMITS, LatencyBuckets};
 
 /// A point in time on the process's clock. The replica receives times as [`raft_core::Instant`]
 /// instead.

@@ -33,7 +33,7 @@ use std::time::Duration;
 use parking_lot::RwLock;
 use raft_api::cluster::ClusterSpec;
 use raft_api::{NodeAddresses, pb};
-use raft_core::{ClusterId, Incarnation, Message, NodeId};
+use raft_core::{Body, ClusterId, Incarnation, Message, NodeId};
 use raft_replica::Reachability;
 use raft_rpc::KeepAlive;
 
@@ -47,6 +47,7 @@ use self::outbox::Outbox;
 use self::security::Security;
 use self::with_sender::WithSender;
 use crate::identity::{ClusterIdentity, Supported};
+use crate::latency::BucketCounts;
 
 /// Sends messages to all peers. It is cheap to clone, and any thread can use it.
 #[derive(Clone, Debug, Default)]
@@ -70,6 +71,8 @@ pub(crate) struct PeerLink {
     pub(crate) is_connected: bool,
     /// The number of messages that were dropped since the start.
     pub(crate) dropped: u64,
+    pub(crate) sent_bytes: u64,
+    pub(crate) round_trips: BucketCounts,
 }
 
 /// The identity that this node announces to its peers.
@@ -254,6 +257,15 @@ impl Peers {
         }
     }
 
+    /// Measures the round trip to the sender, if this is the reply to a heartbeat.
+    pub(crate) fn note_reply(&self, message: &Message) {
+        if let Body::HeartbeatReply(reply) = &message.body
+            && let Some(outbox) = self.outboxes.read().get(&message.from)
+        {
+            outbox.note_reply((message.term, reply.round));
+        }
+    }
+
     /// The result of the last attempt to connect to a peer.
     pub(crate) fn reachability(&self, peer: NodeId) -> Reachability {
         let outboxes = self.outboxes.read();
@@ -273,6 +285,8 @@ impl Peers {
             peer,
             is_connected: outbox.is_open(),
             dropped: outbox.dropped(),
+            sent_bytes: outbox.traffic.sent.load(Ordering::Relaxed),
+            round_trips: outbox.round_trips.read(),
         };
         outboxes.iter().map(link).collect()
     }

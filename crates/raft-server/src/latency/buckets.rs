@@ -29,13 +29,13 @@ pub(crate) const LIMITS: [Duration; 16] = [
 
 /// The times of one stage since the start.
 #[derive(Debug, Default)]
-pub(super) struct LatencyBuckets {
+pub(crate) struct LatencyBuckets {
     counts: [AtomicU64; LIMITS.len() + 1],
     sum_nanos: AtomicU64,
 }
 
 /// The content of [`LatencyBuckets`] at one moment.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct BucketCounts {
     /// The number of times in each bucket.
     pub(crate) counts: [u64; LIMITS.len() + 1],
@@ -45,7 +45,7 @@ pub(crate) struct BucketCounts {
 impl LatencyBuckets {
     /// Adds a time for `count` writes. Only one thread may do this at a time. So it needs no atomic addition, which
     /// would cost more.
-    pub(super) fn add(&self, time: Duration, count: u64) {
+    pub(crate) fn add(&self, time: Duration, count: u64) {
         let add = |number: &AtomicU64, more: u64| {
             number.store(number.load(Ordering::Relaxed).wrapping_add(more), Ordering::Relaxed);
         };
@@ -53,7 +53,7 @@ impl LatencyBuckets {
         add(&self.sum_nanos, super::nanos(time).wrapping_mul(count));
     }
 
-    pub(super) fn read(&self) -> BucketCounts {
+    pub(crate) fn read(&self) -> BucketCounts {
         let counts = array::from_fn(|at| self.counts[at].load(Ordering::Relaxed));
         BucketCounts { counts, sum: Duration::from_nanos(self.sum_nanos.load(Ordering::Relaxed)) }
     }

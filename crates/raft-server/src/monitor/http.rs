@@ -5,6 +5,7 @@
 //! hangs, and delays no write. It has a queue to the driver of its own, and writes no log line for a
 //! request. No response reveals a key or a value.
 
+mod named_checks;
 mod status_page;
 
 use std::cell::Cell;
@@ -206,19 +207,24 @@ async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service
 
 impl HealthService {
     async fn respond(&self, method: &Method, uri: &Uri) -> Response<String> {
+        let checks = named_checks::of(uri.path());
         let (status, kind, text) = match uri.path() {
-            // Some load balancers and monitors use HEAD.
+            // Some load balancers and monitors use HEAD, and HAProxy uses OPTIONS.
             "/livez" | "/readyz" | "/health" | "/metrics" | "/status"
-                if ![Method::GET, Method::HEAD].contains(method) =>
+                if ![Method::GET, Method::HEAD, Method::OPTIONS].contains(method) =>
             {
-                let text = "only GET and HEAD are served\n".to_owned();
+                let text = "only GET, HEAD and OPTIONS are served\n".to_owned();
                 (StatusCode::METHOD_NOT_ALLOWED, PLAIN, text)
             }
-            "/livez" => answer(self.check_live()),
-            "/readyz" => answer(self.check_ready().await),
+            _ if !checks.is_empty() => {
+                self.run_checks(checks, uri.query().unwrap_or_default()).await
+            }
             "/health" => self.health(uri.query().unwrap_or_default()).await,
             "/metrics" => self.metrics().await.unwrap_or_else(unavailable),
             "/status" => self.status().await.unwrap_or_else(unavailable),
+            path if path.starts_with("/v2/") => {
+                (StatusCode::NOT_FOUND, PLAIN, "this server has only etcd's v3 API\n".to_owned())
+            }
             _ => {
                 let text = "there are /livez, /readyz, /health, /metrics and /status\n".to_owned();
                 (StatusCode::NOT_FOUND, PLAIN, text)
@@ -230,7 +236,7 @@ impl HealthService {
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
         if status == StatusCode::METHOD_NOT_ALLOWED {
-            headers.insert(header::ALLOW, HeaderValue::from_static("GET, HEAD"));
+            headers.insert(header::ALLOW, HeaderValue::from_static("GET, HEAD, OPTIONS"));
         }
         response
     }
@@ -352,13 +358,6 @@ impl HealthService {
             }
             sleep(ASK_EVERY).await;
         }
-    }
-}
-
-fn answer(checked: Result<(), String>) -> HttpAnswer {
-    match checked {
-        Ok(()) => (StatusCode::OK, PLAIN, "ok\n".to_owned()),
-        Err(why) => unavailable(why),
     }
 }
 

@@ -13,10 +13,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
+use super::socket::Traffic;
+
 /// The slots for the connections to a port.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimit {
     pub(crate) max: usize,
+    pub(crate) traffic: Arc<Traffic>,
     /// A connection keeps its slot for at least this long.
     grace: Duration,
     free: Arc<Semaphore>,
@@ -57,6 +60,7 @@ impl ConnectionLimit {
         let (silent_connections, next_number, refused, silent, untrusted) = Default::default();
         Arc::new(Self {
             max,
+            traffic: Arc::default(),
             grace,
             free,
             silent_connections,

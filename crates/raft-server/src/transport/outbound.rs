@@ -349,7 +349,8 @@ impl Dialer {
         };
         let own = self.address_book.borrow().certified_address(self.peer, address);
         let socket = self.me.security.secure(stream, address, Some((self.peer, &own))).await;
-        let opened = open(socket.map_err(|it| broken(&it))?, address, self.frame_bytes_max).await;
+        let socket = socket.map_err(|it| broken(&it))?.counted(&self.outbox.traffic);
+        let opened = open(socket, address, self.frame_bytes_max).await;
         let mut stream = opened.map_err(|it| broken(&*it))?;
         let why = match next_notice(&mut stream).await {
             Some(Ok(greeting)) => return Ok((stream, greeting)),

@@ -5,12 +5,16 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, Waker};
+use std::time::Instant;
 
 use futures_util::Stream;
 use parking_lot::Mutex;
-use raft_core::{Body, Message};
+use raft_core::{Body, Message, Term};
 use raft_replica::Reachability;
 use tokio::sync::Notify;
+
+use super::socket::Traffic;
+use crate::latency::LatencyBuckets;
 
 /// Queues the messages for a single peer. The driver and the log's writer add messages, and neither
 /// of them ever waits. If the queue is full or the peer is not connected, the message is dropped
@@ -25,6 +29,10 @@ pub(crate) struct Outbox {
     wake_dialer: Notify,
     /// Notified when a message is dropped because there is no connection to the peer.
     missed: Notify,
+    /// The bytes on the connections that this node has opened to the peer.
+    pub(super) traffic: Arc<Traffic>,
+    /// The times from heartbeats to their replies.
+    pub(super) round_trips: LatencyBuckets,
 }
 
 #[derive(Debug, Default)]
@@ -36,6 +44,8 @@ struct OutboxState {
     /// that starts sends this request before it has reached any peer, and would repeat it only
     /// after an election timeout.
     unsent_pre_vote: Option<Message>,
+    /// The term and the round of the oldest heartbeat without a reply, and when it was queued.
+    unanswered: Option<((Term, u64), Instant)>,
     /// Whether the peer is connected and accepted.
     open: bool,
     /// The number of connections so far, so that the task of an old connection takes no messages of
@@ -86,6 +96,11 @@ impl Outbox {
             self.dropped.fetch_add(1, Ordering::Relaxed);
             return false;
         }
+        if let Body::Heartbeat(heartbeat) = &message.body {
+            state
+                .unanswered
+                .get_or_insert_with(|| ((message.term, heartbeat.round), Instant::now()));
+        }
         state.bytes += cost;
         state.messages.push_back(message);
         let waker = state.waker.take();
@@ -106,11 +121,22 @@ impl Outbox {
     /// Accepts messages, because the peer is connected and its identity is checked.
     pub(crate) fn open(&self) {
         let mut state = self.state.lock();
-        (state.open, state.port) = (true, Reachability::Unknown);
+        (state.open, state.port, state.unanswered) = (true, Reachability::Unknown, None);
         let unsent_pre_vote = state.unsent_pre_vote.take();
         drop(state);
         if let Some(unsent_pre_vote) = unsent_pre_vote {
             self.push(unsent_pre_vote);
+        }
+    }
+
+    /// Measures the round trip of the heartbeat with this term and round. After a later reply, the oldest
+    /// heartbeat is lost.
+    pub(super) fn note_reply(&self, answered: (Term, u64)) {
+        let mut state = self.state.lock();
+        if let Some((sent, at)) = state.unanswered.take_if(|(sent, _)| *sent <= answered)
+            && sent == answered
+        {
+            self.round_trips.add(at.elapsed(), 1);
         }
     }
 

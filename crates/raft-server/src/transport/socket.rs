@@ -3,6 +3,8 @@
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -30,6 +32,14 @@ pub(crate) struct Socket {
     preface: Option<Preface>,
     /// Counts the connection towards the maximum number of connections.
     slot: Option<ConnectionSlot>,
+    traffic: Option<Arc<Traffic>>,
+}
+
+/// The bytes that some connections have carried, without those of TLS.
+#[derive(Debug, Default)]
+pub(crate) struct Traffic {
+    pub(crate) received: AtomicU64,
+    pub(crate) sent: AtomicU64,
 }
 
 /// A stream without TLS, or with it.
@@ -86,14 +96,20 @@ impl Socket {
     }
 
     fn of(stream: Stream) -> Self {
-        Self { stream, remote: Remote::default(), preface: None, slot: None }
+        Self { stream, remote: Remote::default(), preface: None, slot: None, traffic: None }
+    }
+
+    /// Lets the socket add its bytes to these counters.
+    pub(crate) fn counted(self, traffic: &Arc<Traffic>) -> Self {
+        Self { traffic: Some(Arc::clone(traffic)), ..self }
     }
 
     /// Completes a socket that was accepted and not dialled.
     pub(crate) fn accepted(self, remote: Remote, slot: ConnectionSlot) -> Self {
         let give_up = Box::pin(timeout(PREFACE_TIME_LIMIT, slot.needed()));
         let preface = Some(Preface { missing: PREFACE, give_up });
-        Self { remote, preface, slot: Some(slot), ..self }
+        let counted = self.counted(&slot.limit().traffic);
+        Self { remote, preface, slot: Some(slot), ..counted }
     }
 
     /// The other end, if the connection was accepted and not dialled.
@@ -124,10 +140,14 @@ impl AsyncRead for Socket {
     ) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
+        let count = buffer.filled().len() - before;
+        if let Some(traffic) = self.traffic.as_ref().filter(|_| count > 0) {
+            traffic.received.fetch_add(count as u64, Ordering::Relaxed);
+        }
         let Self { preface: Some(preface), slot: Some(slot), .. } = &mut *self else {
             return polled;
         };
-        preface.missing = preface.missing.saturating_sub(buffer.filled().len() - before);
+        preface.missing = preface.missing.saturating_sub(count);
         if preface.missing == 0 {
             slot.keep();
             self.preface = None;
@@ -145,7 +165,11 @@ impl AsyncWrite for Socket {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, bytes)
+        let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
+        if let (Poll::Ready(Ok(count)), Some(traffic)) = (&polled, &self.traffic) {
+            traffic.sent.fetch_add(*count as u64, Ordering::Relaxed);
+        }
+        polled
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {

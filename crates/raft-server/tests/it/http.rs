@@ -52,11 +52,19 @@ async fn a_node_is_ready_with_a_leader() {
     answers(&cluster, 1, "/health", 200, healthy).await;
     for id in [1, 2] {
         answers(&cluster, id, "/readyz", 200, "ok").await;
-        answers(&cluster, id, "/livez?verbose", 200, "ok").await;
+        answers(&cluster, id, "/livez?verbose", 200, "[+]serializable_read ok\nok").await;
+        answers(&cluster, id, "/readyz/non_learner", 200, "ok").await;
     }
     cluster.kill(2);
     answers(&cluster, 1, "/readyz", 503, "the node knows no leader").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
+    answers(&cluster, 1, "/readyz/linearizable_read", 503, "the node knows no leader").await;
+    answers(&cluster, 1, "/readyz?exclude=linearizable_read", 200, "ok").await;
+    let listed = "[+]data_corruption ok\n[+]serializable_read ok\n\
+                  [-]linearizable_read failed: the node knows no leader\nthe node knows no leader";
+    answers(&cluster, 1, "/readyz?verbose", 503, listed).await;
+    let options = send(&cluster, 1, "OPTIONS /health HTTP/1.1\r\nHost: node\r\n\r\n");
+    assert_eq!(options, Some((503, unhealthy.to_owned())));
 }
 
 /// A node that is starting or stopping is alive but not ready.
@@ -108,8 +116,8 @@ async fn other_requests_are_refused() {
     answers(&cluster, 1, "/readyz", 200, "ok").await;
     let head = "HEAD /readyz HTTP/1.1\r\nHost: node\r\n\r\n";
     assert_eq!(send(&cluster, 1, head), Some((200, String::new())), "no refusal");
-    let only = "only GET and HEAD are served";
-    for method in ["POST", "PUT", "DELETE", "OPTIONS"] {
+    let only = "only GET, HEAD and OPTIONS are served";
+    for method in ["POST", "PUT", "DELETE"] {
         let request =
             format!("{method} /livez HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n");
         assert_eq!(send(&cluster, 1, &request), Some((405, only.to_owned())), "{method}");

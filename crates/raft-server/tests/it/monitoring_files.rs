@@ -6,13 +6,15 @@ use std::collections::BTreeSet;
 use std::fs::{read_to_string, write};
 use std::process::{Command, Stdio};
 
+use raft_api::etcd::PutRequest;
+use raft_api::etcd::kv_client::KvClient;
 use serde_json::{Value, json};
 use test_support::root;
 use test_support::{code_blocks, installed};
 
 use crate::api_page::run;
 use crate::scrape::{LabelSet, Scrape, parse_series};
-use crate::support::{Cluster, until};
+use crate::support::{Cluster, connect, until};
 
 fn promtool(arguments: &[&str]) -> Command {
     let mut command = Command::new("promtool");
@@ -130,6 +132,58 @@ async fn etcd_no_leader_fires_only_without_a_leader() {
     }]});
     write(dir.path().join("rules.yaml"), rules.to_string()).unwrap();
     write(dir.path().join("test.yaml"), test.to_string()).unwrap();
+    run(promtool(&["test", "rules", "test.yaml"]).current_dir(dir.path()));
+}
+
+/// Conditions on the metrics that etcd's other alerts and its dashboard read. Each must have a result.
+const ETCD_QUERIES: [&str; 14] = [
+    r#"rate(etcd_network_peer_sent_failures_total{To!=""}[5m]) < 0.01"#,
+    r#"histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{To!=""}[5m])) > 0"#,
+    "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0",
+    "histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m])) > 0",
+    r#"histogram_quantile(0.99, rate(grpc_server_handling_seconds_bucket{grpc_type="unary"}[5m])) > 0"#,
+    r#"rate(grpc_server_handled_total{grpc_code="OK"}[5m]) > 0"#,
+    r#"rate(grpc_server_started_total{grpc_type="unary"}[5m]) > 0"#,
+    "increase(etcd_server_leader_changes_seen_total[5m]) + rate(etcd_server_proposals_failed_total[5m]) >= 0",
+    "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes < 0.95",
+    "etcd_mvcc_db_total_size_in_use_in_bytes / etcd_mvcc_db_total_size_in_bytes >= 0.5",
+    "rate(etcd_network_client_grpc_received_bytes_total[5m]) * rate(etcd_network_client_grpc_sent_bytes_total[5m]) > 0",
+    "sum(rate(etcd_network_peer_received_bytes_total[5m])) * sum(rate(etcd_network_peer_sent_bytes_total[5m])) > 0",
+    "rate(etcd_server_proposals_committed_total[5m]) * rate(etcd_server_proposals_applied_total[5m]) > 0",
+    "etcd_server_proposals_pending + rate(etcd_mvcc_put_total[5m]) > 0",
+];
+
+/// Prometheus evaluates them on two scrapes of a real leader, before and after some writes.
+#[tokio::test]
+async fn queries_of_etcds_alerts_and_dashboard_have_results() {
+    if installed("promtool").is_none() {
+        return;
+    }
+    let mut cluster = Cluster::new(2);
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    let before = Scrape::of(&cluster, leader).await;
+    let kv = KvClient::new(connect(&cluster.client_address(leader)).await);
+    let put = PutRequest { key: "k".into(), ..PutRequest::default() };
+    until("a write", async || kv.clone().put(put.clone()).await.is_ok()).await;
+    let (name, to) = ("etcd_network_peer_round_trip_time_seconds_count", (3 - leader).to_string());
+    let round_trips = |scrape: &Scrape| scrape.count(name, &[("To", &to)]);
+    until("a heartbeat", async || {
+        round_trips(&Scrape::of(&cluster, leader).await) > round_trips(&before)
+    })
+    .await;
+    let after = Scrape::of(&cluster, leader).await;
+
+    let series = after.samples.iter().map(|(key @ (name, labels), value)| {
+        let labels: Vec<_> = labels.iter().map(|(key, value)| format!("{key}={value:?}")).collect();
+        let first = before.samples.get(key).map_or("0", String::as_str);
+        json!({ "series": format!("{name}{{{}}}", labels.join(",")), "values": format!("{first} {value}") })
+    });
+    let checks =
+        ETCD_QUERIES.map(|query| json!({ "expr": format!("absent({query})"), "eval_time": "1m" }));
+    let test = json!({ "interval": "1m", "input_series": series.collect::<Vec<_>>(), "promql_expr_test": checks });
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path().join("test.yaml"), json!({ "tests": [test] }).to_string()).unwrap();
     run(promtool(&["test", "rules", "test.yaml"]).current_dir(dir.path()));
 }
 

@@ -1,10 +1,12 @@
-//! The metrics that the alerts of etcd's monitoring mixin use, under etcd's names.
+//! The metrics that the alerts and the dashboard of etcd's monitoring mixin use, under etcd's names.
 
-use raft_etcd::{Backend, MethodCounts};
+use raft_core::NodeId;
+use raft_etcd::{Backend, MethodCounts, VERSION};
 
 use super::text::{Labels, MetricsText};
 use super::{Instruments, read, stage_buckets};
 use crate::driver::NodeHealth;
+use crate::transport::PeerLink;
 
 impl Instruments {
     pub(super) fn write_etcd(&self, text: &mut MetricsText, health: &NodeHealth, etcd: &Backend) {
@@ -30,26 +32,113 @@ impl Instruments {
         {
             text.gauge(name, "The same as raft_state_bytes.", state);
         }
-        let (name, syncs) = ("etcd_disk_wal_fsync_duration_seconds", node.stages.fsync.buckets());
-        text.begin(name, "histogram", "The time that a sync of the log takes.");
-        text.histogram(name, &Labels::default(), stage_buckets(&syncs), syncs.sum);
-        let peers = status.membership.members().into_iter().filter(|&id| id != status.id);
+        for (name, help, stage) in [
+            (
+                "etcd_disk_wal_fsync_duration_seconds",
+                "The time that a sync of the log takes.",
+                &node.stages.fsync,
+            ),
+            (
+                "etcd_disk_backend_commit_duration_seconds",
+                "The time that applying entries takes.",
+                &node.stages.apply,
+            ),
+        ] {
+            let times = stage.buckets();
+            text.begin(name, "histogram", help);
+            text.histogram(name, &Labels::default(), stage_buckets(&times), times.sum);
+        }
+        write_member(text, health);
+        self.write_network(text, health);
+        write_calls(text, etcd.counters().methods().collect());
+    }
+
+    fn write_network(&self, text: &mut MetricsText, health: &NodeHealth) {
+        let peers =
+            health.status.membership.members().into_iter().filter(|&id| id != health.status.id);
+        let link = |id: NodeId| {
+            let link = health.links.iter().find(|link| link.peer == id);
+            (Labels::new("To", format!("{:x}", id.0)), link)
+        };
+        let links: Vec<_> = peers.map(link).collect();
+        let each = |value: fn(&PeerLink) -> u64| {
+            links.iter().map(move |(to, link)| (to.clone(), link.map_or(0, value)))
+        };
         text.counters(
             "etcd_network_peer_sent_failures_total",
             "The same as raft_peer_messages_dropped_total, with the id in hexadecimal.",
-            peers.map(|id| {
-                let link = health.links.iter().find(|link| link.peer == id);
-                (Labels::new("To", format!("{:x}", id.0)), link.map_or(0, |link| link.dropped))
-            }),
+            each(|link| link.dropped),
         );
-        write_calls(text, etcd.counters().methods().collect());
+        let help = "The bytes of the messages to this peer.";
+        text.counters("etcd_network_peer_sent_bytes_total", help, each(|link| link.sent_bytes));
+        let name = "etcd_network_peer_round_trip_time_seconds";
+        text.begin(
+            name,
+            "histogram",
+            "The time from a heartbeat of this node to the reply of this peer.",
+        );
+        for (to, link) in &links {
+            let times = link.map(|link| link.round_trips).unwrap_or_default();
+            text.histogram(name, to, stage_buckets(&times), times.sum);
+        }
+        let [clients, peers] = self.ports.each_ref().map(|(_, limit)| &limit.traffic);
+        for (name, help, bytes) in [
+            ("peer_received", "The bytes that the port for peers has received.", &peers.received),
+            (
+                "client_grpc_received",
+                "The bytes that the port for clients has received.",
+                &clients.received,
+            ),
+            ("client_grpc_sent", "The bytes that the port for clients has sent.", &clients.sent),
+        ] {
+            text.counter(&format!("etcd_network_{name}_bytes_total"), help, read(bytes));
+        }
     }
+}
+
+fn write_member(text: &mut MetricsText, health: &NodeHealth) {
+    let status = &health.status;
+    let minor = VERSION.rsplit_once('.').map_or(VERSION, |(minor, _)| minor);
+    for (name, label, value) in [
+        ("etcd_server_version", "server_version", VERSION),
+        ("etcd_cluster_version", "cluster_version", minor),
+        ("etcd_server_id", "server_id", &format!("{:x}", status.id.0)),
+    ] {
+        text.gauges(name, "What etcd's API reports. Always 1.", [(Labels::new(label, value), 1)]);
+    }
+    text.gauge(
+        "etcd_server_is_learner",
+        "1 if the node is a learner.",
+        u8::from(status.is_learner),
+    );
+    let help = "The same as raft_requests_waiting.";
+    text.gauge("etcd_server_proposals_pending", help, health.requests_waiting);
+    let help = "The same as raft_commit_index.";
+    text.counter("etcd_server_proposals_committed_total", help, status.commit.0);
+    let help = "The same as raft_applied_index.";
+    text.counter("etcd_server_proposals_applied_total", help, status.applied.0);
 }
 
 fn write_calls(text: &mut MetricsText, methods: Vec<MethodCounts>) {
     let labels_of = |&MethodCounts { labels: [kind, service, name], .. }: &MethodCounts| {
         Labels::new("grpc_type", kind).and("grpc_service", service).and("grpc_method", name)
     };
+    for (name, called) in
+        [("put", "Put"), ("delete", "DeleteRange"), ("range", "Range"), ("txn", "Txn")]
+    {
+        let method = methods.iter().find(|method| method.labels[2] == called);
+        let help = format!("The successful calls of {called} at this node.");
+        text.counter(
+            &format!("etcd_mvcc_{name}_total"),
+            &help,
+            method.map_or(0, |it| it.codes[0].1),
+        );
+    }
+    text.counters(
+        "grpc_server_started_total",
+        "The calls of etcd's API that have begun.",
+        methods.iter().map(|method| (labels_of(method), method.started)),
+    );
     text.counters(
         "grpc_server_handled_total",
         "The calls of etcd's API that have ended, by their code.",
