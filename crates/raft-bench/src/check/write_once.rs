@@ -102,7 +102,9 @@ impl KeyCheck<'_> {
         for key in &present {
             result.find(|| format!("{} is missing at n{}", self.describe(key), key.missed_by[0]));
         }
-        unread.into_iter().for_each(|unread| result.find(|| unread));
+        if let Some(unread) = unread {
+            result.find(|| unread);
+        }
         let times =
             missing.iter().map(|it| it.acknowledged.saturating_duration_since(self.started));
         (Verification::Done(result), times.collect())
