@@ -42,8 +42,8 @@ for it in [fd, fd, file('other', b'LOST!')]: threading.Thread(target=os.fsync, a
     node.resume();
     await_ledger(&test, &json!({"unsynced_bytes": 9, "syncs_running": 0, "syncs": 1}));
     node.signal(Signal::SIGKILL);
-    control(&test, &json!({"generation": 3}));
     node.wait();
+    control(&test, &json!({"generation": 3}));
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 9);
     assert_eq!(test.files(), "log=kept other=");
 }
