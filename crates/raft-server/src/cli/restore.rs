@@ -45,8 +45,8 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 
 /// Make a new cluster from a backup, or from a snapshot of etcd
 ///
-/// `raft-client backup` and `etcdctl snapshot save` make these files. This command does not change the file. The data
-/// directory of the new node must be missing or empty.
+/// `raft-client backup` and `etcdctl snapshot save` make these files. A data directory of etcd works too. This command
+/// does not change the file. The data directory of the new node must be missing or empty.
 ///
 /// Exit code: 0 the new cluster was created, 2 it was not. A refused snapshot of etcd leaves nothing behind. After
 /// another failure, the node does not start until the command has succeeded.
@@ -54,7 +54,7 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
-    /// The backup or snapshot, a data directory of etcd, or `-` for standard input
+    /// The backup or snapshot, or `-` for standard input
     ///
     /// A file from a pipe or in the format of gzip needs its size once more on the disk of the data directory, until the command ends.
     file: PathBuf,
@@ -94,12 +94,14 @@ impl Restore {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let (config, id) = match self.id {
             Some(id) => (super::load_config(self.config.as_deref())?, NodeId(id)),
+            None if Services::of::<S>() != Services::WithKv => {
+                return Err(Failure::usage("this program has no etcd flags").hint("set --id"));
+            }
             None if self.etcd == EtcdFlags::default() && super::load_config(None).is_ok() => {
                 return Err(Failure::usage("the new node needs --id")
                     .hint("for etcd's flags, set --data-dir"));
             }
-            None if Services::of::<S>() == Services::WithKv => self.etcd.cluster()?,
-            None => return Err(Failure::usage("this program has no etcd flags").hint("set --id")),
+            None => self.etcd.cluster()?,
         };
         let has_etcd_flags = self.id.is_none();
         let options = RestoreOptions {

@@ -202,7 +202,7 @@ async fn pages_are_served_without_a_leader() {
             ("/readyz", 503, "no leader"),
             ("/health", 503, r#""health":"false""#),
             ("/metrics", 200, "\netcd_server_has_leader 0\n"),
-            ("/v2/keys", 404, "there are"),
+            ("/v2/keys", 404, "only etcd's v3 API"),
         ] {
             let answer = client.text(get(path)).await;
             assert!(answer.0 == code && answer.1.contains(text), "{path}: {answer:?}");
