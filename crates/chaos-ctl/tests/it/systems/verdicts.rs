@@ -102,7 +102,7 @@ fn random_fault_without_a_target_is_skipped_in_the_end() {
     let lab = Lab::new(&[]);
     let random =
         "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
-    let scenario = format!("version: 1\nname: short\nnodes: 1\nrounds: 1\n{random}\n");
+    let scenario = format!("version: 1\nname: short\nshows: x\nnodes: 1\nrounds: 1\n{random}\n");
     fs::write(lab.test_dir.path("short.yaml"), scenario).unwrap();
     assert_says(&lab.run(10, &[]), &["the guards did not allow it"], &[]);
 }
