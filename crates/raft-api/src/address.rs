@@ -26,6 +26,7 @@ pub fn check(text: &str) -> Result<(), String> {
 pub const UNIX: &str = "unix://";
 
 /// Checks an address at which a node listens. It may also be a Unix socket, or have the port 0.
+#[cfg(feature = "config")]
 pub(crate) fn check_listen(text: &str) -> Result<(), String> {
     match (text.strip_prefix(UNIX), text.strip_suffix(":0")) {
         (Some(path), _) if !path.is_empty() => Ok(()),
