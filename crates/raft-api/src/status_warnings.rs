@@ -33,6 +33,11 @@ pub const EXPIRING_FILE: &str = "raft-expiring-file";
 #[doc(hidden)]
 pub const STATE_MACHINE: &str = "raft-state-machine-bin";
 
+/// In the metadata of the answer to `GetIdentity`, `ADDRESS=IP:PORT` for each member whose client address
+/// has a host name, and which has connected to the node. Internal.
+#[doc(hidden)]
+pub const DETOURS: &str = "raft-detours";
+
 /// In the metadata of the answer to `GetMemory`, the number of bytes of the history. Internal.
 #[doc(hidden)]
 pub const HISTORY_BYTES: &str = "raft-history-bytes";

@@ -360,13 +360,24 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
         Command::SetConfig(command) => config.or_else(|| command.reconciled_file().map(Into::into)),
         _ => config,
     };
-    let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
+    let connect = || {
+        let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
+        target.certificate = target.find_certificate(cert.as_deref())?;
+        target.tracer = trace.then(|| trace::tracer(format));
+        Ok(target)
+    };
+    let timeout = timeout.map(|timeout| timeout.0);
+    let target = match (connect(), &command) {
+        // A hook must not end with an error, because its node stops after every exit code.
+        (Err(failure), Command::Health(health)) => {
+            let hook = health.stop_request()?.filter(|it| it.allows_shutdown).ok_or(failure)?;
+            return hook.run((format, timeout), connect).await;
+        }
+        (target, _) => target?,
+    };
     if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
         say(format, "note", &format!("note: {note}"));
     }
-    target.certificate = target.find_certificate(cert.as_deref())?;
-    target.tracer = trace.then(|| trace::tracer(format));
-    let timeout = timeout.map(|timeout| timeout.0);
     let client = target.client(timeout.unwrap_or(TIMEOUT));
     let context = Context { target, client, timeout, format, is_shell: false };
     let outcome = command.run(&context).await;

@@ -149,6 +149,11 @@ impl Directory {
         self.binding.needs_store.store(needs_store, Ordering::Relaxed);
     }
 
+    /// See [`Client::use_detours`](crate::Client::use_detours).
+    pub(crate) fn use_detours(&self) {
+        self.binding.detours.get_or_init(Default::default);
+    }
+
     /// The nodes known so far.
     pub(crate) fn links(&self) -> Vec<Arc<Link>> {
         self.links.read().unwrap_or_else(PoisonError::into_inner).clone()

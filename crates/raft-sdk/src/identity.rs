@@ -288,6 +288,8 @@ pub(crate) struct ClusterBinding {
     pub(crate) needs_store: AtomicBool,
     /// The state machine that a node has named, if it is not the key-value store.
     pub(crate) other_machine: OnceLock<String>,
+    /// Other ways to the client addresses of members. It is set only if the client uses them.
+    pub(crate) detours: OnceLock<Mutex<BTreeMap<String, String>>>,
 }
 
 impl ClusterBinding {
@@ -299,6 +301,20 @@ impl ClusterBinding {
     /// The certificate of the client, if the cluster uses TLS.
     pub(crate) fn certificate(&self) -> Option<&ClientCertificate> {
         self.certificate.as_ref()
+    }
+
+    /// Another way to this address, if the client uses detours.
+    pub(crate) fn detour(&self, addr: &str) -> Option<String> {
+        self.detours.get()?.lock().unwrap_or_else(PoisonError::into_inner).get(addr).cloned()
+    }
+
+    /// Records pairs of an address and another way to it, if the client uses detours.
+    pub(crate) fn note_detours<'a>(&self, pairs: impl Iterator<Item = (&'a str, &'a str)>) {
+        if let Some(detours) = self.detours.get() {
+            let pairs = pairs.filter(|(addr, detour)| addr != detour);
+            let pairs = pairs.map(|(addr, detour)| (addr.to_owned(), detour.to_owned()));
+            detours.lock().unwrap_or_else(PoisonError::into_inner).extend(pairs);
+        }
     }
 
     /// The cluster's id. 0 if the client does not know it.

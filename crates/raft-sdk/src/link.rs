@@ -305,8 +305,13 @@ impl Link {
             }
         }
         let certificate = self.binding.certificate();
-        let made =
-            channel(&self.addr, self.connect_timeout, &self.greeting, certificate, KEEPALIVE).await;
+        let (within, greeting) = (self.connect_timeout, &self.greeting);
+        let mut made = channel(&self.addr, within, greeting, certificate, KEEPALIVE).await;
+        if made.as_ref().is_err_and(|fault| fault.kind == FaultKind::Unreachable)
+            && let Some(detour) = self.binding.detour(&self.addr)
+        {
+            made = channel(&detour, within, greeting, certificate, KEEPALIVE).await;
+        }
         let cause = made.as_ref().err().and_then(|fault| fault.cause);
         self.is_untrusted.store(cause == Some(FaultCause::UntrustedNode), Ordering::Relaxed);
         let channel = Arc::clone(unidentified.insert(Arc::new(made?)));
@@ -328,9 +333,14 @@ impl Link {
                 let name = answer.metadata().get_bin(raft_api::status_warnings::STATE_MACHINE);
                 let state_machine =
                     name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
+                let detours = answer.metadata().get_all(raft_api::status_warnings::DETOURS).iter();
+                self.binding
+                    .note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
                 let answer = answer.into_inner();
                 let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
                 let identity = NodeIdentity::from(answer);
+                let own = identity.own_address().map(|own| (own, &*self.addr));
+                self.binding.note_detours(own.into_iter());
                 Ok(NodeIdentity { clock_ahead_ms, expiring_file, state_machine, ..identity })
             }
             Err(status) => Err(status),

@@ -5,6 +5,7 @@ mod can_stop;
 use raft_console::table::table;
 use serde_json::{Value, json};
 
+use self::can_stop::StopRequest;
 use super::address::node_id;
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Survey, name};
@@ -21,20 +22,26 @@ pub(crate) struct HealthCommand {
     #[expect(clippy::option_option, reason = "the option and its value are both optional")]
     can_stop: Option<Option<u64>>,
 
-    /// With --can-stop: do not hold up the shutdown of the whole cluster.
+    /// With --can-stop, for a hook: do not hold up the shutdown of the whole cluster.
     ///
-    /// The command also ends after 40 s in which all healthy voters wait to stop with this option, or in
-    /// which no other node answers.
+    /// The command also ends after 40 s in which all healthy voters wait to stop with this option. If it
+    /// cannot read its cluster file or its certificate, it tries again until its timeout.
     #[arg(long, requires = "can_stop", hide_short_help = true)]
     allow_shutdown: bool,
 }
 
 impl HealthCommand {
+    /// Returns the request of `--can-stop`, if the command has this option.
+    pub(super) fn stop_request(&self) -> Result<Option<StopRequest>, Failure> {
+        let Some(id) = self.can_stop else { return Ok(None) };
+        let (is_own, allows_shutdown) = (id.is_none(), self.allow_shutdown);
+        Ok(Some(StopRequest { id: id.map_or_else(own_id, Ok)?, is_own, allows_shutdown }))
+    }
+
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        if let Some(id) = self.can_stop {
-            let (is_own, allows_shutdown) = (id.is_none(), self.allow_shutdown);
-            let id = id.map_or_else(own_id, Ok)?;
-            return can_stop::StopRequest { id, is_own, allows_shutdown }.run(context).await;
+        if let Some(request) = self.stop_request()? {
+            let connect = || Ok(context.target.clone());
+            return request.run((context.format, context.timeout), connect).await;
         }
         let survey = Survey::take(context).await;
         let verdict = survey.verdict();

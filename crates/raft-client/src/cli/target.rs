@@ -108,6 +108,12 @@ impl ClusterTarget {
         })
     }
 
+    /// Reads the cluster file again, unless it is a pipe. After an error, the old content stays.
+    pub(super) fn reload_spec(&mut self) {
+        let file = self.source.as_ref().or(self.file.as_ref()).filter(|file| file.is_file());
+        self.spec = file.and_then(|file| ClusterSpec::load(file).ok()).or(self.spec.take());
+    }
+
     /// The differences between the members and the configured nodes, with a line for each.
     pub(super) fn differences(&self, members: &[u64]) -> Vec<String> {
         let configured: Vec<u64> =

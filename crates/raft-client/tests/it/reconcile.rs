@@ -303,3 +303,25 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
     assert_eq!(third.status.code(), Some(TIMED_OUT), "{third:?}");
     assert!([[Some(true), None], [None, Some(true)]].contains(&ended()), "{:?}", ended());
 }
+
+#[tokio::test]
+async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
+    let mut joiners = Joiners::founded();
+    let (file, copy) = (joiners.dir.path().join("3.yaml"), joiners.dir.path().join("copy.yaml"));
+    let settings = fs::read_to_string(file).unwrap();
+    fs::write(&copy, settings.clone() + "etcd: {operation_max: 200}\n").unwrap();
+    let line = "-f copy.yaml health --can-stop 1 --allow-shutdown";
+    let mut hook = joiners.waiting(line, "operation_max").await;
+    fs::write(&copy, settings).unwrap();
+    until("the hook to end", async || hook.0.try_wait().unwrap().is_some()).await;
+    assert!(hook.0.wait().unwrap().success(), "{}", joiners.messages());
+
+    // For the command, n1 and n2 could as well be a majority that it cannot reach.
+    joiners.nodes.retain(|&id, _| id == 3);
+    let [silent, leaderless] = joiners.at_once([
+        "-f 3.yaml health --can-stop 2 --allow-shutdown --timeout 8s",
+        "-f 3.yaml health --can-stop 3",
+    ]);
+    assert_eq!(silent.status.code(), Some(TIMED_OUT), "{silent:?}");
+    assert!(leaderless.status.success(), "{leaderless:?}");
+}

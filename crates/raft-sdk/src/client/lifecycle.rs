@@ -18,6 +18,13 @@ impl Client {
         self.call_node(addr, async |mut node| node.found(request).await).await.map(drop)
     }
 
+    /// If a host name leads nowhere, lets the client connect to the IP address from which that member has
+    /// connected to another node. This suits only a client in the network of the nodes. Internal.
+    #[doc(hidden)]
+    pub fn use_detours(&self) {
+        self.0.directory.use_detours();
+    }
+
     /// Announces that the node at this address will stop, or withdraws the announcement. Internal.
     #[doc(hidden)]
     pub async fn set_stop_notice(&self, addr: &str, is_announced: bool) -> Result<(), Fault> {

@@ -68,6 +68,12 @@ impl ClusterRpc for Management {
         if let Some(file) = expiring.and_then(|(expiry, _)| expiry.file.parse().ok()) {
             response.metadata_mut().insert(raft_api::status_warnings::EXPIRING_FILE, file);
         }
+        for (id, address) in node.address_book.other_members() {
+            let detour = node.address_book.detour(id, &address);
+            if let Some(Ok(pair)) = detour.map(|(ip, _)| format!("{address}={ip}").parse()) {
+                response.metadata_mut().append(raft_api::status_warnings::DETOURS, pair);
+            }
+        }
         Ok(response)
     }
 

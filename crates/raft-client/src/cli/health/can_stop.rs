@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use raft_api::ClusterSpec;
 use raft_console::exit::ProgramExit;
 use raft_sdk::health::names;
-use raft_sdk::{Client, Fault, FaultKind, Member};
+use raft_sdk::{Fault, FaultKind, Member};
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 
 use super::super::cluster_view::{ClusterView, LOOK_MAX, WaitNotes};
 use super::super::format::{Format, line};
-use super::super::{Context, Done, Failure, say};
+use super::super::target::ClusterTarget;
+use super::super::{Done, Failure, say};
 
 /// Default of `--timeout`.
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -38,26 +38,31 @@ enum StopAdvice {
     NoMember,
     /// The other voters are a healthy majority.
     Spared,
-    /// There is no majority to lose, unless an election is in progress.
+    /// The node itself says that it belongs to no majority. An election may be in progress.
     NoLeader,
-    /// The cluster needs the node, but seems to be shutting down.
-    Shutdown(&'static str),
+    /// The cluster needs the node, but all other healthy voters have announced their stops.
+    Shutdown,
     Wait(String),
 }
 
 /// The node that shall stop.
-pub(super) struct StopRequest {
+pub(crate) struct StopRequest {
     pub(super) id: u64,
     /// Whether the id comes from the environment of the node.
     pub(super) is_own: bool,
-    pub(super) allows_shutdown: bool,
+    pub(crate) allows_shutdown: bool,
 }
 
 impl StopRequest {
-    pub(super) async fn run(self, context: &Context) -> Result<Done, Failure> {
+    /// `connect` reads the cluster file and the certificate. The request repeats it until it succeeds.
+    pub(crate) async fn run(
+        self,
+        (format, limit): (Format, Option<Duration>),
+        connect: impl Fn() -> Result<ClusterTarget, Failure>,
+    ) -> Result<Done, Failure> {
         let (id, mut obstacle) = (self.id, "the nodes did not answer in time".to_owned());
-        let waiting = Box::pin(self.wait(context, &mut obstacle));
-        let Ok(reason) = timeout(context.timeout.unwrap_or(TIMEOUT), waiting).await else {
+        let waiting = Box::pin(self.wait(format, connect, &mut obstacle));
+        let Ok(reason) = timeout(limit.unwrap_or(TIMEOUT), waiting).await else {
             let message = format!("the cluster cannot spare n{id}: {obstacle}");
             return Err(Failure::new(
                 ProgramExit::TimedOut,
@@ -66,7 +71,7 @@ impl StopRequest {
             ));
         };
         let reason = reason?;
-        Ok(Done::with(match context.format {
+        Ok(Done::with(match format {
             Format::Json => {
                 line(&json!({ "schema": "raft-can-stop/1", "node": id, "reason": reason }))
             }
@@ -77,40 +82,48 @@ impl StopRequest {
     }
 
     /// Returns the reason why the node can stop. Until then, `obstacle` has the reason why it cannot.
-    async fn wait(&self, context: &Context, obstacle: &mut String) -> Result<String, Failure> {
+    async fn wait(
+        &self,
+        format: Format,
+        connect: impl Fn() -> Result<ClusterTarget, Failure>,
+        obstacle: &mut String,
+    ) -> Result<String, Failure> {
         let mut notes = WaitNotes::default();
-        let target = &context.target;
-        let mut listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
+        let mut target = connect();
         loop {
-            // A new client has forgotten the former addresses of host names.
-            let (reason, limit) = match self.look(context, &target.client(LOOK_MAX), listed).await {
+            let advice = match &target {
+                Ok(target) => self.look(format, target).await,
+                Err(failure) => StopAdvice::Wait(failure.base.error.clone()),
+            };
+            let (reason, limit) = match advice {
                 StopAdvice::Now(reason) => return Ok(reason),
-                StopAdvice::NoMember => return self.without_member(context),
+                StopAdvice::NoMember => return self.without_member(&target?),
                 StopAdvice::Spared => {
                     return Ok("the other voters are a healthy majority".to_owned());
                 }
                 StopAdvice::NoLeader => ("no node knows a leader".to_owned(), Some(TRANSIENT_MAX)),
-                StopAdvice::Shutdown(reason) => {
-                    (reason.to_owned(), self.allows_shutdown.then_some(SHUTDOWN_AFTER))
-                }
+                StopAdvice::Shutdown => (
+                    "all other voters are down or about to stop".to_owned(),
+                    self.allows_shutdown.then_some(SHUTDOWN_AFTER),
+                ),
                 StopAdvice::Wait(reason) => (reason, None),
             };
-            let lasts = notes.note(context.format, &reason);
+            let lasts = notes.note(format, &reason);
             if limit.is_some_and(|limit| limit <= lasts) {
                 return Ok(reason);
             }
             *obstacle = reason;
             sleep(Duration::from_millis(rand::random_range(PAUSE_MS))).await;
-            let file = target.source.as_ref().filter(|file| file.is_file());
-            if let Some(Ok(spec)) = file.map(|file| ClusterSpec::load(file)) {
-                listed = spec.nodes.len();
+            match &mut target {
+                Ok(target) => target.reload_spec(),
+                Err(_) => target = connect(),
             }
         }
     }
 
     /// A mistyped id must not permit the stop of a voter.
-    fn without_member(&self, context: &Context) -> Result<String, Failure> {
-        let mut listed = context.target.spec.iter().flat_map(|spec| &spec.nodes);
+    fn without_member(&self, target: &ClusterTarget) -> Result<String, Failure> {
+        let mut listed = target.spec.iter().flat_map(|spec| &spec.nodes);
         if self.is_own || listed.any(|node| node.id.0 == self.id) {
             return Ok("it is no member".to_owned());
         }
@@ -120,7 +133,12 @@ impl StopRequest {
 
     /// If the cluster can spare the node, announces its stop, and then looks for the announcements of other
     /// voters. Of two commands that do this at the same time, at least one sees the other.
-    async fn look(&self, context: &Context, client: &Client, listed: usize) -> StopAdvice {
+    async fn look(&self, format: Format, target: &ClusterTarget) -> StopAdvice {
+        // A new client has forgotten the former addresses of host names.
+        let client = &target.client(LOOK_MAX);
+        // The host names of the nodes end first when a whole installation is deleted.
+        client.use_detours();
+        let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
         let (id, view) = (self.id, ClusterView::take(client).await);
         let is_spared = match advice(&view, id, listed, &BTreeSet::new()) {
             StopAdvice::Spared => true,
@@ -141,7 +159,7 @@ impl StopRequest {
             }
             let warning =
                 format!("warning: other commands cannot see that n{id} will stop: {fault}");
-            say(context.format, "warning", &warning);
+            say(format, "warning", &warning);
         }
         let notices =
             join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
@@ -166,19 +184,19 @@ fn is_unsupported(fault: &Fault) -> bool {
 /// `listed` is the number of nodes in the cluster file, and `stopping` has the other voters that are about
 /// to stop.
 fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) -> StopAdvice {
-    let is_alone = view.answers().all(|node| node.status.node_id == id);
     let refusal = view.nodes.iter().find_map(|(addr, answer)| {
         let fault = answer.as_ref().err().filter(|fault| is_unsupported(fault))?;
         Some(StopAdvice::Wait(format!("{addr} does not serve this client ({fault})")))
     });
-    // The host names of the other nodes end first when a whole installation is deleted.
-    let alone = is_alone.then_some(StopAdvice::Shutdown("no other node answers"));
     let Some(leader) = &view.leader else {
-        if view.has_followers() {
-            let unreached = StopAdvice::Wait("the leader does not answer".to_owned());
-            return refusal.or(alone).unwrap_or(unreached);
-        }
-        return refusal.unwrap_or(StopAdvice::NoLeader);
+        return refusal.unwrap_or(if view.has_followers() {
+            StopAdvice::Wait("the leader does not answer".to_owned())
+        } else if view.answers().any(|node| node.status.node_id == id) {
+            StopAdvice::NoLeader
+        } else {
+            // The node may form a majority with other nodes that this command does not reach.
+            StopAdvice::Wait(format!("neither n{id} nor a leader answers"))
+        });
     };
     let voters = leader.voters();
     if leader.configuration.is_joint {
@@ -200,9 +218,9 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         return StopAdvice::Now("a cluster of one or two nodes can never spare one".to_owned());
     }
     if !stopping.is_empty() && missing.len() + 1 == voters.len() {
-        return StopAdvice::Shutdown("all other voters are down or about to stop");
+        return StopAdvice::Shutdown;
     }
-    refusal.or(alone).unwrap_or_else(|| {
+    refusal.unwrap_or_else(|| {
         StopAdvice::Wait(if missing.is_empty() {
             "the cluster has fewer than three voters so far".to_owned()
         } else {
@@ -237,8 +255,9 @@ mod tests {
             ("HHD", 1, 3, Some(2), "Shutdown"),
             ("HHHDD", 1, 5, Some(2), "Wait"),
             ("DDH", 3, 3, None, "NoLeader"),
-            ("HDD", 1, 3, None, "Shutdown"),
-            ("ddd", 1, 3, None, "NoLeader"),
+            ("DDH", 2, 3, None, "Wait"),
+            ("HDD", 1, 3, None, "Wait"),
+            ("ddd", 1, 3, None, "Wait"),
         ] {
             let found = advice(&view(nodes), id, listed, &stopping.into_iter().collect());
             assert!(format!("{found:?}").starts_with(expected), "{nodes}, n{id}: {found:?}");
