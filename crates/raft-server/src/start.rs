@@ -37,6 +37,7 @@ use self::addresses::describe;
 pub use self::builder::ServerBuilder;
 use self::disk_threads::{DiskThreads, Queues};
 pub(crate) use self::joining::{ask_members, first_start};
+pub(crate) use self::preflight::check_memory;
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
 use crate::handle::{Handle, NodeView};

@@ -9,6 +9,7 @@ use super::ClusterSpec;
 use super::port_tls::{self, TlsPorts};
 use super::raw::security::{KeyRights, Rights, Tls, TlsSettings};
 use super::validate::{directory, within};
+use crate::address;
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
 use raft_console::units::HumanDuration;
 use raft_console::yaml::Step::Key;
@@ -42,6 +43,8 @@ pub struct TlsFiles {
     pub optional: bool,
     /// How long a running node still trusts an authority that has left `ca.crt`.
     pub overlap: Duration,
+    /// Further host names for the certificates of all nodes.
+    pub hosts: Vec<String>,
 }
 
 /// The rights of a client.
@@ -65,7 +68,8 @@ pub type AccessRules = BTreeMap<String, ClientRights>;
 impl TlsFiles {
     /// Requires TLS, with the certificates in `dir`. `name` is the name of the cluster in them.
     pub fn new(dir: impl Into<PathBuf>, name: impl Into<String>) -> Self {
-        Self { dir: dir.into(), name: name.into(), optional: false, overlap: Duration::ZERO }
+        let (dir, name) = (dir.into(), name.into());
+        Self { dir, name, optional: false, overlap: Duration::ZERO, hosts: Vec::new() }
     }
 }
 
@@ -161,12 +165,17 @@ fn tls_mode(
         return Err(error.with_hint(hint));
     }
     let optional = settings.optional.unwrap_or_default();
-    Ok(TlsMode::On(TlsFiles { dir, name, optional, overlap: overlap.0 }))
+    let hosts = settings.hosts.unwrap_or_default();
+    for host in &hosts {
+        address::check_host(host.strip_prefix("*.").unwrap_or(host))
+            .map_err(|why| source.error(&[Key("tls"), Key("hosts")], why))?;
+    }
+    Ok(TlsMode::On(TlsFiles { dir, name, optional, overlap: overlap.0, hosts }))
 }
 
 fn ports(source: &Source, settings: TlsSettings, base: &Path) -> Result<TlsPorts, ConfigError> {
     let at = |key| [Key("tls"), Key(key)];
-    let mut of_dir = ["dir", "name", "optional", "overlap"].into_iter();
+    let mut of_dir = ["dir", "name", "optional", "overlap", "hosts"].into_iter();
     if let Some(key) = of_dir.find(|&key| source.line(&at(key)).is_some()) {
         let what = format!("`{key}` cannot be combined with `clients` or `peers`");
         return Err(source.error(&at(key), what));

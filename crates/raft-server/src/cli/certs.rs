@@ -15,6 +15,7 @@ use raft_core::NodeId;
 use super::{Failure, emit};
 use crate::program;
 use crate::security::certificates::{CertificatePlan, Change, IssueReport, issue};
+use crate::start::check_memory;
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -71,6 +72,7 @@ const DIR: &str = "certs";
 impl Certs {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         let config = super::load_config(self.config.as_deref())?;
+        check_memory(&config)?;
         if let Some(client) = self.clients.iter().find(|client| !is_usable_client(client)) {
             return Err(Failure::usage(format!("`{client}` cannot be the name of a client"))
                 .hint("use 1 to 63 letters, digits, `_` or `-`"));
@@ -104,6 +106,11 @@ impl Certs {
             config.nodes.iter().map(|node| (node.id, hosts(node))).collect();
         for id in self.node {
             nodes.entry(NodeId(id)).or_default();
+        }
+        if let TlsMode::On(files) = &config.tls {
+            for hosts in nodes.values_mut() {
+                hosts.extend(files.hosts.iter().map(|host| bare(host)));
+            }
         }
         let wanted = CertificatePlan {
             dir,
@@ -141,11 +148,13 @@ fn beside(file: &Path) -> PathBuf {
 
 /// The host names and addresses of a node.
 fn hosts(node: &NodeConfig) -> BTreeSet<String> {
-    let host = |address: &String| {
-        let host = address.rsplit_once(':').map_or(&**address, |(host, _)| host);
-        host.trim_matches(['[', ']']).to_ascii_lowercase()
-    };
+    let host = |address: &String| bare(address.rsplit_once(':').map_or(address, |(host, _)| host));
     [&node.peer, &node.client].into_iter().filter(|it| !it.is_empty()).map(host).collect()
+}
+
+/// A host as a certificate contains it.
+fn bare(host: &str) -> String {
+    host.trim_matches(['[', ']']).to_ascii_lowercase()
 }
 
 /// Describes what was done, and what the operator must do with the files.

@@ -160,15 +160,21 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
 
 /// Refuses settings that a program can make, although no cluster file can contain them.
 pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
-    let (reason, hint) = if config.access.is_some() && !config.tls.identifies_clients() {
-        ("rights need TLS, which identifies the clients", "switch TLS on".to_owned())
-    } else if config.memory_limits.memory.is_some_and(|bytes| bytes < MemoryLimits::MEMORY_MIN) {
-        let min = ByteSize(MemoryLimits::MEMORY_MIN);
-        ("the limit of the memory is too low", format!("give the node at least {min}"))
-    } else {
-        return Ok(());
-    };
-    Err(ServerError::Settings { reason: reason.to_owned(), hint })
+    if config.access.is_some() && !config.tls.identifies_clients() {
+        let reason = "rights need TLS, which identifies the clients".to_owned();
+        return Err(ServerError::Settings { reason, hint: "switch TLS on".to_owned() });
+    }
+    check_memory(config)
+}
+
+/// Refuses a limit of the memory with which no node can work.
+pub(crate) fn check_memory(config: &ClusterSpec) -> Result<(), ServerError> {
+    if config.memory_limits.memory.is_some_and(|bytes| bytes < MemoryLimits::MEMORY_MIN) {
+        let hint = format!("give the node at least {}", ByteSize(MemoryLimits::MEMORY_MIN));
+        let reason = "the limit of the memory is too low".to_owned();
+        return Err(ServerError::Settings { reason, hint });
+    }
+    Ok(())
 }
 
 /// Reads the certificates of this node if the cluster uses TLS.

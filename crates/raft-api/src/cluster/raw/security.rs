@@ -28,6 +28,8 @@ pub(in crate::cluster) struct TlsSettings {
     pub(in crate::cluster) optional: Option<bool>,
     /// How long a running node still trusts an authority that has left `ca.crt`.
     pub(in crate::cluster) overlap: Option<HumanDuration>,
+    /// Further host names for the certificates of all nodes, such as that of a load balancer.
+    pub(in crate::cluster) hosts: Option<Vec<String>>,
     /// Instead of `dir`: TLS at the port for clients, with certificates that name hosts.
     pub(in crate::cluster) clients: Option<PortSettings>,
     /// Instead of `dir`: TLS at the port for peers, with certificates that name hosts.
