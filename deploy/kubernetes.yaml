@@ -178,7 +178,10 @@ spec:
             - {name: http, containerPort: 7201}
           # An update ignores the disruption budget, so the pod itself waits until the cluster can spare it.
           lifecycle:
-            preStop: {exec: {command: [raft-client, health, --can-stop, --allow-shutdown, --timeout, 3600s]}}
+            preStop:
+              exec:
+                command: [raft-client, health, --can-stop, --allow-shutdown, --timeout, 3600s,
+                  --config, /etc/raft/cluster.yaml, --endpoints, "localhost:7101"]
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10

@@ -57,10 +57,18 @@ backup:
   schedule: "0 3 * * *"
   keep: 7
 
-# At the installation, starts the cluster from this file on an existing PersistentVolumeClaim. Has no effect on an upgrade.
+# At the installation, makes a new cluster from the claim of this node, after a majority is lost. Has no effect on a running release.
+recover:
+  node: 0
+
+# The same from this backup, on an existing PersistentVolumeClaim.
 restore:
   claim: ""
   file: ""
+
+# `helm install` founds the cluster by itself. With `helm template` and tools that build on it, set this value for the first apply only:
+# each apply with it founds an empty cluster if all volumes are empty.
+found: false
 
 # The load of `helm test`, with its requests per second.
 verify:

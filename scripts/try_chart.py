@@ -20,6 +20,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -49,6 +50,15 @@ def run(*command: str | Path, stdin: str = "") -> str:
         raise Failure(f"`{words}` did not end") from None
     require(done.returncode == 0, f"`{words}` ended with {done.returncode}:\n{done.stdout}{done.stderr}")
     return done.stdout
+
+
+def refusal(what: str, command: Callable[[], object]) -> str:
+    """Returns the error of a command that must fail."""
+    try:
+        command()
+    except Failure as failure:
+        return str(failure)
+    raise Failure(f"Helm has accepted {what}")
 
 
 def until(what: str, condition: Callable[[], object]) -> None:
@@ -123,6 +133,11 @@ class Release:
         self.kubectl("rollout", "status", f"statefulset/{self.name}", f"--timeout={PATIENCE_S}s")
         until("the surplus pods are gone", lambda: len(self.pods()) == len(ids))
         until("all nodes are healthy voters", lambda: self.voters() == ids and self.client("status"))
+
+    def delete_volumes(self, *pods: str, now: bool = False) -> None:
+        """With `now`, the pods do not wait until the cluster can spare them."""
+        self.kubectl("delete", "persistentvolumeclaims", *(f"data-{pod}" for pod in pods), "--wait=false")
+        self.kubectl("delete", "pods", *pods, f"--now={now}")
 
     def certs(self, *arguments: str) -> None:
         """Runs `raft-server certs`, and stores the files in the secret."""
@@ -212,6 +227,15 @@ def update_while_down(release: Release) -> None:
     require(not before.items() & release.pods().items(), "the update has not continued")
 
 
+def mistype_settings(release: Release) -> None:
+    before, settings = release.pods(), release.get("configmap", release.name)["data"]
+    for typo, word in [("etcd.operation_max=200", "operation_max"), ("raft.heartbeat=50mss", "50mss"), ("cluster.name=other", "another name")]:
+        error = refusal(typo, partial(release.chart, "upgrade", f"--set=config.{typo}"))
+        require(word in error.partition("\n")[2], f"Helm has not explained {typo}: {error}")
+    require(release.get("configmap", release.name)["data"] == settings and release.pods() == before, "a typo has reached the pods")
+    release.chart("upgrade", "--wait")
+
+
 def drain(release: Release) -> None:
     before, pod = release.pods(), release.leader()
     machine = release.get("pod", pod)["spec"]["nodeName"]
@@ -228,8 +252,7 @@ def drain(release: Release) -> None:
 def lose_volume(release: Release) -> None:
     pod = release.leader()
     before = release.get("persistentvolumeclaim", f"data-{pod}")["metadata"]["uid"]
-    release.kubectl("delete", "persistentvolumeclaim", f"data-{pod}", "--wait=false")
-    release.kubectl("delete", "pod", pod)
+    release.delete_volumes(pod)
     release.wait_until_healthy()
     require(release.get("persistentvolumeclaim", f"data-{pod}")["metadata"]["uid"] != before, "the pod has its old volume")
     release.client("hash")
@@ -258,6 +281,48 @@ def replace_authority(release: Release) -> None:
     release.wait_until_healthy()
 
 
+def lose_majority(release: Release) -> None:
+    lost, survivor = [f"{release.name}-{node}" for node in (1, 3)], f"{release.name}-2"
+    release.client("transfer-leader", "2")
+    release.client("put", "marker/last", "yes")
+    markers = release.read("marker/")
+    release.delete_volumes(*lost, now=True)
+    release.kubectl("wait", *(f"pod/{pod}" for pod in lost), "--for=create", f"--timeout={PATIENCE_S}s")
+    release.kubectl("wait", *(f"pod/{pod}" for pod in lost), "--for=jsonpath={.status.phase}=Running", f"--timeout={PATIENCE_S}s")
+    uninstall(release)
+    error = refusal("an empty survivor", lambda: release.chart("install", config={"cluster": {"name": "recovered"}}, recover={"node": 1}))
+    require("nothing to recover" in error, f"Helm has not explained the empty survivor: {error}")
+    uninstall(release)
+    release.chart("install", recover={"node": 2})
+    until("the survivor serves", lambda: release.kubectl("exec", survivor, "--", "raft-client", "get", "marker/last"))
+    release.delete_volumes(*lost)
+    release.wait_until_healthy()
+    require(release.read("marker/") == markers, "the recovered keys differ from those of the survivor")
+    with release.load("recovery"):
+        release.chart("upgrade", "--wait")
+        release.chart("upgrade", "--wait", recover={"node": 0})
+
+
+def roll_back_without_data(release: Release) -> None:
+    """Begins with a new installation, because only its revision has the job that founds a cluster."""
+    delete_installation(release)
+    release.chart("install", "--wait", restore={"claim": "", "file": ""})
+    release.wait_until_healthy()
+    release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
+    release.chart("upgrade", "--wait")
+    release.delete_volumes(*release.pods(), now=True)
+    release.helm("rollback", "1")
+    release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
+
+    def last_indexes() -> list[int]:
+        command = ["exec", f"{release.name}-1", "--", "raft-client", "status", "--json"]
+        done = subprocess.run(release.kubectl_command(*command), capture_output=True, text=True, check=False)
+        return [node["last"] for node in json.loads(done.stdout or "{}").get("nodes", []) if node["last"] is not None]
+
+    until("all nodes answer", lambda: len(last_indexes()) == release.values["replicas"])
+    require(not any(last_indexes()), "the rollback has founded an empty cluster")
+
+
 def back_up_and_restore(release: Release) -> None:
     with release.load("backup"):
         markers, lists = release.read("marker/"), release.read("bench/")
@@ -265,9 +330,12 @@ def back_up_and_restore(release: Release) -> None:
         release.kubectl("wait", "job/backup", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
     file = next(word for word in release.kubectl("logs", "job/backup").split() if word.startswith("/backup/"))
     release.client("put", "marker/late", "yes")
-    uninstall(release)
-    release.kubectl("delete", "persistentvolumeclaims", "--selector", f"app={release.name}")
-    release.chart("install", "--wait", config={"cluster": {"name": "restored"}}, restore={"claim": "backups", "file": file})
+    release.values.update(config={"cluster": {"name": "restored"}}, restore={"claim": "backups", "file": "typo"})
+    for _ in range(2):
+        delete_installation(release)
+        error = refusal("a mistyped backup", lambda: release.chart("install", "--wait"))
+        require("/backup/typo" in error, f"Helm has not explained the mistyped backup: {error}")
+    release.chart("upgrade", "--install", "--wait", restore={"claim": "backups", "file": file})
     release.wait_until_healthy()
     require(release.read("marker/") == markers, "the restored keys differ from those at the backup")
     restored = release.read("bench/")
@@ -286,6 +354,11 @@ def uninstall(release: Release) -> None:
     require(time.monotonic() - began < UNINSTALL_MAX_S, f"uninstalling took more than {UNINSTALL_MAX_S} s")
 
 
+def delete_installation(release: Release) -> None:
+    uninstall(release)
+    release.kubectl("delete", "persistentvolumeclaims", "--selector", f"app={release.name}")
+
+
 def clean_up(release: Release) -> None:
     # A namespace with running nodes would remain for several minutes. The release may be gone already.
     with suppress(Failure):
@@ -294,8 +367,8 @@ def clean_up(release: Release) -> None:
     release.kubectl("delete", "namespace", release.name, f"--timeout={PATIENCE_S}s")
 
 
-UNDER_LOAD = [update, update_while_down, drain, lose_volume, scale, replace_authority]
-OPTIONAL = {step.__name__.replace("_", "-"): step for step in [*UNDER_LOAD, back_up_and_restore]}
+UNDER_LOAD = [update, update_while_down, mistype_settings, drain, lose_volume, scale, replace_authority]
+OPTIONAL = {step.__name__.replace("_", "-"): step for step in [*UNDER_LOAD, lose_majority, back_up_and_restore, roll_back_without_data]}
 
 
 def run_steps(release: Release, names: list[str]) -> None:

@@ -24,14 +24,32 @@ labels: {app: {{ $name }}}
 {{- mergeOverwrite $settings .Values.config | toYaml }}
 {{- end }}
 
-{{/* The cluster file. The arguments are the root and the number of nodes. */}}
+{{/* The cluster file. The arguments are the root and the list of the ids. */}}
 {{- define "raft.file" -}}
 {{- $root := first . -}}
 {{ include "raft.settings" $root }}
 nodes:
-{{- range $id := untilStep 1 (last . | add1 | int) 1 }}
+{{- range $id := last . }}
   - {id: {{ $id }}, addr: "{{ $root.Release.Name }}-{{ $id }}.{{ $root.Release.Name }}{{ include "raft.domain" $root }}:7001"}
 {{- end }}
+{{- end }}
+
+{{/* The cluster file with all nodes. */}}
+{{- define "raft.wholeFile" -}}
+{{ include "raft.file" (list . (untilStep 1 (add1 .Values.replicas | int) 1)) }}
+{{- end }}
+
+{{/* Not empty if Helm sees the cluster. `helm template` does not, and its output may be applied again at any time. */}}
+{{- define "raft.seesCluster" -}}
+{{ if lookup "batch/v1" "Job" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
+{{/* The annotations of a hook, by its events. Helm prints the log of a failed job, and deletes it, so that it holds no claim. */}}
+{{- define "raft.hook" -}}
+annotations:
+  helm.sh/hook: {{ . }}
+  helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+  helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
 
 {{/* What the specs of all pods have in common. */}}
@@ -78,17 +96,18 @@ env:
 The template of a pod that runs one command. The keys of the argument:
   root, name, command, restartPolicy
   claims    claims to mount, by the name of their directory
-  nodes     for a hook, which runs before Helm writes the ConfigMap: the number of nodes in its own cluster file
+  file      for a hook, which runs before Helm writes the ConfigMap: its own cluster file
   replicas  restarts the pod if the number changes
-  offline   the command needs no certificate, and as much memory as a node
+  env       one more environment variable
+  offline   the command gets an empty directory instead of certificates
 */}}
 {{- define "raft.command" -}}
 {{- $release := .root.Release.Name -}}
 metadata:
   labels: {app: {{ $release }}-{{ .name }}, client-of: {{ $release }}}
-  {{- with .nodes }}
+  {{- with .file }}
   annotations:
-    cluster-file: {{ include "raft.file" (list $.root .) | quote }}
+    cluster-file: {{ quote . }}
   {{- end }}
   {{- with .replicas }}
   # A running pod would get a changed cluster file only after a minute.
@@ -101,26 +120,33 @@ spec:
     - name: {{ .name }}
       command: {{ toJson .command }}
       {{- include "raft.container" .root | nindent 6 }}
-      {{- if .offline }}
+        {{- with .env }}
+        - {{ toJson . }}
+        {{- end }}
+      {{- if hasKey (default dict .claims) "data" }}
       resources: {{ toJson .root.Values.resources }}
       {{- else }}
       resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
       {{- end }}
       volumeMounts:
         - {name: config, mountPath: /etc/raft, readOnly: true}
-        {{- if not .offline }}
+        {{- if .offline }}
+        - {name: certs, mountPath: /etc/raft-certs}
+        {{- else }}
         - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
         {{- end }}
         {{- range $directory, $_ := .claims }}
         - {name: {{ $directory }}, mountPath: /{{ $directory }}}
         {{- end }}
   volumes:
-    {{- if .nodes }}
+    {{- if .file }}
     - {name: config, downwardAPI: {items: [{path: cluster.yaml, fieldRef: {fieldPath: "metadata.annotations['cluster-file']"}}]}}
     {{- else }}
     - {name: config, configMap: {name: {{ $release }}}}
     {{- end }}
-    {{- if not .offline }}
+    {{- if .offline }}
+    - {name: certs, emptyDir: {medium: Memory}}
+    {{- else }}
     - {{ include "raft.admin" .root }}
     {{- end }}
     {{- range $directory, $claim := .claims }}
@@ -128,11 +154,14 @@ spec:
     {{- end }}
 {{- end }}
 
-{{/* The spec of the claim of a node. */}}
-{{- define "raft.claim" -}}
-accessModes: [ReadWriteOnce]
-resources: {requests: {storage: {{ .Values.storage.size }}}}
-{{- with .Values.storage.className }}
-storageClassName: {{ quote . }}
-{{- end }}
+{{/* The claims of a StatefulSet. */}}
+{{- define "raft.claims" -}}
+volumeClaimTemplates:
+  - metadata: {name: data}
+    spec:
+      accessModes: [ReadWriteOnce]
+      resources: {requests: {storage: {{ .Values.storage.size }}}}
+      {{- with .Values.storage.className }}
+      storageClassName: {{ quote . }}
+      {{- end }}
 {{- end }}

@@ -15,7 +15,24 @@ spec:
 
 {{- /* An upgrade founds the cluster only if the installation has not, for example because its image was wrong. */}}
 {{- $earlier := lookup "batch/v1" "Job" .Release.Namespace (printf "%s-found-%d" $name (sub .Release.Revision 1)) }}
-{{- if or (and .Release.IsInstall (not .Values.restore.file)) (and $earlier (not (dig "status" "succeeded" 0 $earlier))) }}
+{{- $isNew := and (include "raft.seesCluster" .) (not (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
+{{- $isNew = and $isNew (not .Values.restore.file) (not (.Values.recover | default dict).node) }}
+{{- if or .Values.found $isNew (and $earlier (not (dig "status" "succeeded" 0 $earlier))) }}
+{{- $job := dict "root" . "name" "found" "restartPolicy" "OnFailure" "command" (concat $command (list "--found" "--timeout" "24h")) }}
+{{- if not .Values.found }}
+{{- $_ := set $job "command" (concat $command (list "$(OPTION)" "--timeout" "24h")) }}
+{{- $_ := set $job "env" (dict "name" "OPTION" "valueFrom" (dict "configMapKeyRef" (dict "name" (print $name "-found") "key" "option"))) }}
+{{- range $events, $option := dict "pre-install,pre-upgrade" "--found" "pre-rollback" "--help" }}
+---
+# A rollback to this revision repeats the next job, which must then do nothing.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "raft.metadata" (list $ "-found") | nindent 2 }}
+  annotations: {helm.sh/hook: {{ quote $events }}}
+data: {option: {{ quote $option }}}
+{{- end }}
+{{- end }}
 ---
 # Founds the cluster if all nodes answer and none has data. It is no hook, because Helm may wait for ready pods before a hook.
 apiVersion: batch/v1
@@ -25,11 +42,10 @@ metadata:
 spec:
   ttlSecondsAfterFinished: 600
   template:
-    {{- include "raft.command" (dict "root" . "name" "found" "command" (concat $command (list "--found" "--timeout" "24h"))
-      "restartPolicy" "OnFailure") | nindent 4 }}
+    {{- include "raft.command" $job | nindent 4 }}
 {{- end }}
 
-{{- /* Other upgrades have no hook, so that they can repair a cluster that does not answer. */}}
+{{- /* No other upgrade waits for the cluster, so that it can repair one that does not answer. */}}
 {{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
 {{- if gt (int $present) (int .Values.replicas) }}
 ---
@@ -38,11 +54,11 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- include "raft.metadata" (list . "-shrink") | nindent 2 }}
-  annotations: {helm.sh/hook: pre-upgrade, helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+  {{- include "raft.hook" "pre-upgrade" | nindent 2 }}
 spec:
   backoffLimit: 0
   ttlSecondsAfterFinished: 86400
   template:
     {{- include "raft.command" (dict "root" . "name" "shrink" "command" (concat $command (list "--shrink" "--timeout" "2m"))
-      "restartPolicy" "Never" "nodes" .Values.replicas) | nindent 4 }}
+      "restartPolicy" "Never" "file" (include "raft.wholeFile" .)) | nindent 4 }}
 {{- end }}

@@ -8,7 +8,7 @@ metadata:
   {{- include "raft.metadata" (list . "") | nindent 2 }}
 data:
   cluster.yaml: |
-    {{- include "raft.file" (list . .Values.replicas) | nindent 4 }}
+    {{- include "raft.wholeFile" . | nindent 4 }}
 ---
 # A cluster of three nodes survives the failure of one, so only one pod at a time may leave its machine for maintenance.
 apiVersion: policy/v1
@@ -65,7 +65,10 @@ spec:
             - {name: http, containerPort: 7201}
           # An update ignores the disruption budget, so the pod itself waits until the cluster can spare it.
           lifecycle:
-            preStop: {exec: {command: [raft-client, health, --can-stop, --allow-shutdown, --timeout, {{ int .Values.terminationGracePeriodSeconds }}s]}}
+            preStop:
+              exec:
+                command: [raft-client, health, --can-stop, --allow-shutdown, --timeout, {{ int .Values.terminationGracePeriodSeconds }}s,
+                  --config, /etc/raft/cluster.yaml, --endpoints, "localhost:7101"]
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
@@ -84,7 +87,4 @@ spec:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: certs, secret: {secretName: {{ include "raft.secret" . }}}}
         - {{ include "raft.admin" . }}
-  volumeClaimTemplates:
-    - metadata: {name: data}
-      spec:
-        {{- include "raft.claim" . | nindent 8 }}
+  {{- include "raft.claims" . | nindent 2 }}

@@ -208,11 +208,15 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     std::fs::write(test_dir.path("cluster.yaml"), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;
     let mut script = vec![MACHINES.to_owned(), create_secret.to_owned()];
-    script.extend_from_slice(&blocks(&read("docs/kubernetes.md")).0[1..5]);
+    script.extend_from_slice(&blocks(&read("docs/kubernetes.md")).0[1..6]);
+    script.push("sed '/^-/d' secret/n1.crt | base64 -d | tr -c 'a-z.*-' ' '".to_owned());
     script.push("for id in 1 2 3; do raft-server --id $id; done".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());
     let out = bash(&test_dir, bin.parent().unwrap(), &script);
+    for host in ["raft-client.default.svc.cluster.local", "*.raft.default.svc.cluster.local"] {
+        assert!(out.contains(host), "{out}");
+    }
     assert!(out.trim_end().ends_with("hello"), "{out}");
     assert!(!test_dir.path("secret/ca.key").exists());
 }

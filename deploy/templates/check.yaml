@@ -1,0 +1,22 @@
+{{- $name := .Release.Name }}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
+{{- $present := index .data "cluster.yaml" | fromYaml | dig "cluster" "name" "" }}
+{{- if ne $present (include "raft.settings" $ | fromYaml).cluster.name }}
+{{- fail (printf "the cluster `%s` cannot get another name: `recover` and `restore` need `helm uninstall` first" $present) }}
+{{- end }}
+{{- end }}
+{{- $pod := include "raft.command" (dict "root" . "name" "check" "command" (list "raft-server" "certs") "restartPolicy" "Never"
+  "file" (include "raft.wholeFile" .) "offline" true) -}}
+# Lets the new image read the new cluster file before a running pod gets it. If the job fails, Helm changes nothing. Every version
+# has this command, and the certificates end with the pod.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "raft.metadata" (list . (print "-check-" (sha256sum $pod | trunc 6))) | nindent 2 }}
+  {{- include "raft.hook" "pre-upgrade" | nindent 2 }}
+    helm.sh/hook-weight: "-2"
+spec:
+  backoffLimit: 0
+  ttlSecondsAfterFinished: 600
+  template:
+    {{- $pod | nindent 4 }}
