@@ -1,0 +1,217 @@
+//! Starts the threads and tasks of a node that has opened its data directory, and ends them.
+
+use std::any::Any;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use raft_api::cluster::NodeConfig;
+use raft_replica::disk::DirLock;
+use raft_replica::{Opened, StateMachine, take_unfinished_entry};
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::disk_threads::{DiskThreads, Queues};
+use super::{ServerBuilder, rejoin_commands};
+use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
+use crate::error::ServerError;
+use crate::handle::{Handle, NodeView};
+use crate::latency::WriteLatency;
+use crate::memory::budget::MemoryBudget;
+use crate::monitor::metrics::Instruments;
+use crate::process::clock::Clock;
+use crate::service::backup::BackupSender;
+use crate::service::lifecycle::Lifecycle;
+use crate::service::pages::PageQueries;
+use crate::service::routes::{self, ClientServices};
+use crate::service::{NodeFacts, ServiceContext, Services};
+use crate::transport::accept::LimitedPort;
+use crate::transport::address_book::SharedAddressBook;
+use crate::transport::{LocalNode, Network, Peers, frame_bytes_max};
+
+/// The size of the channel for batches of messages from peers. If it is full, the streams wait.
+const PEER_BATCHES_MAX: usize = 1024;
+
+/// The size of the channel for peers whose processes have exited. If it is full, the report is
+/// dropped.
+const GONE_MAX: usize = 64;
+
+/// The time limits after the end of the driver: for closing the connections, and for writing the
+/// log.
+const CLOSE_MAX: Duration = Duration::from_millis(500);
+pub(super) const FLUSH_MAX: Duration = Duration::from_secs(3);
+
+/// The ports with their maximum numbers of connections.
+pub(super) struct BoundPorts {
+    pub(super) peers: LimitedPort,
+    pub(super) clients: LimitedPort,
+}
+
+/// A started node.
+pub(super) struct Running<S: StateMachine> {
+    pub(super) context: ServiceContext,
+    network: Network,
+    peers: Peers,
+    driver: Driver<S>,
+    /// The driver stops them when the node no longer serves clients.
+    services: ClientServices,
+    queues: Queues<S>,
+    /// Resolves when the log's writer has ended.
+    written: oneshot::Receiver<()>,
+    /// Keeps the data directory locked until the node has stopped.
+    lock: Box<dyn DirLock>,
+}
+
+impl<S: StateMachine> Running<S> {
+    pub(super) fn start(
+        options: &ServerBuilder,
+        node: NodeConfig,
+        me: LocalNode,
+        opened: Opened<S>,
+        (budget, lifecycle): (Arc<MemoryBudget>, Arc<Lifecycle>),
+        health_queries: mpsc::Receiver<HealthQuery>,
+        clock: Clock,
+    ) -> Result<Self, ServerError> {
+        let (config, leave) = (&options.config, CancellationToken::new());
+        let Opened { mut replica, wal, snapshots, report: _, lock } = opened;
+        let address_book = Arc::new(SharedAddressBook::new(config, &node, options.dial.clone()));
+        let peers = Peers::default();
+        let command_bytes_max =
+            usize::try_from(config.raft.command_bytes_max).unwrap_or(usize::MAX);
+        let (identity, incarnation) = (Arc::clone(&me.identity), me.incarnation);
+        let security = me.security.clone();
+        let (gone_end, gone) = mpsc::channel(GONE_MAX);
+        let (batches_end, batches) = mpsc::channel(PEER_BATCHES_MAX);
+        let network = Network::new(
+            me,
+            node.contact(),
+            Arc::clone(&address_book),
+            peers.clone(),
+            frame_bytes_max(command_bytes_max),
+            batches_end,
+            gone_end,
+        );
+        replica.set_random(rand::random);
+        let stages = Arc::new(WriteLatency::default());
+        let disk = DiskThreads::start(wal, snapshots, &stages, &budget, &options.disk_threads)?;
+        let view = NodeView::of(replica.node());
+        let (handle, ends) =
+            Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
+        let inbox =
+            Inbox { ends, peers: batches, completions: disk.completions, gone, health_queries };
+        let outputs = Outputs {
+            peers: peers.clone(),
+            jobs: Arc::clone(&disk.queues.log),
+            snapshots: Arc::clone(&disk.queues.snapshots),
+            budget: Arc::clone(&budget),
+            address_book: Arc::clone(&address_book),
+            identity: Arc::clone(&identity),
+            stages: Arc::clone(&stages),
+        };
+        let counters = Arc::new(Counters::default());
+        let rejoin = rejoin_commands(config, &node);
+        let facts = NodeFacts {
+            counters: Arc::clone(&counters),
+            address_book,
+            id: node.id,
+            incarnation,
+            identity,
+            data_dir: node.data_dir,
+            config: config.clone(),
+            started: Instant::now(),
+            stats: disk.stats,
+            stages,
+            budget,
+            services: Services::of::<S>(),
+            security,
+            backups: BackupSender::new(leave.clone()),
+            lifecycle,
+        };
+        let context = ServiceContext { handle, node: Arc::new(facts) };
+        Ok(Self {
+            services: ClientServices::start(&context, leave.clone())
+                .map_err(ServerError::Thread)?,
+            context,
+            network,
+            peers,
+            driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave),
+            queues: disk.queues,
+            written: disk.written,
+            lock,
+        })
+    }
+
+    /// Returns the parts of the node that monitoring reads.
+    pub(super) fn instruments(&self, ports: &BoundPorts) -> Instruments {
+        Instruments {
+            context: self.context.clone(),
+            etcd: self.services.etcd.clone(),
+            inbound: self.network.inbound.counters(),
+            ports: [
+                ("client", Arc::clone(&ports.clients.limit)),
+                ("peer", Arc::clone(&ports.peers.limit)),
+            ],
+        }
+    }
+
+    /// Serves until the node stops. Then the driver, the log, the clients and the peers end in this
+    /// order. The peers come last, because open writes still need their acknowledgements.
+    pub(super) async fn until_stopped(
+        self,
+        ports: BoundPorts,
+        pages: PageQueries,
+        stop: CancellationToken,
+    ) -> Result<(), ServerError> {
+        let node = self.context.node.id;
+        let command_bytes_max = self.context.handle.command_bytes_max();
+        let Network { inbound, dialing, copies } = self.network;
+        let counters = inbound.counters();
+        let mut clients = JoinSet::new();
+        let security = self.context.node.security.clone();
+        let services = (self.context, self.services.etcd.clone());
+        clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
+        let mut network = JoinSet::new();
+        network.spawn(security.follow_files());
+        let frame_bytes_max = frame_bytes_max(command_bytes_max);
+        network.spawn(routes::serve_peers(services, inbound, ports.peers, frame_bytes_max));
+        network.spawn(dialing.run());
+        network.spawn(copies.run());
+        let mut driver = JoinSet::new();
+        driver.spawn(catch_panic(self.driver.run(stop)));
+
+        // Only a runtime that shuts down cancels the task.
+        let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
+        drop(self.queues);
+        if timeout(FLUSH_MAX, self.written).await.is_err() {
+            tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
+        }
+        // The connections still send the last answers.
+        drop(timeout(CLOSE_MAX, clients.join_next()).await);
+        clients.shutdown().await;
+        network.shutdown().await;
+        drop(self.lock);
+        tracing::debug!(
+            %node,
+            dropped = self.peers.dropped(),
+            refused = counters.refused(),
+            unreadable = counters.unreadable(),
+            "messages that were not delivered"
+        );
+        ended
+    }
+}
+
+/// Runs the driver, and turns its panic into an error, for programs in which a panic does not end the
+/// process. The driver is dropped then, so nothing uses its state again.
+async fn catch_panic(driver: impl Future<Output = ()>) -> Result<(), ServerError> {
+    AssertUnwindSafe(driver).catch_unwind().await.map_err(|payload| panic_error(&*payload))
+}
+
+pub(crate) fn panic_error(payload: &dyn Any) -> ServerError {
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    let message = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
+    ServerError::Panic { entry: take_unfinished_entry(), message: message.to_owned() }
+}
