@@ -12,7 +12,7 @@ use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
 use super::etcd::identity_in;
-use super::restore::{EtcdFlags, steps_with_flags};
+use super::restore::{EtcdFlags, NEXT_STEPS_WITH_FLAGS, reserve_member_dir};
 use crate::admin::recover::{Recovered, recover};
 use crate::program;
 use crate::service::Services;
@@ -72,30 +72,30 @@ impl Recover {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let Self { survivor, config, accept_data_loss, mut etcd } = self;
         // A member with etcd's flags has the directory of its node inside its own.
-        let inner = Some(survivor.join("raft")).filter(|dir| dir.join("IDENTITY").exists());
-        let inner = inner.filter(|_| !survivor.join("IDENTITY").exists());
-        let is_member = inner.is_some() || etcd != EtcdFlags::default();
-        let has_etcd_flags =
-            is_member && config.is_none() && Services::of::<S>() == Services::WithKv;
-        let config =
-            (!has_etcd_flags).then(|| super::load_config(config.as_deref())).transpose()?;
-        let dir = inner.as_ref().unwrap_or(&survivor);
+        let is_member =
+            !survivor.join("IDENTITY").exists() && survivor.join("raft/IDENTITY").exists();
+        let dir = if is_member { survivor.join("raft") } else { survivor.clone() };
+        if is_member {
+            etcd.data_dir.get_or_insert(survivor);
+        }
+        let has_etcd_flags = etcd != EtcdFlags::default()
+            && config.is_none()
+            && Services::of::<S>() == Services::WithKv;
+        let file = (!has_etcd_flags).then(|| super::load_config(config.as_deref())).transpose()?;
         if !accept_data_loss {
-            print(&preview(dir)?);
+            print(&preview(&dir)?);
             return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
         }
-        let config = config.map_or_else(
-            || {
-                etcd.data_dir = etcd.data_dir.take().or(inner.is_some().then(|| survivor.clone()));
-                // Without an identity, the recovery reports the error.
-                etcd.recovered_cluster(identity_in(dir)?.map_or(NodeId(1), |it| it.node))
-            },
-            Ok,
-        )?;
-        let mut recovered = recover::<S>(dir, &config)?;
+        let config = match file {
+            Some(config) => config,
+            // Without an identity, the recovery reports the error.
+            None => etcd.recovered_cluster(identity_in(&dir)?.map_or(NodeId(1), |it| it.node))?,
+        };
+        let mut recovered = recover::<S>(&dir, &config)?;
         let found = id_and_upgrade::<S>(&recovered.data_dir);
         let steps = if has_etcd_flags {
-            steps_with_flags(&mut recovered.data_dir)
+            recovered.data_dir = reserve_member_dir(&recovered.data_dir);
+            NEXT_STEPS_WITH_FLAGS.to_owned()
         } else {
             next_steps(recovered.state.node, &config)
         };

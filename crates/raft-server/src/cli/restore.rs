@@ -2,7 +2,7 @@
 
 mod etcd_flags;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::builder::BoolishValueParser;
@@ -38,7 +38,7 @@ With etcd's flags:
   raft-server restore etcd.db --name a --data-dir a.data \\
     --initial-advertise-peer-urls http://10.0.0.1:2380";
 
-const NEXT_STEPS_WITH_FLAGS: &str = "\
+pub(super) const NEXT_STEPS_WITH_FLAGS: &str = "\
 Next, start this member with etcd's flags, and with the same --name, --data-dir and peer URL.
 Then add each other member with `etcdctl member add`, and start it with an empty data directory.
 ";
@@ -121,7 +121,8 @@ impl Restore {
         })?;
         let found = id_and_upgrade::<S>(&restored.data_dir);
         let steps = if has_etcd_flags {
-            steps_with_flags(&mut restored.data_dir)
+            restored.data_dir = reserve_member_dir(&restored.data_dir);
+            NEXT_STEPS_WITH_FLAGS.to_owned()
         } else {
             next_steps(id, &config)
         };
@@ -130,12 +131,12 @@ impl Restore {
     }
 }
 
-/// Turns the directory of a new node into the `--data-dir` of its member, and returns the next steps.
-pub(super) fn steps_with_flags(data_dir: &mut PathBuf) -> String {
-    data_dir.pop();
+/// Returns the `--data-dir` of the member that has the directory of this new node, and keeps etcd out of it.
+pub(super) fn reserve_member_dir(node_dir: &Path) -> PathBuf {
+    let dir = node_dir.parent().unwrap_or(node_dir);
     // After an error, the start tries again and warns.
-    drop(keep_etcd_out(data_dir));
-    NEXT_STEPS_WITH_FLAGS.to_owned()
+    drop(keep_etcd_out(dir));
+    dir.to_owned()
 }
 
 /// Removes etcd from the help, for a program that has neither its flags nor its snapshots.
