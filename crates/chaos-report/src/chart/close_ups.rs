@@ -14,7 +14,7 @@ const LEFT: f64 = 26.0;
 const HIGH: f64 = 64.0;
 const LANE: f64 = 9.0;
 
-/// The maximum number of steps below a chart.
+/// The maximum number of steps below a chart. After split votes, the last steps remain.
 const STEPS_MAX: usize = 24;
 
 /// Draws a figure for each fault that has a close-up.
@@ -88,7 +88,7 @@ fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
         out,
         "<details{open}><summary>The election, step by step</summary><table class=\"events steps\">"
     );
-    for step in steps.iter().take(STEPS_MAX) {
+    for step in &steps[steps.len().saturating_sub(STEPS_MAX)..] {
         let after = text::micros(step.mono_us - fault.at_mono_us);
         put!(
             out,

@@ -126,12 +126,14 @@
     if (!line.step) return;
     const kind = line.step.kind, begins = ['timeout', 'exit_noticed', 'quorum_lost', 'vote_request'].includes(kind);
     if (begins && (cause || isElected)) [steps, isShown, cause, isElected] = [cause ? [cause] : [], !!cause, null, false];
-    if (isElected || steps.length >= STEPS_MAX) return;
+    if (isElected) return;
     // A node that is cut off asks for pre-votes in vain. That is no election, and must not hide the last one.
     isShown = isShown || kind === 'vote_request';
     isElected = kind === 'first_commit' || kind === 'follower' && !isShown;
     steps.push({ at: at, words: line.words });
     steps.sort(function (a, b) { return a.at - b.at; });
+    // After split votes, the first line and the last steps remain.
+    if (steps.length > STEPS_MAX) steps.splice(1, 1);
     if (!isShown) return;
     by('election').hidden = false;
     by('election').querySelector('tbody').replaceChildren(...steps.map(function (it) {

@@ -14,7 +14,9 @@ fn a_close_up_has_the_true_times_of_the_steps() {
     let dir = copy();
     let path = dir.path().join("events.jsonl");
     let mut events = std::fs::OpenOptions::new().append(true).open(path).unwrap();
-    for (after_us, kind) in [(2_000, "vote_request"), (9_000, "leader"), (12_000, "first_commit")] {
+    let split_votes = (1_000..1_030).map(|after_us| (after_us, "vote_refused"));
+    let won = [(2_000, "vote_request"), (9_000, "leader"), (12_000, "first_commit")];
+    for (after_us, kind) in split_votes.chain(won) {
         let step = json!({"mono_us": KILL_US + after_us, "node": 2, "kind": kind, "term": 2});
         writeln!(
             events,
