@@ -101,15 +101,15 @@ impl Drop for TestDir {
     }
 }
 
-/// The right to run a load. It uses all the processor time that it gets, so six loads on
-/// two cores would starve their nodes.
+/// The right to run a load. Without optimization, a run needs a core even while its cluster has no leader.
+/// With more runs than cores, a build beside them delays the messages beyond the election timeout.
 pub(crate) struct Permit;
 
 static RUNNING: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
 
 impl Permit {
     pub(crate) fn acquire() -> Self {
-        let max = std::thread::available_parallelism().unwrap().get() + 1;
+        let max = std::thread::available_parallelism().unwrap().get();
         *RUNNING.1.wait_while(RUNNING.0.lock().unwrap(), |running| *running >= max).unwrap() += 1;
         Self
     }
