@@ -1,6 +1,7 @@
 //! The option `health --can-stop`, which waits until the cluster can spare a node.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -8,7 +9,7 @@ use raft_console::exit::ProgramExit;
 use raft_sdk::health::names;
 use raft_sdk::{Fault, FaultKind, Member};
 use serde_json::json;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::super::cluster_view::{ClusterView, LOOK_MAX, WaitNotes};
 use super::super::format::{Format, line};
@@ -25,9 +26,12 @@ const TRANSIENT_MAX: Duration = Duration::from_secs(5);
 /// address of a host name.
 const SHUTDOWN_AFTER: Duration = Duration::from_secs(40);
 
+/// On a busy machine, a voter can miss a look. The signs of a shutdown may pause for this time.
+const SHUTDOWN_PAUSE_MAX: Duration = Duration::from_secs(15);
+
 /// The range of the pause between two looks. It is random, so that two commands do not keep
 /// noticing each other.
-const PAUSE_MS: std::ops::Range<u64> = 100..400;
+const PAUSE_MS: Range<u64> = 100..400;
 
 /// Whether a node can stop, with the reason.
 #[derive(Debug, PartialEq, Eq)]
@@ -90,26 +94,33 @@ impl StopRequest {
     ) -> Result<String, Failure> {
         let mut notes = WaitNotes::default();
         let mut target = connect();
+        let mut shutdown: Option<Range<Instant>> = None;
         loop {
             let advice = match &target {
                 Ok(target) => self.look(format, target).await,
                 Err(failure) => StopAdvice::Wait(failure.base.error.clone()),
             };
-            let (reason, limit) = match advice {
+            let (now, is_leaderless) = (Instant::now(), advice == StopAdvice::NoLeader);
+            shutdown.take_if(|seen| SHUTDOWN_PAUSE_MAX < now - seen.end);
+            let reason = match advice {
                 StopAdvice::Now(reason) => return Ok(reason),
                 StopAdvice::NoMember => return self.without_member(&target?),
                 StopAdvice::Spared => {
                     return Ok("the other voters are a healthy majority".to_owned());
                 }
-                StopAdvice::NoLeader => ("no node knows a leader".to_owned(), Some(TRANSIENT_MAX)),
-                StopAdvice::Shutdown => (
-                    "all other voters are down or about to stop".to_owned(),
-                    self.allows_shutdown.then_some(SHUTDOWN_AFTER),
-                ),
-                StopAdvice::Wait(reason) => (reason, None),
+                StopAdvice::NoLeader => "no node knows a leader".to_owned(),
+                StopAdvice::Shutdown => {
+                    let seen = shutdown.get_or_insert(now..now);
+                    seen.end = now;
+                    let reason = "all other voters are down or about to stop".to_owned();
+                    if self.allows_shutdown && SHUTDOWN_AFTER <= now - seen.start {
+                        return Ok(reason);
+                    }
+                    reason
+                }
+                StopAdvice::Wait(reason) => reason,
             };
-            let lasts = notes.note(format, &reason);
-            if limit.is_some_and(|limit| limit <= lasts) {
+            if TRANSIENT_MAX <= notes.note(format, &reason) && is_leaderless {
                 return Ok(reason);
             }
             *obstacle = reason;
