@@ -250,7 +250,7 @@ impl RecoveryError {
             Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
                 if error.is_full() =>
             {
-                "free some space, then repeat `raft-server recover`. The old data directory is unchanged"
+                "free some space, then repeat the command. The old data directory is unchanged"
             }
             Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
                 if error.is_failure() =>

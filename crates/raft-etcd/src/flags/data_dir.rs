@@ -28,7 +28,8 @@ pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
 pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
     let (own, of_etcd) = (dir.join(NODE_DIR), dir.join(ETCD_DIR));
     let (shown, has_node) = (dir.display(), is_of_node(&own));
-    if of_etcd.is_dir() && has_node {
+    // After an unfinished restoration, etcd's directory has the only copy.
+    if of_etcd.is_dir() && own.join("IDENTITY").exists() {
         let (own, of_etcd) = (own.display(), of_etcd.display());
         return Err(Failure::usage(format!(
             "{shown} contains two stores: that of this program in {own}, and that of etcd in {of_etcd}"

@@ -227,7 +227,7 @@ fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
         ("--host-whitelist h", "--host-whitelist is not supported"),
         ("--proxy on", "--proxy is not supported"),
         ("--discovery https://h/token", "--discovery is not supported"),
-        ("--listen-peer-urls unix://h:1", "`unix://h:1` is not a URL"),
+        ("--listen-peer-urls unix://h:1", "a Unix socket is not supported here"),
         ("--initial-cluster-state old", "is not one of"),
         ("--initial-cluster a=http://h:1", "no member with the name `default`"),
         (

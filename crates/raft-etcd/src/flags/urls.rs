@@ -88,6 +88,11 @@ pub(super) fn unix_path(url: &str) -> Option<&str> {
 
 /// The address in a URL. Nobody can dial the port 0, so `port` takes its place, as etcd's default does.
 pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Failure> {
+    if unix_path(url).is_some() {
+        return Err(Failure::usage(format!("--{flag}: a Unix socket is not supported here")).hint(
+            format!("only clients can use one: write a URL such as http://localhost:{port}"),
+        ));
+    }
     let fixed = url.strip_suffix(":0").map_or(url.to_owned(), |start| format!("{start}:{port}"));
     split_url(&fixed)
         .map(|(_scheme, address)| address.to_owned())

@@ -147,7 +147,11 @@ impl Pipe {
             let (copied, mut part) = (self.copy.metadata()?.len(), Vec::new());
             let missing = end.saturating_sub(copied).min(PART_BYTES);
             let count = match &self.gunzip {
-                Some(gunzip) => (&mut *gunzip.lock()).take(missing).read_to_end(&mut part)?,
+                Some(gunzip) => match (&mut *gunzip.lock()).take(missing).read_to_end(&mut part) {
+                    // The reader of the content reports that its end is missing.
+                    Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => part.len(),
+                    count => count?,
+                },
                 None => (&*self.input).take(missing).read_to_end(&mut part)?,
             };
             if count == 0 {

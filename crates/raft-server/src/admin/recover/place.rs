@@ -299,7 +299,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let error = create(&root.path().join("data/n1"), None, fill_until_full).unwrap_err();
         let hint = error.hint().unwrap();
-        assert!(hint.starts_with("free some space, then repeat `raft-server recover`"), "{hint}");
+        assert!(hint.starts_with("free some space, then repeat the command"), "{hint}");
         let dir = root.path().join("data/n1");
         assert_eq!(names(&dir), [UNFINISHED_RECOVERY]);
         assert!(names(&dir.join(UNFINISHED_RECOVERY)).is_empty());

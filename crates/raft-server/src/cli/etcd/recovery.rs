@@ -9,7 +9,7 @@ use raft_core::NodeId;
 use raft_etcd::flags::{Flags, Takeover};
 use raft_replica::{Disk, ReadOnlyDisk, StateMachine, inspect};
 
-use crate::admin::recover::{RestoreOptions, recover, restore};
+use crate::admin::recover::{RestoreError, RestoreOptions, recover, restore};
 use crate::start::ask_members;
 
 /// Makes this member the only one of a new cluster, unless its cluster needs no recovery.
@@ -67,7 +67,11 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
         learners,
     };
     let restored = restore::<S>(&database, (id, &config), options).map_err(|error| {
-        let command = format!("`raft-server restore {} --skip-hash-check`", database.display());
+        if !matches!(error, RestoreError::Etcd(..)) {
+            return error.into();
+        }
+        let file = database.display();
+        let command = format!("`raft-server restore {file} --skip-hash-check --data-dir NEW_DIR`");
         Failure::usage(&error)
             .maybe_hint(error.hint().map(|hint| format!("with {command}: {hint}")))
     })?;

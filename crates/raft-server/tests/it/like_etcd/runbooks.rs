@@ -178,8 +178,21 @@ async fn directory_in_which_etcd_has_run_needs_restore() {
     cluster.ended(1).await;
     let refused = restarted_member(raft_server(), &cluster, 1).output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("member/snap/db"), "{refused:?}");
+    // The rest of a failed restoration is no second store.
+    fs::create_dir_all(dir.join("raft/recovery-unfinished")).unwrap();
+    let mut restore = Command::new(raft_server());
+    let refused = restore.arg("restore").arg(&file).arg("--data-dir").arg(&dir).output().unwrap();
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("another --data-dir"), "{refused:?}");
 
     succeed(Command::new("gzip").arg(&file));
+    let (whole, cut) = (fs::read(file.with_extension("db.gz")).unwrap(), dir.join("cut.gz"));
+    fs::write(&cut, &whole[..whole.len() - 20]).unwrap();
+    let mut restore = Command::new(raft_server());
+    let refused = restore.arg("restore").arg(cut).arg("--data-dir").arg(dir.join("cut")).output();
+    assert!(
+        !refused.as_ref().unwrap().status.success() && !dir.join("cut").exists(),
+        "{refused:?}"
+    );
     for (id, source, value) in [(2, dir, "new"), (3, file.with_extension("db.gz"), "old")] {
         let mut restore = Command::new(raft_server());
         restore
