@@ -2,7 +2,7 @@
 
 mod recovery;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -86,6 +86,12 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     let etcd_flags = Some(Arc::new(flags));
     let options = ServerBuilder { joins, etcd_flags, ..ServerBuilder::new(config, id) };
     process.serve::<S>(options, Failure::from)
+}
+
+/// The directory of the node, if this is the `--data-dir` of a member with etcd's flags.
+pub(super) fn node_dir_in(dir: &Path) -> Option<PathBuf> {
+    let inner = dir.join("raft");
+    (inner.join("IDENTITY").exists() && !dir.join("IDENTITY").exists()).then_some(inner)
 }
 
 pub(super) fn identity_in(dir: &Path) -> Result<Option<Identity>, Failure> {

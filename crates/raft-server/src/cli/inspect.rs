@@ -74,7 +74,8 @@ impl Inspect {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
         let services = Services::of::<S>();
-        let report = examine::<S>(&self.data_dir)
+        let inner = super::etcd::node_dir_in(&self.data_dir);
+        let report = examine::<S>(inner.as_ref().unwrap_or(&self.data_dir))
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
         if holds_nothing(&report.inspection) {
             let dir = self.data_dir.display();

@@ -11,7 +11,7 @@ use raft_core::{LogId, NodeId};
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
-use super::etcd::identity_in;
+use super::etcd::{identity_in, node_dir_in};
 use super::restore::{EtcdFlags, NEXT_STEPS_WITH_FLAGS, reserve_member_dir};
 use crate::admin::recover::{Recovered, recover};
 use crate::program;
@@ -71,13 +71,11 @@ pub(super) struct Recover {
 impl Recover {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let Self { survivor, config, accept_data_loss, mut etcd } = self;
-        // A member with etcd's flags has the directory of its node inside its own.
-        let is_member =
-            !survivor.join("IDENTITY").exists() && survivor.join("raft/IDENTITY").exists();
-        let dir = if is_member { survivor.join("raft") } else { survivor.clone() };
-        if is_member {
-            etcd.data_dir.get_or_insert(survivor);
+        let inner = node_dir_in(&survivor);
+        if inner.is_some() {
+            etcd.data_dir.get_or_insert_with(|| survivor.clone());
         }
+        let dir = inner.unwrap_or(survivor);
         let has_etcd_flags = etcd != EtcdFlags::default()
             && config.is_none()
             && Services::of::<S>() == Services::WithKv;

@@ -84,6 +84,7 @@ async fn member_does_not_force_its_way_out_of_a_cluster_with_a_leader() {
 async fn recover_takes_the_directory_of_a_member() {
     let mut cluster = written().await;
     lose(&mut cluster, &[1, 3]);
+    succeed(Command::new(raft_server()).arg("inspect").arg(cluster.data_dir(2)));
     let recover = || {
         let mut command = Command::new(raft_server());
         command.env_clear().arg("recover").arg(cluster.data_dir(2)).arg("--accept-data-loss");
