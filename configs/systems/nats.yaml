@@ -12,9 +12,10 @@ start: |
   server_name: n$ID
   listen: $HOST:$CLIENT
   jetstream { store_dir: "$DATA", sync_interval: "$SYNC" }
-  cluster { name: test, listen: $HOST:$ROUTE, routes: [$ROUTES] }
+  cluster { name: test, listen: $HOST:$ROUTE, routes: [$ROUTES], pool_size: -1 }
   END
-  sleep 0.$ID  # If two new servers refuse each other, the cluster may form without one of them.
+  # The cluster may form without a server whose routes are incomplete at the first election. So the third one joins later.
+  [ "$ID" -lt 3 ] || [ -d "$DATA/jetstream" ] || sleep 2
   exec "$PROGRAM" --config nats.conf
 client: exec python3 "$HERE/nats_client.py"
 operations: [put, get]
