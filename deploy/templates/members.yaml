@@ -14,10 +14,18 @@ spec:
       "replicas" .Values.replicas) | nindent 4 }}
 
 {{- /* An upgrade founds the cluster only if the installation has not, for example because its image was wrong. */}}
-{{- $earlier := lookup "batch/v1" "Job" .Release.Namespace (printf "%s-found-%d" $name (sub .Release.Revision 1)) }}
+{{- $isOpen := false }}
+{{- $suffix := printf "-found-%d" .Release.Revision }}
+{{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
+{{- if and (eq (dig "metadata" "labels" "app" "" .) $name) (hasPrefix (print $name "-found-") .metadata.name) }}
+{{- $isOpen = or $isOpen (and $.Release.IsUpgrade (not (dig "status" "succeeded" 0 .))) }}
+{{- /* After a refused upgrade, `helm uninstall` leaves the job of the installation. */}}
+{{- if and $.Release.IsInstall (eq .metadata.name (print $name $suffix)) }}{{ $suffix = print $suffix "-" (randNumeric 4) }}{{ end }}
+{{- end }}
+{{- end }}
 {{- $isNew := and (include "raft.seesCluster" .) (not (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
 {{- $isNew = and $isNew (not .Values.restore.file) (not (.Values.recover | default dict).node) }}
-{{- if or .Values.found $isNew (and $earlier (not (dig "status" "succeeded" 0 $earlier))) }}
+{{- if or .Values.found $isNew $isOpen }}
 {{- $job := dict "root" . "name" "found" "restartPolicy" "OnFailure" "command" (concat $command (list "--found" "--timeout" "24h")) }}
 {{- if not .Values.found }}
 {{- $_ := set $job "command" (concat $command (list "$(OPTION)" "--timeout" "24h")) }}
@@ -38,7 +46,7 @@ data: {option: {{ quote $option }}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "raft.metadata" (list . (printf "-found-%d" .Release.Revision)) | nindent 2 }}
+  {{- include "raft.metadata" (list . $suffix) | nindent 2 }}
 spec:
   ttlSecondsAfterFinished: 600
   template:
