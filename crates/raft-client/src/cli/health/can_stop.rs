@@ -146,17 +146,23 @@ impl StopRequest {
     /// voters. Of two commands that do this at the same time, at least one sees the other.
     async fn look(&self, format: Format, target: &ClusterTarget) -> StopAdvice {
         // A new client has forgotten the former addresses of host names.
-        let client = &target.client(LOOK_MAX);
-        // The host names of the nodes end first when a whole installation is deleted.
-        client.use_detours();
+        let mut client = target.client(LOOK_MAX);
         let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
-        let (id, view) = (self.id, ClusterView::take(client).await);
-        let is_spared = match advice(&view, id, listed, &BTreeSet::new()) {
+        let (id, mut view) = (self.id, ClusterView::take(&client).await);
+        let by_names = advice(&view, id, listed, &BTreeSet::new());
+        let is_spared = match by_names {
             StopAdvice::Spared => true,
             // The notice stays, so that the others can recognise a shutdown.
             StopAdvice::Wait(_) if self.allows_shutdown => false,
             advice => return advice,
         };
+        let mut faults = view.nodes.values().filter_map(|answer| answer.as_ref().err());
+        // The host names of the nodes end first when a whole installation is deleted.
+        if !is_spared && faults.any(|fault| fault.kind == FaultKind::Unreachable) {
+            client = target.client(LOOK_MAX);
+            client.use_detours();
+            view = ClusterView::take(&client).await;
+        }
         let voters = view.leader.iter().flat_map(|leader| leader.voters());
         let (own, mut others): (Vec<&Member>, Vec<&Member>) = voters.partition(|it| it.id == id);
         others.retain(|voter| view.is_healthy(voter));
@@ -183,7 +189,8 @@ impl StopRequest {
             // If this fails, the node forgets the notice later.
             drop(client.set_stop_notice(&own.client, false).await);
         }
-        advice
+        // Clients need the names, so a majority without them cannot spare the node.
+        if advice == StopAdvice::Spared { by_names } else { advice }
     }
 }
 
