@@ -315,14 +315,8 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
     let report = finish(bench).stdout;
     signal(&supervisor, Signal::SIGINT);
     finish(supervisor);
-    let cost_us = failover_us(&report);
-    let expected = format!("writes stopped for {}", HumanMicros(cost_us));
-    // The command waits for 3 s after the kill. A stalled machine can need longer.
-    if answer.contains("writes have been stopped for") {
-        assert!(cost_us > 2_000_000, "{cost_us}: {answer}");
-    } else {
-        assert_eq!(cost_in(answer.lines().last().unwrap()).as_ref(), Some(&expected), "{answer}");
-    }
+    let expected = format!("writes stopped for {}", HumanMicros(failover_us(&report)));
+    assert_eq!(cost_in(answer.lines().last().unwrap()).as_ref(), Some(&expected), "{answer}");
     assert_eq!(on_page, expected);
 }
 
