@@ -7,8 +7,8 @@
 {{- end }}
 {{- $pod := include "raft.command" (dict "root" . "name" "check" "command" (list "raft-server" "certs") "restartPolicy" "Never"
   "file" (include "raft.wholeFile" .) "offline" true) -}}
-# Lets the new image read the new cluster file before a running pod gets it. If the job fails, Helm changes nothing. Every version
-# has this command, and the certificates end with the pod.
+# Lets the new image read the new cluster file before a running pod gets it. If the job fails, Helm changes nothing. The command
+# `certs` only serves to read the file: its certificates end with the pod.
 apiVersion: batch/v1
 kind: Job
 metadata:
