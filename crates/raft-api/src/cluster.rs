@@ -4,6 +4,7 @@
 //! node twice, use an address twice, or contain timeouts with which no leader could last. Its paths
 //! are absolute, so the file means the same directories from every working directory.
 
+mod auth;
 mod etcd;
 mod listen;
 mod node_options;
@@ -25,6 +26,8 @@ use crate::contact::NodeAddresses;
 use raft_console::units::DurationRange;
 use raft_console::yaml::Source;
 
+#[doc(hidden)]
+pub use self::auth::{AuthConfig, JwtConfig};
 pub use self::etcd::{EtcdConfig, Retention};
 #[doc(hidden)]
 pub use self::node_options::ListenLists;
@@ -65,6 +68,9 @@ pub struct ClusterSpec {
     pub history: HistoryLimits,
     /// The settings of etcd's API.
     pub etcd: EtcdConfig,
+    /// The settings for passwords and tokens. They are internal to the project.
+    #[doc(hidden)]
+    pub auth: AuthConfig,
     node_options: BTreeMap<NodeId, node_options::NodeOptions>,
     origin: Arc<validate::Origin>,
 }

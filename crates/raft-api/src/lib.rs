@@ -16,6 +16,8 @@ pub mod discovery;
 pub mod etcd;
 #[doc(hidden)]
 pub mod leaderless;
+#[doc(hidden)]
+pub mod password;
 pub mod pb;
 #[doc(hidden)]
 pub mod reason;

@@ -24,12 +24,14 @@ pub enum Reason {
     Other = 0,
     /// The write would exceed `storage.quota`.
     OverQuota = 1,
-    /// The section `access` does not give the client this right.
+    /// The section `access`, or the roles of its user, do not give the client this right.
     Denied = 2,
     /// A client has called the port for peers.
     PeerPort = 3,
     /// The certificate belongs neither to a client nor to a member of the cluster.
     Certificate = 4,
+    /// The client has no token, an invalid token, or a wrong password.
+    Credentials = 5,
 }
 
 impl Reason {

@@ -1,24 +1,22 @@
-//! The services `Maintenance` and `Auth`, as far as they exist here.
+//! The service `Maintenance`, as far as it exists here.
 
 use std::time::Duration;
 
 use raft_api::etcd::alarm_request::AlarmAction;
-use raft_api::etcd::auth_server::Auth;
 use raft_api::etcd::maintenance_server::Maintenance;
 use raft_api::etcd::{
-    AlarmMember, AlarmRequest, AlarmResponse, AlarmType, AuthDisableRequest, AuthDisableResponse,
-    AuthStatusRequest, AuthStatusResponse, AuthenticateRequest, AuthenticateResponse,
-    DefragmentRequest, DefragmentResponse, HashKvRequest, HashKvResponse, HashRequest,
-    HashResponse, MoveLeaderRequest, MoveLeaderResponse, ResponseHeader, SnapshotRequest,
-    StatusRequest, StatusResponse,
+    AlarmMember, AlarmRequest, AlarmResponse, AlarmType, DefragmentRequest, DefragmentResponse,
+    HashKvRequest, HashKvResponse, HashRequest, HashResponse, MoveLeaderRequest,
+    MoveLeaderResponse, ResponseHeader, SnapshotRequest, StatusRequest, StatusResponse,
 };
 use raft_kv::{ReadBudget, Store};
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
+use crate::caller::Caller;
 use crate::errors::known;
 use crate::snapshot::SnapshotParts;
-use crate::{Backend, Freshness, LeaderQuery, NodeError};
+use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin};
 
 /// The version of etcd whose API the services have. Clients choose their features by it.
 pub const VERSION: &str = "3.5.30";
@@ -34,10 +32,6 @@ pub(crate) struct AdminService(pub(crate) Backend);
 pub fn unsupported(path: &str) -> Option<Status> {
     let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
     let instead = match (service, method) {
-        ("Auth", "AuthDisable" | "AuthStatus" | "Authenticate") => return None,
-        ("Auth", _) => {
-            "it has no users and roles, and the section `access` of the cluster file gives rights to certificates"
-        }
         ("Maintenance", "Downgrade") => "a cluster cannot return to older formats",
         ("KV", "RangeStream") => "use `Range` with a limit",
         _ => return None,
@@ -79,8 +73,9 @@ impl AdminService {
         request: &Request<T>,
         revision: i64,
     ) -> Result<HashKvResponse, Status> {
-        let until = self.0.admit(request).await?.until;
+        let Caller { identity, until, .. } = self.0.admit(request).await?;
         let hash = move |store: &Store, budget| {
+            check_admin(store, &identity)?;
             // The limit for the size of a response does not concern a hash.
             let budget = if budget == ReadBudget::SHORT { budget } else { ReadBudget::UNLIMITED };
             Ok(HashKvResponse {
@@ -181,35 +176,9 @@ impl Maintenance for AdminService {
             return Err(known(Code::FailedPrecondition, "bad leader transferee"));
         }
         if to != me {
+            self.0.confirm_admin(&Caller::of(&request)).await?;
             node.transfer_leadership(to).await.map_err(|why| known(Code::Unavailable, why))?;
         }
         Ok(Response::new(MoveLeaderResponse { header }))
-    }
-}
-
-#[tonic::async_trait]
-impl Auth for AdminService {
-    /// Authentication by passwords is always disabled.
-    async fn auth_disable(
-        &self,
-        request: Request<AuthDisableRequest>,
-    ) -> Result<Response<AuthDisableResponse>, Status> {
-        Ok(Response::new(AuthDisableResponse { header: self.header(&request).await? }))
-    }
-
-    async fn auth_status(
-        &self,
-        request: Request<AuthStatusRequest>,
-    ) -> Result<Response<AuthStatusResponse>, Status> {
-        let header = self.header(&request).await?;
-        Ok(Response::new(AuthStatusResponse { header, enabled: false, auth_revision: 1 }))
-    }
-
-    /// After this error, etcd's clients continue without their password.
-    async fn authenticate(
-        &self,
-        _request: Request<AuthenticateRequest>,
-    ) -> Result<Response<AuthenticateResponse>, Status> {
-        Err(known(Code::FailedPrecondition, "authentication is not enabled"))
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
+use raft_kv::auth::Identity;
 use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
@@ -12,20 +13,23 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tonic::Status;
 
+use crate::auth::{Passwords, Tokens};
 use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::{CallError, no_memory_for_stream};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::lease::expiry::SharedClock;
 use crate::metrics::CallCounters;
-use crate::reads::LongReads;
-use crate::rights::require;
 use crate::services::MESSAGE_SLACK;
 use crate::snapshot::SnapshotSender;
-use crate::{Freshness, Node, NodeError, Rights, Settings, View};
+use crate::worker::Worker;
+use crate::{Freshness, Node, NodeError, Settings, View};
 
 /// A node counts as without a leader, for `hasleader`, after this number of election timeouts. So a
 /// short election ends no call.
 const LEADERLESS_TIMEOUTS: u32 = 3;
+
+/// The maximum number of long reads that wait for their thread.
+const READS_WAITING_MAX: usize = 1024;
 
 /// A node with the state that its services share. It is cheap to clone.
 #[derive(Clone, Debug)]
@@ -35,7 +39,9 @@ pub struct Backend(Arc<Shared>);
 struct Shared {
     node: Arc<dyn Node>,
     settings: Settings,
-    reads: LongReads,
+    reads: Worker,
+    passwords: Passwords,
+    tokens: Tokens,
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
     /// The memory for the calls of `KV`.
@@ -50,9 +56,11 @@ struct Shared {
 }
 
 impl Backend {
-    /// Creates the backend, and starts its thread for long reads.
+    /// Creates the backend, and starts its threads.
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
-        let (reads, snapshots) = (LongReads::start()?, SnapshotSender::new());
+        let reads = Worker::start("reads", READS_WAITING_MAX, || ())?;
+        let passwords = Passwords::start(settings.bcrypt_cost, settings.lower_priority)?;
+        let tokens = Tokens::start(Arc::clone(&settings.token_key), settings.token_ttl)?;
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
@@ -65,7 +73,9 @@ impl Backend {
             node,
             settings,
             reads,
-            snapshots,
+            passwords,
+            tokens,
+            snapshots: SnapshotSender::new(),
             lease_clock: SharedClock::new(),
             calls,
             streams,
@@ -96,17 +106,12 @@ impl Backend {
         self.run(Freshness::Applied, Instant::now() + TIME_LIMIT, function).await
     }
 
-    /// Whether a client may write all keys that these leases have now.
-    pub async fn allows_leases(
-        &self,
-        rights: &Rights,
-        leases: Vec<i64>,
-        until: Instant,
-    ) -> Result<bool, NodeError> {
-        let prefixes = rights.write_prefixes();
-        let check =
-            move |store: &Store| leases.iter().all(|&id| store.lease_lies_in(id, &prefixes));
-        self.run(Freshness::Linearizable, until, check).await
+    pub(crate) fn passwords(&self) -> &Passwords {
+        &self.0.passwords
+    }
+
+    pub(crate) fn tokens(&self) -> &Tokens {
+        &self.0.tokens
     }
 
     pub(crate) fn node(&self) -> &dyn Node {
@@ -190,45 +195,50 @@ impl Backend {
     }
 
     /// Waits until a stream or a waiting call of this caller must end, and returns its error.
-    pub(crate) async fn interrupted(&self, caller: &Caller) -> NodeError {
-        tokio::select! {
-            biased;
-            () = caller.stop.cancelled() => NodeError::Stopped,
-            error = self.leader_lost(), if caller.requires_leader => error,
+    pub(crate) fn interrupted(&self, caller: &Caller) -> impl Future<Output = NodeError> + use<> {
+        let (backend, rights_lost) = (self.clone(), self.rights_lost(&caller.identity));
+        let Caller { stop, requires_leader, .. } = caller.clone();
+        async move {
+            tokio::select! {
+                biased;
+                () = stop.cancelled() => NodeError::Stopped,
+                () = rights_lost => NodeError::RightsLost,
+                error = backend.leader_lost(), if requires_leader => error,
+            }
         }
     }
 
-    /// Checks a request and the rights for it, and appends it to the log. The header of the response has
+    /// Checks a request, and appends it to the log. The store checks the rights. The header of the response has
     /// only the revision of this write.
     pub(crate) async fn write(
         &self,
-        rights: &Rights,
+        identity: &Identity,
         request: &Request,
         until: Instant,
     ) -> Result<Response, CallError> {
-        let result = self.write_encoded(rights, request, until).await?;
+        let result = self.write_encoded(identity, request, until).await?;
         Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
     }
 
     /// Like [`Backend::write`], but does not decode the result.
     pub(crate) async fn write_encoded(
         &self,
-        rights: &Rights,
+        identity: &Identity,
         request: &Request,
         until: Instant,
     ) -> Result<Bytes, CallError> {
         request.check(self.settings().operations_max)?;
-        rights.check_request(request)?;
+        if matches!(identity, Identity::Listed(rights) if !rights.allows_some_write() || !rights.allows_request(request))
+        {
+            return Err(StoreError::PermissionDenied.into());
+        }
         let command = request.encode();
         // The tag of the command is no part of the client's message.
         if command.len() - 1 > self.settings().request_bytes_max {
             return Err(NodeError::TooLarge.into());
         }
         self.upgraded(until).await?;
-        let leases = rights.leases_to_check(request);
-        if !leases.is_empty() {
-            require(Box::pin(self.allows_leases(rights, leases, until)).await?)?;
-        }
+        let command = self.auth().command_for(identity, command)?;
         let written = self.node().write(command, until).await;
         Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
     }

@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
+use raft_kv::auth::Identity;
 use raft_rpc::{Received, header, timeout_of};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::HeaderMap;
-
-use crate::Rights;
 
 /// How long a node tries a request without a timeout.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(10);
@@ -19,19 +18,19 @@ const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 /// the caller still learns the reason.
 const MARGIN_MAX: Duration = Duration::from_millis(100);
 
-/// The client of a connection. The node adds it to the extensions of each call.
+/// The client of a call. The node adds it to the extensions of the call.
 #[derive(Clone, Debug)]
 pub struct Client {
-    /// The rights of the client when it connected.
-    pub rights: Rights,
-    /// Ends streams and waiting calls when the node stops, and when certificates or rights change.
+    /// Who the client is.
+    pub identity: Identity,
+    /// Ends streams and waiting calls when the node stops, and when certificates or the cluster file change.
     pub stop: CancellationToken,
 }
 
 /// The properties of a call.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
-    pub(crate) rights: Rights,
+    pub(crate) identity: Identity,
     /// See [`Client::stop`].
     pub(crate) stop: CancellationToken,
     /// When the node gives up a unary call. The requests of a stream need deadlines of their own.
@@ -43,12 +42,11 @@ pub(crate) struct Caller {
 impl Caller {
     /// The caller of a call that tonic serves. An unknown client has no rights.
     pub(crate) fn of<T>(request: &tonic::Request<T>) -> Self {
-        let none: &[&[u8]] = &[];
-        let Client { rights, stop } = request.extensions().get().cloned().unwrap_or_else(|| {
-            Client { rights: Rights::limited(none, none), stop: CancellationToken::new() }
+        let Client { identity, stop } = request.extensions().get().cloned().unwrap_or_else(|| {
+            Client { identity: Identity::invalid(), stop: CancellationToken::new() }
         });
         let headers = request.metadata().as_ref();
-        Self { rights, stop, until: until_of(request), requires_leader: requires_leader(headers) }
+        Self { identity, stop, until: until_of(request), requires_leader: requires_leader(headers) }
     }
 }
 
@@ -60,7 +58,7 @@ pub fn until_of<T>(request: &tonic::Request<T>) -> Instant {
 }
 
 /// How long a node tries a call with these headers.
-pub(crate) fn time_limit(headers: &HeaderMap) -> Duration {
+pub fn time_limit(headers: &HeaderMap) -> Duration {
     timeout_of(headers).map_or(TIME_LIMIT, |timeout| {
         let timeout = timeout.min(TIMEOUT_MAX);
         timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))

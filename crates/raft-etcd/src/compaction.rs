@@ -72,7 +72,7 @@ pub(crate) async fn run(backend: Backend, retention: Retention) {
 /// The next compaction makes up for a failed compaction.
 async fn compact(backend: &Backend, revision: i64) {
     let request = Request::Compact(CompactionRequest { revision, physical: false });
-    let outcome = backend.node().propose(request.encode()).await;
+    let outcome = backend.node().propose(backend.own_command(&request)).await;
     tracing::debug!(revision, ?outcome, "proposed an automatic compaction");
 }
 

@@ -6,20 +6,22 @@ use raft_api::etcd::election_server::Election;
 use raft_api::etcd::event::EventType;
 use raft_api::etcd::{
     CampaignRequest, CampaignResponse, KeyValue, LeaderKey, LeaderRequest, LeaderResponse,
-    LockRequest, ProclaimRequest, ProclaimResponse, RangeRequest, ResignRequest, ResignResponse,
-    WatchCreateRequest,
+    LockRequest, ProclaimRequest, ProclaimResponse, RangeRequest, RangeResponse, ResignRequest,
+    ResignResponse, WatchCreateRequest,
 };
+use raft_kv::auth::Identity;
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{KeyUse, StoreError};
-use raft_kv::{KEY_BYTES_MAX, KeyRange, Store};
+use raft_kv::{KEY_BYTES_MAX, KeyRange, ReadBudget, Store};
 use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Request, Response, Status};
 
+use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::lock::{Acquired, LockService, read_patiently, write_txn};
 use crate::responses::{ResponseSender, Responses};
 use crate::watch::{SubscriptionEnd, Watches};
-use crate::{Backend, Freshness, NodeError, Rights};
+use crate::{Backend, Freshness, NodeError};
 
 #[tonic::async_trait]
 impl Election for LockService {
@@ -47,7 +49,7 @@ impl Election for LockService {
         let (claim, lease) = claim_of(leader)?;
         // The comparison with revision 0 would hold for a missing key.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
-        let response = write_txn(&self.backend, &caller.rights, txn, caller.until).await?;
+        let response = write_txn(&self.backend, &caller.identity, txn, caller.until).await?;
         if !response.succeeded {
             return Err(Status::unknown("election: not leader"));
         }
@@ -59,8 +61,8 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<LeaderResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = checked_holder(&caller.rights, &request.get_ref().name)?;
-        let read = move |store: &Store, budget| store.range(&holder, budget);
+        let holder = Holder::new(&caller, &request.get_ref().name)?;
+        let read = move |store: &Store, budget| holder.read(store, budget);
         let mut found = self.backend.read(Freshness::Linearizable, caller.until, read).await?;
         let kv = found.kvs.pop().ok_or_else(|| Status::unknown("election: no leader"))?;
         self.backend.fill(&mut found.header);
@@ -72,12 +74,12 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<Self::ObserveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = checked_holder(&caller.rights, &request.get_ref().name)?;
+        let holder = Holder::new(&caller, &request.get_ref().name)?;
         let (backend, watches) = (self.backend.clone(), self.watches.clone());
         let memory = backend.take_stream_memory(0)?;
         let produce =
             |responses| Observer { backend, watches, holder, responses, memory, last: None }.run();
-        Responses::spawn(self.backend.clone(), caller, 1, produce).map(Response::new)
+        Responses::spawn(&self.backend, &caller, 1, produce).map(Response::new)
     }
 
     async fn resign(
@@ -87,7 +89,7 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let (claim, _lease) = claim_of(request.into_inner().leader)?;
         let response =
-            write_txn(&self.backend, &caller.rights, claim.release(), caller.until).await?;
+            write_txn(&self.backend, &caller.identity, claim.release(), caller.until).await?;
         Ok(Response::new(ResignResponse { header: response.header }))
     }
 }
@@ -97,7 +99,7 @@ impl Election for LockService {
 struct Observer {
     backend: Backend,
     watches: Watches,
-    holder: RangeRequest,
+    holder: Holder,
     responses: ResponseSender<LeaderResponse>,
     /// Twice the largest response so far: one can wait, and tonic keeps its buffer for the encoding.
     memory: OwnedSemaphorePermit,
@@ -109,7 +111,7 @@ impl Observer {
     async fn run(mut self) -> Result<(), Status> {
         loop {
             let holder = self.holder.clone();
-            let read = move |store: &Store, budget| store.range(&holder, budget);
+            let read = move |store: &Store, budget| holder.read(store, budget);
             let mut found = read_patiently(&self.backend, read).await?;
             let revision = found.header.map_or(0, |header| header.revision);
             let (key, range_end) = match found.kvs.pop() {
@@ -118,7 +120,7 @@ impl Observer {
                     self.send(revision, leader).await?;
                     (key, Bytes::new())
                 }
-                None => (self.holder.key.clone(), self.holder.range_end.clone()),
+                None => (self.holder.range.key.clone(), self.holder.range.range_end.clone()),
             };
             let start_revision = revision + 1;
             self.follow(WatchCreateRequest {
@@ -168,14 +170,27 @@ impl Observer {
     }
 }
 
-/// The read of an election's leader, if the client may read all keys of the election.
-fn checked_holder(rights: &Rights, name: &[u8]) -> Result<RangeRequest, CallError> {
-    if name.len() > KEY_BYTES_MAX {
-        return Err(StoreError::KeyTooLong.into());
+/// A client's read of the leader of an election.
+#[derive(Clone)]
+struct Holder {
+    identity: Identity,
+    range: RangeRequest,
+}
+
+impl Holder {
+    fn new(caller: &Caller, name: &[u8]) -> Result<Self, CallError> {
+        if name.len() > KEY_BYTES_MAX {
+            return Err(StoreError::KeyTooLong.into());
+        }
+        Ok(Self { identity: caller.identity.clone(), range: locks::holder(name) })
     }
-    let holder = locks::holder(name);
-    rights.check(KeyRange::new(&holder.key, &holder.range_end), KeyUse::Read)?;
-    Ok(holder)
+
+    /// The client needs the right to read all keys of the election.
+    fn read(&self, store: &Store, budget: ReadBudget) -> Result<RangeResponse, StoreError> {
+        let keys = KeyRange::new(&self.range.key, &self.range.range_end);
+        store.rights(&self.identity)?.check(keys, KeyUse::Read)?;
+        store.range(&self.range, budget)
+    }
 }
 
 /// The claim and the lease of a leader.

@@ -1,5 +1,9 @@
 //! The codes and texts of etcd's errors. Clients compare the texts, so they belong to the protocol.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use raft_api::reason::Reason;
+use raft_kv::auth::AuthError;
 use raft_kv::request::StoreError;
 use tonic::{Code, Status};
 
@@ -10,6 +14,8 @@ use crate::NodeError;
 pub(crate) enum CallError {
     /// The store refused the request, and is unchanged.
     Store(StoreError),
+    /// The store refused a change of the users or roles.
+    Auth(AuthError),
     /// The node did not serve the request.
     Node(NodeError),
 }
@@ -17,6 +23,12 @@ pub(crate) enum CallError {
 impl From<StoreError> for CallError {
     fn from(error: StoreError) -> Self {
         Self::Store(error)
+    }
+}
+
+impl From<AuthError> for CallError {
+    fn from(error: AuthError) -> Self {
+        Self::Auth(error)
     }
 }
 
@@ -33,6 +45,7 @@ impl From<CallError> for Status {
     fn from(error: CallError) -> Self {
         match error {
             CallError::Store(error) => status_of(error),
+            CallError::Auth(error) => known(code_of(error), error),
             CallError::Node(error) => error.into(),
         }
     }
@@ -52,12 +65,14 @@ impl From<NodeError> for Status {
             NodeError::TooLarge => known(Code::InvalidArgument, "request is too large"),
             NodeError::NotUpgraded => status_of(StoreError::NotUpgraded),
             NodeError::Stopped => known(Code::Unavailable, "server stopped"),
+            // After this code, clients open their stream again.
+            NodeError::RightsLost => known(Code::Unavailable, "the client has lost rights"),
         }
     }
 }
 
 /// The status for an error of the store. An error that etcd does not have keeps the store's text.
-pub(crate) fn status_of(error: StoreError) -> Status {
+pub fn status_of(error: StoreError) -> Status {
     let invalid = |text| known(Code::InvalidArgument, text);
     match error {
         StoreError::KeyEmpty => invalid("key is not provided"),
@@ -77,13 +92,51 @@ pub(crate) fn status_of(error: StoreError) -> Status {
         StoreError::LeaseNotFound => known(Code::NotFound, "requested lease not found"),
         StoreError::LeaseExists => known(Code::FailedPrecondition, "lease already exists"),
         StoreError::TtlTooLong => known(Code::OutOfRange, "too large lease TTL"),
-        StoreError::PermissionDenied => known(Code::PermissionDenied, "permission denied"),
+        StoreError::PermissionDenied => denial(Code::PermissionDenied, "permission denied"),
+        StoreError::NoCredentials => denial(Code::InvalidArgument, "user name is empty"),
+        StoreError::InvalidToken => denial(Code::Unauthenticated, "invalid auth token"),
         StoreError::Malformed | StoreError::KeyTooLong => known(Code::InvalidArgument, error),
         StoreError::NotUpgraded | StoreError::LeaseRenewed => {
             known(Code::FailedPrecondition, error)
         }
         StoreError::ReadsTooMuch => known(Code::ResourceExhausted, error),
     }
+}
+
+fn code_of(error: AuthError) -> Code {
+    match error {
+        AuthError::Invalid
+        | AuthError::UserNameEmpty
+        | AuthError::RoleNameEmpty
+        | AuthError::PermissionMissing
+        | AuthError::OldRevision
+        | AuthError::NameTooLong
+        | AuthError::KeyTooLong => Code::InvalidArgument,
+        _ => Code::FailedPrecondition,
+    }
+}
+
+/// The error for a failed login, whatever its reason.
+pub(crate) fn wrong_password() -> Status {
+    denial(Code::InvalidArgument, "authentication failed, invalid user ID or password")
+}
+
+fn denial(code: Code, text: &str) -> Status {
+    count_denial();
+    let reason = if code == Code::PermissionDenied { Reason::Denied } else { Reason::Credentials };
+    reason.attach(known(code, text))
+}
+
+static DENIALS: AtomicU64 = AtomicU64::new(0);
+
+/// The number of requests and logins that this process has denied.
+pub fn denials() -> u64 {
+    DENIALS.load(Ordering::Relaxed)
+}
+
+/// Counts a denial that has no status of this module.
+pub fn count_denial() {
+    DENIALS.fetch_add(1, Ordering::Relaxed);
 }
 
 /// The refusal or the end of a stream for lack of memory. After this code, clients open the stream again.

@@ -3,6 +3,7 @@
 //! They become a cluster file in the data directory. So the settings have a single path of validation,
 //! and all programs that read a cluster file work with such a member.
 
+mod auth;
 mod cluster_file;
 mod data_dir;
 mod joining;
@@ -71,6 +72,12 @@ TLS, for the https URLs:
   --tls-min-version VERSION            TLS1.2 or TLS1.3 [default: TLS1.2]
   --tls-max-version VERSION            [default: TLS1.3]
   --cipher-suites LIST                 [default: all with ECDHE and AES-GCM or ChaCha20]
+
+Users, after `etcdctl auth enable`:
+  --client-cert-auth                   The common name in a certificate is the user
+  --auth-token KIND                    simple, or jwt,sign-method=M,priv-key=FILE[,ttl=D] [default: simple]
+  --auth-token-ttl SECONDS             An unused simple token ends after this time [default: 300]
+  --bcrypt-cost N                      The cost of the hashes of passwords [default: 10]
 
 Timing and limits:
   --heartbeat-interval MS              [default: 100]
@@ -184,6 +191,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     }
     refusals.extend(flags.check());
     flags.warn_of_tls();
+    flags.warn_of_auth();
     joined(refusals).map_or(Ok(Invocation::Start(flags)), Err)
 }
 
@@ -266,6 +274,7 @@ impl Flags {
             self.choice("log-format", &["console", "json"]).err(),
             self.expects_cluster().err(),
             self.refuse_discovery().err(),
+            self.auth_section().err(),
         ];
         let settings = self.settings().into_iter().filter_map(Result::err);
         let others = self.url_refusals().into_iter().chain(self.tls_refusals());

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use http_body::Frame;
 use http_body_util::{Full, StreamBody};
-use raft_rpc::server::{Handler, HttpRequest};
+use raft_rpc::server::{Admission, Handler, HttpRequest};
 use raft_rpc::{Received, ResponseBudget, timeout_of};
 use serde_json::json;
 use tokio::sync::Semaphore;
@@ -53,9 +53,6 @@ const BODY_TIME_MAX: Duration = Duration::from_mins(1);
 /// Lets one long conversion run at a time.
 static CONVERTING: Semaphore = Semaphore::const_new(1);
 
-/// The node's check whether the client may call a gRPC method, and its description of the call.
-type Admission = Result<(&'static MethodType, Request<()>), Status>;
-
 impl Backend {
     /// Whether [`Backend::serve_json`] answers this request. It refuses all requests of web pages, which could
     /// otherwise write to the store through the browser of a person who can reach the port.
@@ -79,7 +76,7 @@ impl Backend {
         }
         let (received, timeout) = (Instant::now(), timeout_of(&head.headers));
         let body_until = received + timeout.unwrap_or(TIME_LIMIT).min(BODY_TIME_MAX);
-        let (method, mut call) = match admit(handler, &head) {
+        let (method, mut call) = match admit(handler, &head).await {
             Ok(admitted) => admitted,
             Err(status) => {
                 drop(body.read(0, body_until).await);
@@ -94,7 +91,8 @@ impl Backend {
             // Base64 takes a third more, and the names of the fields take the rest.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
             let json = body.read(body_max, body_until).await?;
-            let body = convert(json.len(), move || request::to_grpc(method, &json)).await?;
+            let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
+            let body = body.map_err(|status| without_password(method, status))?;
             if body.len() > PREFIX_BYTES + message_max {
                 let why = format!("the request has more than {message_max} bytes");
                 return Err(Status::resource_exhausted(why));
@@ -121,7 +119,7 @@ impl Backend {
     ) -> Result<Body, Status> {
         if let Some(kv) = KvMethod::of(&method.path) {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
-            let answer = self.kv_call(kv, call.headers(), &client.rights);
+            let answer = self.kv_call(kv, call.headers(), &client.identity);
             let answer = answer.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
             return object(method.response, answer.slice(PREFIX_BYTES..));
         }
@@ -147,7 +145,11 @@ fn gateway_path(head: &Parts) -> Option<&str> {
     ["/v3/", "/v3beta/"].iter().find_map(|prefix| head.uri.path().strip_prefix(prefix))
 }
 
-fn admit(handler: &impl Handler, head: &Parts) -> Admission {
+/// Lets the node check whether the client may call a gRPC method, and describe the call.
+async fn admit(
+    handler: &(impl Handler + Sync),
+    head: &Parts,
+) -> Result<(&'static MethodType, Request<()>), Status> {
     if head.headers.contains_key(ORIGIN) {
         return Err(Status::permission_denied("the node refuses requests with the header Origin"));
     }
@@ -156,6 +158,13 @@ fn admit(handler: &impl Handler, head: &Parts) -> Admission {
     if head.method != Method::POST {
         return Err(Status::unimplemented("Method Not Allowed"));
     }
+    let metadata = metadata(&head.headers);
+    let own = match handler.admit(path, &metadata) {
+        Admission::Usual => None,
+        Admission::With(own) => Some(own),
+        Admission::Later(admitting) => Some(admitting.await?),
+    };
+    let handler = own.as_ref().unwrap_or(handler);
     handler.permit(path)?;
     // The services check the keys of their calls. A further check must not be skipped by accident.
     if handler.message_check(path).is_some() {
@@ -164,16 +173,29 @@ fn admit(handler: &impl Handler, head: &Parts) -> Admission {
     let method = &SCHEMA.methods[SCHEMA.position(path).ok_or_else(unknown)?];
     let mut call = Request::new(());
     (*call.method_mut(), *call.uri_mut()) = (Method::POST, Uri::from_static(path));
-    *call.headers_mut() = metadata(&head.headers);
+    *call.headers_mut() = metadata;
     handler.describe(call.extensions_mut());
     Ok((method, call))
+}
+
+/// The parser's error can repeat a value.
+fn without_password(method: &MethodType, status: Status) -> Status {
+    if !method.request.fields().iter().any(|field| field.name == "password") {
+        return status;
+    }
+    Status::new(status.code(), "the request is not valid: it needs texts in `name` and `password`")
 }
 
 /// The headers of the gRPC call.
 fn metadata(headers: &HeaderMap) -> HeaderMap {
     let mut metadata = HeaderMap::new();
     metadata.insert(CONTENT_TYPE, GRPC_CONTENT_TYPE);
-    for (from, to) in [("grpc-timeout", "grpc-timeout"), ("grpc-metadata-hasleader", "hasleader")] {
+    for (from, to) in [
+        ("grpc-timeout", "grpc-timeout"),
+        ("grpc-metadata-hasleader", "hasleader"),
+        ("grpc-metadata-token", "token"),
+        ("authorization", "token"),
+    ] {
         if let Some(value) = headers.get(from) {
             metadata.insert(to, value.clone());
         }

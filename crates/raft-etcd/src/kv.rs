@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use prost::{Message, encoding};
+use raft_kv::auth::{Identity, Rights};
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{RangeRequest, TxnRequest};
 use raft_kv::request::{
@@ -23,7 +24,7 @@ use tonic::{Code, Status};
 use crate::caller::{requires_leader, time_limit};
 use crate::errors::CallError;
 use crate::services::MESSAGE_SLACK;
-use crate::{Backend, Freshness, NodeError, Rights};
+use crate::{Backend, Freshness, NodeError};
 
 /// The memory that a call needs besides its message.
 pub(crate) const CALL_BYTES: usize = 4 << 10;
@@ -48,7 +49,7 @@ pub(crate) enum KvMethod {
 pub(crate) struct BegunCall {
     backend: Backend,
     method: KvMethod,
-    rights: Rights,
+    identity: Identity,
     began: Instant,
     until: Instant,
     requires_leader: bool,
@@ -60,7 +61,7 @@ pub(crate) struct BegunCall {
 #[derive(Debug)]
 struct KvCall {
     encoder: Encoder,
-    rights: Rights,
+    identity: Identity,
     until: Instant,
     requires_leader: bool,
     /// The meaning of `serializable` for this client.
@@ -101,9 +102,9 @@ impl Backend {
         &self,
         path: &str,
         headers: &HeaderMap,
-        rights: &Rights,
+        identity: &Identity,
     ) -> Option<UnaryHandler> {
-        let call = self.kv_call(KvMethod::of(path)?, headers, rights);
+        let call = self.kv_call(KvMethod::of(path)?, headers, identity);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
         Some(UnaryHandler::new(message_max, |message, connection| call.serve(message, connection)))
     }
@@ -112,13 +113,13 @@ impl Backend {
         &self,
         method: KvMethod,
         headers: &HeaderMap,
-        rights: &Rights,
+        identity: &Identity,
     ) -> BegunCall {
-        let (backend, rights, began) = (self.clone(), rights.clone(), Instant::now());
+        let (backend, identity, began) = (self.clone(), identity.clone(), Instant::now());
         let (until, requires_leader) = (began + time_limit(headers), requires_leader(headers));
         // The project's own clients use `serializable` for their stale reads, which need no leader.
         let local = if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
-        BegunCall { backend, method, rights, began, until, requires_leader, local }
+        BegunCall { backend, method, identity, began, until, requires_leader, local }
     }
 }
 
@@ -129,9 +130,9 @@ impl BegunCall {
         message: Bytes,
         connection: ResponseBudget,
     ) -> Result<Bytes, Status> {
-        let Self { backend, method, rights, began, until, requires_leader, local } = self;
+        let Self { backend, method, identity, began, until, requires_leader, local } = self;
         let encoder = Encoder { backend, connection, reserved: None };
-        let call = KvCall { encoder, rights, until, requires_leader, local };
+        let call = KvCall { encoder, identity, until, requires_leader, local };
         let answer = call.serve(method, message).await.map_err(Status::from);
         let code = answer.as_ref().map_or_else(Status::code, |_| Code::Ok);
         call.encoder.backend.counters().count_kv(method, code, began.elapsed());
@@ -161,14 +162,14 @@ impl KvCall {
                 Request::Txn(txn)
             }
         };
-        self.written(backend.write_encoded(&self.rights, &request, self.until).await?).await
+        self.written(backend.write_encoded(&self.identity, &request, self.until).await?).await
     }
 
     async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
         check_range(&range)?;
-        self.rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
         let is_serializable = range.serializable;
-        let read = move |store: &Store, budget, encoder: &Encoder| {
+        let read = move |store: &Store, rights: &Rights, budget, encoder: &Encoder| {
+            rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
             let mut view = store.view_range(&range, budget)?;
             view.header = encoder.backend.header(view.header.revision);
             Ok(encoder.encode(view.encoded_len(), |out| view.encode(out)))
@@ -178,11 +179,13 @@ impl KvCall {
 
     async fn read_txn(&self, txn: TxnRequest) -> Result<Bytes, CallError> {
         check_txn(&txn, self.encoder.backend.settings().operations_max)?;
-        for (range, key_use) in keys_of_txn(&txn) {
-            self.rights.check(range, key_use)?;
-        }
         let is_serializable = is_serializable(&txn);
-        let read = move |store: &Store, budget, encoder: &Encoder| {
+        let read = move |store: &Store, rights: &Rights, budget, encoder: &Encoder| {
+            if *rights != Rights::All {
+                keys_of_txn(&txn)
+                    .into_iter()
+                    .try_for_each(|(range, it)| rights.check(range, it))?;
+            }
             let mut response = store.read_txn(&txn, budget)?;
             encoder.backend.fill(&mut response.header);
             Ok(encoder.encode(response.encoded_len(), |out| response.encode_raw(out)))
@@ -190,17 +193,22 @@ impl KvCall {
         self.read(is_serializable, read).await
     }
 
-    /// Runs a read that also encodes its response. If there is no memory for the response, the read waits
+    /// Runs a read that checks the rights in the state that it reads, and encodes its response. If there is no memory for the response, the read waits
     /// for memory and runs again.
     async fn read<R>(&self, is_serializable: bool, read: R) -> Result<Bytes, CallError>
     where
-        R: Fn(&Store, ReadBudget, &Encoder) -> Result<Encoded, StoreError> + Send + Sync + 'static,
+        R: Fn(&Store, &Rights, ReadBudget, &Encoder) -> Result<Encoded, StoreError>
+            + Send
+            + Sync
+            + 'static,
     {
         let freshness = if is_serializable { self.local } else { Freshness::Linearizable };
         let (read, mut encoder) = (Arc::new(read), self.encoder.clone());
         loop {
-            let read = Arc::clone(&read);
-            let attempt = move |store: &Store, budget| read(store, budget, &encoder);
+            let (read, identity) = (Arc::clone(&read), self.identity.clone());
+            let attempt = move |store: &Store, budget| {
+                read(store, &store.rights(&identity)?, budget, &encoder)
+            };
             encoder = match self.encoder.backend.read(freshness, self.until, attempt).await? {
                 Ok(message) => return Ok(message),
                 // The response may grow until the next attempt.

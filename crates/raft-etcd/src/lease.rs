@@ -14,6 +14,7 @@ use raft_api::etcd::{
     LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse, LeaseStatus,
     LeaseTimeToLiveRequest, LeaseTimeToLiveResponse,
 };
+use raft_kv::auth::Identity;
 use raft_kv::request::{self, KeyUse, Revoke, StoreError};
 use raft_kv::{KeyRange, ReadBudget, Store};
 use tokio::sync::Semaphore;
@@ -23,7 +24,7 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::caller::TIME_LIMIT;
 use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, LeaderQuery, NodeError, Rights};
+use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin};
 
 /// The maximum number of renewals of one stream that are in progress or have an unsent response.
 const STREAM_RENEWALS_MAX: usize = 128;
@@ -54,7 +55,7 @@ impl LeaseService {
     /// Answers the requests of a stream in their order, until the client has closed its half.
     async fn keep_alive(
         self,
-        rights: Rights,
+        identity: Identity,
         requests: Streaming<LeaseKeepAliveRequest>,
         responses: ResponseSender<LeaseKeepAliveResponse>,
     ) -> Result<(), Status> {
@@ -64,10 +65,10 @@ impl LeaseService {
             async move { (request, responses.reserve_owned().await) }
         });
         let renewals = placed.map(|(request, place)| {
-            let (service, rights) = (&self, &rights);
+            let (service, identity) = (&self, &identity);
             async move {
                 let place = place.or(Err(NodeError::Stopped))?;
-                Ok::<_, Status>((place, service.renew(rights, request?.id).await?))
+                Ok::<_, Status>((place, service.renew(identity, request?.id).await?))
             }
         });
         let mut renewals = pin!(renewals.buffered(STREAM_RENEWALS_MAX));
@@ -78,12 +79,16 @@ impl LeaseService {
         Ok(())
     }
 
-    async fn renew(&self, rights: &Rights, id: i64) -> Result<LeaseKeepAliveResponse, CallError> {
+    async fn renew(
+        &self,
+        identity: &Identity,
+        id: i64,
+    ) -> Result<LeaseKeepAliveResponse, CallError> {
         let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
         let (backend, until) = (&self.backend, Instant::now() + TIME_LIMIT);
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
         let mut response =
-            match despite_overload(until, || backend.write(rights, &request, until)).await {
+            match despite_overload(until, || backend.write(identity, &request, until)).await {
                 Ok(request::Response::Renew(response)) => response,
                 Ok(_) => return Err(UNEXPECTED),
                 Err(CallError::Store(StoreError::LeaseNotFound)) => {
@@ -123,7 +128,7 @@ pub(crate) async fn despite_overload<T, F: Future<Output = Result<T, CallError>>
 /// Creates a lease. It gets a random id if `id` is 0, and lasts long enough to survive an election.
 pub(crate) async fn grant(
     backend: &Backend,
-    rights: &Rights,
+    identity: &Identity,
     LeaseGrantRequest { ttl, id }: LeaseGrantRequest,
     until: Instant,
 ) -> Result<LeaseGrantResponse, CallError> {
@@ -132,7 +137,7 @@ pub(crate) async fn grant(
     loop {
         let chosen = if id == 0 { rand::random_range(1..=i64::MAX) } else { id };
         let request = request::Request::Grant(LeaseGrantRequest { ttl, id: chosen });
-        match backend.write(rights, &request, until).await {
+        match backend.write(identity, &request, until).await {
             Ok(request::Response::Grant(response)) => return Ok(response),
             Ok(_) => return Err(UNEXPECTED),
             Err(CallError::Store(StoreError::LeaseExists)) if id == 0 => (),
@@ -151,7 +156,7 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseGrantResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let mut response =
-            grant(&self.backend, &caller.rights, request.into_inner(), caller.until).await?;
+            grant(&self.backend, &caller.identity, request.into_inner(), caller.until).await?;
         self.backend.fill(&mut response.header);
         Ok(Response::new(response))
     }
@@ -161,9 +166,8 @@ impl Lease for LeaseService {
         request: Request<LeaseRevokeRequest>,
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (id, prefixes) = (request.get_ref().id, caller.rights.write_prefixes());
-        let revoke = request::Request::Revoke(Revoke { id, serial: None, prefixes });
-        let written = self.backend.write(&caller.rights, &revoke, caller.until).await?;
+        let revoke = request::Request::Revoke(Revoke::new(request.get_ref().id));
+        let written = self.backend.write(&caller.identity, &revoke, caller.until).await?;
         let request::Response::Revoke(mut response) = written else {
             return Err(UNEXPECTED.into());
         };
@@ -176,10 +180,9 @@ impl Lease for LeaseService {
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (service, rights) = (self.clone(), caller.rights.clone());
-        let produce = |responses| service.keep_alive(rights, request.into_inner(), responses);
-        let backend = self.backend.clone();
-        Responses::spawn(backend, caller, STREAM_RENEWALS_MAX, produce).map(Response::new)
+        let (service, identity) = (self.clone(), caller.identity.clone());
+        let produce = |responses| service.keep_alive(identity, request.into_inner(), responses);
+        Responses::spawn(&self.backend, &caller, STREAM_RENEWALS_MAX, produce).map(Response::new)
     }
 
     async fn lease_time_to_live(
@@ -187,9 +190,11 @@ impl Lease for LeaseService {
         request: Request<LeaseTimeToLiveRequest>,
     ) -> Result<Response<LeaseTimeToLiveResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (LeaseTimeToLiveRequest { id, keys }, rights) = (request.into_inner(), caller.rights);
+        let (LeaseTimeToLiveRequest { id, keys }, identity) =
+            (request.into_inner(), caller.identity);
         let read = move |store: &Store, budget| {
-            let keys = if keys { readable_keys(store, id, &rights, budget)? } else { Vec::new() };
+            store.rights(&identity)?;
+            let keys = if keys { readable_keys(store, id, &identity, budget)? } else { Vec::new() };
             Ok((store.revision(), store.lease(id), keys))
         };
         let (revision, lease, keys) =
@@ -211,7 +216,8 @@ impl Lease for LeaseService {
         request: Request<LeaseLeasesRequest>,
     ) -> Result<Response<LeaseLeasesResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let read = |store: &Store, mut budget| {
+        let read = move |store: &Store, mut budget| {
+            check_admin(store, &caller.identity)?;
             spend(&mut budget, store.lease_count(), 0)?;
             let leases = store.leases_after(0).map(|lease| LeaseStatus { id: lease.id });
             Ok((store.revision(), leases.collect()))
@@ -223,13 +229,18 @@ impl Lease for LeaseService {
     }
 }
 
-/// The keys of a lease that the client may read.
+/// The keys of a lease. A client in the cluster file gets those that it may read. As in etcd, a user needs the right
+/// for all of them.
 fn readable_keys(
     store: &Store,
     id: i64,
-    rights: &Rights,
+    identity: &Identity,
     mut budget: ReadBudget,
 ) -> Result<Vec<Bytes>, StoreError> {
+    let rights = store.rights(identity)?;
+    if !matches!(identity, Identity::Listed(_)) && !store.allows_lease(&rights, id, KeyUse::Read) {
+        return Err(StoreError::PermissionDenied);
+    }
     store.lease_keys(id).try_for_each(|key| spend(&mut budget, 1, key.len()))?;
     let readable =
         store.lease_keys(id).filter(|it| rights.allows(KeyRange::new(it, &[]), KeyUse::Read));

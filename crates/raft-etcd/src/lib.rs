@@ -7,6 +7,7 @@
 #![doc(hidden)]
 
 mod admin;
+mod auth;
 mod backend;
 mod caller;
 mod compaction;
@@ -21,19 +22,21 @@ mod lock;
 mod members;
 mod metrics;
 mod node;
-mod reads;
 mod responses;
-mod rights;
 mod schema;
 mod services;
 pub mod snapshot;
 #[cfg(test)]
 mod testing;
 mod watch;
+mod worker;
 
 pub use self::admin::{VERSION, unsupported};
+pub use self::auth::root::read_root_password;
+pub use self::auth::{SigningKey, check_admin, token_of};
 pub use self::backend::Backend;
-pub use self::caller::{Client, until_of};
+pub use self::caller::{Client, time_limit, until_of};
+pub use self::errors::{count_denial, denials, status_of};
 pub use self::json::json_error;
 pub use self::leader::{LeaderAnswer, LeaderQuery};
 pub use self::members::{
@@ -43,5 +46,4 @@ pub use self::metrics::{CallCounters, MethodCounts};
 pub use self::node::{
     Freshness, Inspection, Node, NodeError, NodeStatus, QuotaUse, Settings, View,
 };
-pub use self::rights::{Rights, denials};
 pub use self::services::add_services;

@@ -12,6 +12,7 @@ use raft_api::etcd::{
     Compare, DeleteRangeRequest, LeaseGrantRequest, LockRequest, LockResponse, ResponseHeader,
     TxnRequest, TxnResponse, UnlockRequest, UnlockResponse, WatchCreateRequest,
 };
+use raft_kv::auth::Identity;
 use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::request::{self, StoreError};
 use raft_kv::{ReadBudget, Store};
@@ -24,7 +25,7 @@ use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::CallError;
 use crate::lease::{UNEXPECTED, despite_overload, grant};
 use crate::watch::{SubscriptionEnd, Watches};
-use crate::{Backend, Freshness, NodeError, Rights};
+use crate::{Backend, Freshness, NodeError};
 
 /// The TTL of the lease that a call without a lease gets, as in etcd.
 const DEFAULT_TTL: i64 = 60;
@@ -100,6 +101,7 @@ impl Waiter {
         value: Bytes,
         mut reply: oneshot::Sender<Result<Acquired, Status>>,
     ) {
+        let interrupted = self.backend.interrupted(&self.caller);
         // A cancellation must not interrupt this write, because the key might then appear later.
         let (acquired, holds, is_new) = match self.enqueue(lease, value).await {
             Ok(enqueued) => enqueued,
@@ -111,7 +113,7 @@ impl Waiter {
             biased;
             () = std::future::ready(()), if holds => Ok(acquired.header),
             () = reply.closed() => Err(Status::cancelled("the client has cancelled the call")),
-            error = self.backend.interrupted(&self.caller) => Err(error.into()),
+            error = interrupted => Err(error.into()),
             header = self.wait(&claim) => header,
         };
         let is_acquired = waited.is_ok();
@@ -124,14 +126,18 @@ impl Waiter {
 
     /// Puts the key. Also returns whether the key holds the lock, and whether it is new.
     async fn enqueue(&self, lease: i64, value: Bytes) -> Result<(Acquired, bool, bool), CallError> {
-        let (rights, until) = (&self.caller.rights, Instant::now() + TIME_LIMIT);
+        let (identity, until) = (&self.caller.identity, Instant::now() + TIME_LIMIT);
         let lease = if lease == 0 {
             // A call that will be refused must leave no lease behind.
             let refusable = request::Request::Txn(locks::enqueue(&self.name, 1, None));
             refusable.check(request::OPERATIONS_MAX)?;
-            rights.check_request(&refusable)?;
+            let read = |store: &Store| Arc::clone(store.auth());
+            let auth = self.backend.inspect(Freshness::Linearizable, until, read).await?;
+            if !auth.rights(identity)?.allows_request(&refusable) {
+                return Err(StoreError::PermissionDenied.into());
+            }
             let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
-            grant(&self.backend, rights, request, until).await?.id
+            grant(&self.backend, identity, request, until).await?.id
         } else {
             lease
         };
@@ -140,7 +146,7 @@ impl Waiter {
         let put = Claim { key: locks::key(&self.name, lease), revision: 0 }.proclaim(lease, value);
         txn.success[0] = put.success[0].clone();
         txn.failure.extend(put.success);
-        let response = write_txn(&self.backend, rights, txn, until).await?;
+        let response = write_txn(&self.backend, identity, txn, until).await?;
         let (claim, holds) =
             Claim::from_response(&self.name, lease, &response).ok_or(UNEXPECTED)?;
         Ok((Acquired { header: response.header, claim, lease }, holds, response.succeeded))
@@ -187,7 +193,8 @@ impl Waiter {
         };
         let txn = TxnRequest { compare: vec![unchanged], ..claim.release() };
         let until = Instant::now() + TIME_LIMIT;
-        let write = || write_txn(&self.backend, &self.caller.rights, txn.clone(), until);
+        // The client may have lost its rights, and its key must not stay in the queue.
+        let write = || write_txn(&self.backend, &Identity::NODE, txn.clone(), until);
         // If this fails, the key still ends with its lease.
         drop(despite_overload(until, write).await);
     }
@@ -196,11 +203,11 @@ impl Waiter {
 /// Appends a transaction to the log, and completes the header of its response.
 pub(crate) async fn write_txn(
     backend: &Backend,
-    rights: &Rights,
+    identity: &Identity,
     txn: TxnRequest,
     until: Instant,
 ) -> Result<TxnResponse, CallError> {
-    match backend.write(rights, &request::Request::Txn(txn), until).await? {
+    match backend.write(identity, &request::Request::Txn(txn), until).await? {
         request::Response::Txn(mut response) => {
             backend.fill(&mut response.header);
             Ok(response)
@@ -240,7 +247,7 @@ impl Lock for LockService {
         let caller = self.backend.admit(&request).await?;
         let delete = DeleteRangeRequest { key: request.into_inner().key, ..Default::default() };
         let delete = request::Request::DeleteRange(delete);
-        let written = self.backend.write(&caller.rights, &delete, caller.until).await?;
+        let written = self.backend.write(&caller.identity, &delete, caller.until).await?;
         let request::Response::DeleteRange(mut response) = written else {
             return Err(UNEXPECTED.into());
         };

@@ -13,7 +13,7 @@ use raft_api::etcd::{
 };
 use tonic::{Code, Request, Response, Status};
 
-use crate::errors::{known, status_of};
+use crate::errors::known;
 use crate::{Backend, Freshness, NodeError};
 
 /// A change of the members, as a node passes it to the leader.
@@ -178,7 +178,7 @@ impl MemberService {
     ) -> Result<ChangedMembers, Status> {
         let caller = self.0.admit(request).await?;
         // The leader knows only the node that passes the change to it.
-        caller.rights.check_all().map_err(status_of)?;
+        self.0.confirm_admin(&caller).await?;
         // An older program could become the leader, and would drop the names of the members.
         self.0.upgraded(caller.until).await?;
         let change = MemberChange::new(kind, id, record);

@@ -1,16 +1,19 @@
 //! What the services need from the node that runs them.
 
 use std::fmt::Debug;
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use raft_api::cluster::Retention;
 use raft_api::etcd::Member;
 use raft_kv::Store;
+use raft_kv::auth::Auth;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError};
+use crate::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError, SigningKey};
 
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
@@ -60,6 +63,12 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// The leader and the term, as far as this node knows.
     fn view(&self) -> &watch::Receiver<View>;
+
+    /// The users and roles of the store. The node publishes a change before it shows any later state.
+    fn auth(&self) -> &watch::Receiver<Arc<Auth>>;
+
+    /// Whether the node with this id is a member, as far as this node knows.
+    fn is_member(&self, id: u64) -> bool;
 
     /// The id of the cluster, or 0 if the node does not know it yet.
     fn cluster_id(&self) -> u64;
@@ -147,6 +156,8 @@ pub enum NodeError {
     NotUpgraded,
     /// The node stops, or is no longer a member.
     Stopped,
+    /// The client has lost rights since its stream began.
+    RightsLost,
 }
 
 impl NodeError {
@@ -157,7 +168,7 @@ impl NodeError {
 }
 
 /// The settings of the services.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Settings {
     /// The id of this node.
     pub member_id: u64,
@@ -177,4 +188,14 @@ pub struct Settings {
     pub stream_bytes_max: usize,
     /// The maximum size of the response to a read, and of all large responses that are not sent yet.
     pub response_bytes_max: u64,
+    /// The cost of the hashes of new passwords.
+    pub bcrypt_cost: u32,
+    /// Lowers the priority of the thread that calls it.
+    pub lower_priority: fn(),
+    /// The key that signs tokens.
+    pub token_key: Arc<SigningKey>,
+    /// How long a token lasts.
+    pub token_ttl: Duration,
+    /// The file with the password of root, if the node follows one.
+    pub root_password_file: Option<PathBuf>,
 }

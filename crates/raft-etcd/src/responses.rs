@@ -32,18 +32,19 @@ impl<T: Send + 'static> Responses<T> {
     /// Starts a task, which may have `capacity` unsent responses. The stream ends with the result of the
     /// task, or when the caller is interrupted. Fails if there is no memory for the stream.
     pub(crate) fn spawn<F: Future<Output = Result<(), Status>> + Send + 'static>(
-        backend: Backend,
-        caller: Caller,
+        backend: &Backend,
+        caller: &Caller,
         capacity: usize,
         produce: impl FnOnce(ResponseSender<T>) -> F,
     ) -> Result<Self, Status> {
         let memory = backend.take_stream_memory(STREAM_BYTES)?;
         let ((sender, receiver), mut task) = (mpsc::channel(capacity), JoinSet::new());
         let producing = Box::pin(produce(sender.clone()));
+        let interrupted = backend.interrupted(caller);
         task.spawn(async move {
             let ended = tokio::select! {
                 biased;
-                error = backend.interrupted(&caller) => Err(error.into()),
+                error = interrupted => Err(error.into()),
                 ended = producing => ended,
             };
             if let Err(status) = ended {

@@ -13,6 +13,7 @@ use tonic::service::RoutesBuilder;
 
 use crate::Backend;
 use crate::admin::AdminService;
+use crate::auth::{AuthService, root};
 use crate::lease::{LeaseService, expiry};
 use crate::lock::LockService;
 use crate::members::MemberService;
@@ -33,9 +34,12 @@ pub fn add_services(
     let mut names = vec![kv_server::SERVICE_NAME];
     let message_max = backend.settings().request_bytes_max + MESSAGE_SLACK;
     macro_rules! add {
-        ($server:expr) => {{
+        ($server:expr) => {
+            add!($server, message_max)
+        };
+        ($server:expr, $message_max:expr) => {{
             let server = $server
-                .max_decoding_message_size(message_max)
+                .max_decoding_message_size($message_max)
                 .accept_compressed(tonic::codec::CompressionEncoding::Gzip);
             names.push(name_of(&server));
             routes.add_service(CountedService(server, backend.clone()));
@@ -43,7 +47,10 @@ pub fn add_services(
     }
     add!(ClusterServer::new(MemberService(backend.clone())));
     add!(MaintenanceServer::new(AdminService(backend.clone())));
-    add!(AuthServer::new(AdminService(backend.clone())));
+    add!(AuthServer::new(AuthService(backend.clone())), AuthService::REQUEST_BYTES_MAX);
+    if let Some(file) = backend.settings().root_password_file.clone() {
+        tasks.spawn(root::run(backend.clone(), file));
+    }
     let watches = Watches::new(backend);
     names.push(WatchService::NAME);
     routes.add_service(CountedService(WatchService(watches.clone()), backend.clone()));

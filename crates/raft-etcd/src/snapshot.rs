@@ -6,10 +6,12 @@
 //! lease   id                                           StoredLease
 //! meta    finishedCompactRev, scheduledCompactRev      revision · "_" · 0
 //! auth    authEnabled                                  0 or 1
+//!         authRevision                                 revision
+//! authUsers, authRoles: name                           User, Role
 //! ```
 //!
-//! The numbers in this table have eight bytes, big-endian. The other buckets describe members, alarms
-//! and users, which a new cluster does not take over.
+//! The numbers in this table have eight bytes, big-endian. The other buckets describe members and alarms,
+//! which a new cluster does not take over.
 
 mod bolt;
 mod export;
@@ -17,16 +19,19 @@ mod import;
 mod service;
 #[cfg(test)]
 mod tests;
+mod users;
 
 use std::io;
 
 use raft_console::units::ByteSize;
+use raft_kv::auth::AuthError;
 use raft_kv::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 pub use self::bolt::{ReadAt, is_database};
 pub use self::import::{Imported, Importer};
 pub(crate) use self::import::{RestoredMember, index_and_members};
 pub(crate) use self::service::{SnapshotParts, SnapshotSender};
+pub use self::users::AuthSummary;
 
 const FINISHED_COMPACTION: &[u8] = b"finishedCompactRev";
 const SCHEDULED_COMPACTION: &[u8] = b"scheduledCompactRev";
@@ -61,9 +66,9 @@ pub enum SnapshotError {
     /// The reader does not accept a part of this size. An intact file has it after very large values.
     #[error("has more than {size} {0}", size = ByteSize(bolt::LEAF_BYTES_MAX as u64))]
     PartTooLarge(&'static str),
-    /// Users and passwords protect the data.
-    #[error("has authentication enabled, and raft-server has no users and no passwords")]
-    HasAuth,
+    /// The users or roles exceed a limit.
+    #[error("has users or roles that this server cannot keep: {0}")]
+    Auth(#[from] AuthError),
     /// The beginning of a key that is too long, and its length.
     #[error("has a key of {1} bytes, and the limit is {KEY_BYTES_MAX}: {0}")]
     KeyTooLong(String, usize),
@@ -95,9 +100,8 @@ impl SnapshotError {
                 "if etcd has or had values above 8 MiB, delete them, and run `etcdctl compaction` and \
                  `etcdctl defrag`. Then save a new snapshot"
             }
-            Self::HasAuth => {
-                "add --without-auth to restore the data without users and roles. Then only certificates \
-                 and the section `access` of a cluster file protect it"
+            Self::Auth(_) => {
+                "change them in etcd, and save a new snapshot. Or add --without-auth to drop all users and roles"
             }
             Self::KeyTooLong(..) | Self::ValueTooLong(..) => {
                 "delete this key in etcd, and save a new snapshot"

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use raft_api::etcd::{Member, PutRequest};
+use raft_kv::auth::{Auth, Identity, Rights};
 use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{RULES_MAX, Store};
 use tokio::sync::watch;
@@ -18,7 +19,7 @@ use tonic::service::Routes;
 
 use crate::{
     Backend, ChangedMembers, Client, Freshness, Inspection, LeaderAnswer, LeaderQuery,
-    MemberChange, MemberError, Node, NodeError, NodeStatus, QuotaUse, Rights, Settings, View,
+    MemberChange, MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View,
     add_services,
 };
 
@@ -32,6 +33,7 @@ pub(crate) struct MemoryNode {
     store: Mutex<Store>,
     applied: watch::Sender<u64>,
     view: (watch::Sender<View>, watch::Receiver<View>),
+    auth: (watch::Sender<Arc<Auth>>, watch::Receiver<Arc<Auth>>),
     has_caught_up: AtomicBool,
     pub(crate) free_memory: AtomicU64,
     /// The errors of the next writes, which have no effect.
@@ -54,6 +56,7 @@ impl MemoryNode {
     /// Changes the store, as an applied entry or a snapshot does.
     pub(crate) fn change<R>(&self, change: impl FnOnce(&mut Store) -> R) -> R {
         let result = change(&mut self.store.lock());
+        self.auth.0.send_replace(Arc::clone(self.store.lock().auth()));
         self.applied.send_modify(|index| *index += 1);
         result
     }
@@ -160,6 +163,14 @@ impl Node for MemoryNode {
         &self.view.1
     }
 
+    fn auth(&self) -> &watch::Receiver<Arc<Auth>> {
+        &self.auth.1
+    }
+
+    fn is_member(&self, id: u64) -> bool {
+        id == MEMBER_ID
+    }
+
     fn cluster_id(&self) -> u64 {
         CLUSTER_ID
     }
@@ -212,12 +223,18 @@ impl Fixture {
             call_bytes_max: 64 << 20,
             stream_bytes_max: 64 << 20,
             response_bytes_max: 64 << 20,
+            bcrypt_cost: 4,
+            lower_priority: || (),
+            token_key: SigningKey::new(None).unwrap().into(),
+            token_ttl: Duration::from_mins(5),
+            root_password_file: None,
         };
         change(&mut settings);
         let node = Arc::new(MemoryNode {
             store: Mutex::default(),
             applied: watch::Sender::new(0),
             view: watch::channel(View { leader: Ok(MEMBER_ID), term: 1 }),
+            auth: watch::channel(Arc::default()),
             has_caught_up: AtomicBool::new(true),
             free_memory: AtomicU64::new(u64::MAX),
             refusals: Mutex::default(),
@@ -237,7 +254,9 @@ impl Fixture {
 
     pub(crate) fn request_as<T>(&self, rights: Rights, message: T) -> tonic::Request<T> {
         let mut request = tonic::Request::new(message);
-        request.extensions_mut().insert(Client { rights, stop: self.stop.clone() });
+        request
+            .extensions_mut()
+            .insert(Client { identity: Identity::Listed(rights), stop: self.stop.clone() });
         request
     }
 }

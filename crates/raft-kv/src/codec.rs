@@ -144,6 +144,13 @@ impl Writer {
         }
     }
 
+    /// Appends bytes without their length.
+    #[cfg(feature = "store")]
+    pub(crate) fn rest(mut self, bytes: &[u8]) -> Self {
+        self.out.extend_from_slice(bytes);
+        self
+    }
+
     pub(crate) fn finish(self) -> Bytes {
         self.out.into()
     }

@@ -50,17 +50,6 @@ impl<'a> KeyRange<'a> {
             Bound::Unbounded => self.key <= key,
         }
     }
-
-    /// Whether the first key and all other keys of the range begin with `prefix`.
-    pub fn lies_in(&self, prefix: &[u8]) -> bool {
-        let limit = prefix_end(prefix);
-        self.key.starts_with(prefix)
-            && match self.end() {
-                Bound::Included(_) => true,
-                Bound::Excluded(end) => *limit == [0] || end <= &*limit,
-                Bound::Unbounded => *limit == [0],
-            }
-    }
 }
 
 /// The `range_end` of all keys that begin with `prefix`. Internal.
@@ -71,34 +60,4 @@ pub fn prefix_end(prefix: &[u8]) -> Bytes {
     let mut end = prefix[..=last].to_vec();
     end[last] += 1;
     end.into()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The rights of clients depend on `lies_in`, so it is compared with all keys of a small alphabet.
-    #[test]
-    fn range_lies_in_prefix_only_if_all_its_keys_do() {
-        let letters = [0, 1, 0xfe, 0xff];
-        let mut words = vec![vec![]];
-        for at in 0..21 {
-            words.extend(letters.map(|letter| [&words[at][..], &[letter]].concat()));
-        }
-        let short = &words[..21];
-        for (key, range_end) in short.iter().flat_map(|key| short.iter().map(move |end| (key, end)))
-        {
-            let range = KeyRange::new(key, range_end);
-            for prefix in short.iter().filter(|prefix| range.lies_in(prefix)) {
-                let mut inside = words.iter().filter(|word| range.contains(word));
-                assert!(inside.all(|word| word.starts_with(prefix)), "{range:?} {prefix:?}");
-            }
-        }
-        for prefix in &short[1..] {
-            let end = prefix_end(prefix);
-            let range = KeyRange::new(prefix, &end);
-            assert!(range.lies_in(prefix));
-            assert!(words.iter().all(|word| range.contains(word) == word.starts_with(prefix)));
-        }
-    }
 }

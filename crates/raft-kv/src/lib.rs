@@ -5,12 +5,15 @@
 //! has exactly one encoding. The decoders accept untrusted bytes: they return a value or a
 //! [`DecodeError`], never panic, and never allocate more memory than the length of the input.
 //!
-//! Revisions, transactions, watches and leases are in hidden modules, which are internal to the project.
+//! Revisions, transactions, watches, leases and users are in hidden modules, which are internal to the project.
 //! Applications use them through `raft-sdk` or etcd's API.
 //!
 //! The store is deterministic: the same commands in the same order give the same replies and the
 //! same snapshot, byte for byte.
 
+#[cfg(feature = "store")]
+#[doc(hidden)]
+pub mod auth;
 mod codec;
 mod command;
 #[cfg(feature = "store")]

@@ -1,7 +1,11 @@
-//! The messages of the store's requests and responses, generated from `proto/etcd/store.proto`.
+//! The messages of the store's requests and responses, generated from `store.proto` and `auth.proto` in `proto/etcd`.
 //! They are also the messages of etcd's API. Internal.
 
 #![expect(clippy::pedantic, reason = "generated code")]
+
+mod authpb {
+    include!("../generated/authpb.rs");
+}
 
 mod mvccpb {
     include!("../generated/mvccpb.rs");
@@ -11,6 +15,7 @@ mod etcdserverpb {
     include!("../generated/etcdserverpb.rs");
 }
 
+pub use self::authpb::*;
 pub use self::etcdserverpb::*;
 pub use self::mvccpb::*;
 

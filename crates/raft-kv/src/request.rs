@@ -58,6 +58,7 @@ pub struct Revoke {
     #[prost(uint64, optional, tag = "2")]
     pub serial: Option<u64>,
     /// Each key of the lease must begin with one of these prefixes. The empty prefix allows all keys.
+    /// From version 3 of the rules on, the identity of the command restricts the keys instead.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub prefixes: Vec<Bytes>,
 }
@@ -118,10 +119,28 @@ pub enum StoreError {
     TtlTooLong = 16,
     #[error("the lease was renewed")]
     LeaseRenewed = 17,
-    #[error("the lease has a key that the client may not write")]
+    #[error("permission denied")]
     PermissionDenied = 18,
     #[error("the request reads too many keys or bytes")]
     ReadsTooMuch = 19,
+    #[error("the cluster needs a user and a password")]
+    NoCredentials = 20,
+    #[error("the token is invalid or has expired")]
+    InvalidToken = 21,
+}
+
+impl StoreError {
+    /// The error in the result of any command or query, if the sender lacks the rights for it.
+    #[inline]
+    pub fn denial_in(result: &[u8]) -> Option<Self> {
+        let &[ERROR, code] = result else { return None };
+        Self::try_from(i32::from(code)).ok().filter(|error| error.is_denial())
+    }
+
+    /// Whether the client lacks valid credentials or a right.
+    pub fn is_denial(self) -> bool {
+        matches!(self, Self::PermissionDenied | Self::NoCredentials | Self::InvalidToken)
+    }
 }
 
 /// What a request does with some keys.
@@ -218,14 +237,15 @@ impl Request {
         keys
     }
 
-    /// The leases that the request may renew or attach a key to, in both branches of a transaction.
+    /// The leases that the request may renew, revoke or attach a key to, in both branches of a transaction.
     pub fn leases(&self) -> Vec<i64> {
         let mut leases = Vec::new();
         match self {
             Self::Put(put) => leases.push(put.lease),
             Self::Renew(renew) => leases.push(renew.id),
+            Self::Revoke(revoke) => leases.push(revoke.id),
             Self::Txn(txn) => leases_of_txn(txn, &mut leases),
-            Self::DeleteRange(_) | Self::Compact(_) | Self::Grant(_) | Self::Revoke(_) => (),
+            Self::DeleteRange(_) | Self::Compact(_) | Self::Grant(_) => (),
         }
         leases.retain(|&id| id != 0);
         leases.sort_unstable();

@@ -8,8 +8,9 @@
 //! whole message in memory. Only [`Store::apply_and_keep`] keeps a large value where it is.
 //!
 //! A new store follows version 1 of the rules, and has only keys and values. Version 2 adds revisions,
-//! history, leases and the commands of [`crate::request`].
+//! history, leases and the commands of [`crate::request`]. Version 3 adds the users and roles of [`crate::auth`].
 
+mod authorization;
 mod execution;
 mod history;
 mod image;
@@ -21,6 +22,8 @@ mod range_view;
 mod revisions;
 mod txn;
 mod version;
+
+use std::sync::Arc;
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -35,10 +38,11 @@ pub use self::range::ReadBudget;
 pub use self::range_view::RangeView;
 pub use self::version::{Change, KeyInfo, Version};
 use self::version::{Entry, Value};
+use crate::auth::{Auth, AuthChange};
 use crate::command::{Command, CommandRef, InvalidCommand, Reply};
 use crate::key::Key;
 use crate::query::{Answer, Query};
-use crate::request::{Request, Response};
+use crate::request::{Request, Response, StoreError};
 use crate::{KeyRange, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
 
 /// An ordered map of keys to values. Cloning takes constant time.
@@ -61,10 +65,11 @@ pub struct Store {
     compacted: i64,
     history: History,
     leases: Leases,
+    auth: Arc<Auth>,
 }
 
 /// The newest version of the rules.
-pub const RULES_MAX: u32 = 2;
+pub const RULES_MAX: u32 = 3;
 
 impl Default for Store {
     fn default() -> Self {
@@ -79,6 +84,7 @@ impl Default for Store {
             compacted: -1,
             history: History::default(),
             leases: Leases::default(),
+            auth: Arc::default(),
         }
     }
 }
@@ -98,7 +104,7 @@ impl PartialEq for Store {
         };
         let first = self.window_start();
         numbers(self) == numbers(other)
-            && (&self.pairs, &self.leases) == (&other.pairs, &other.leases)
+            && (&self.pairs, &self.leases, &self.auth) == (&other.pairs, &other.leases, &other.auth)
             && self.history.changes(first).eq(other.history.changes(first))
     }
 }
@@ -134,6 +140,19 @@ impl Store {
     }
 
     fn apply_encoded(&mut self, command: &Bytes, memory: Option<&Bytes>) -> Bytes {
+        if !self.is_guarded(command) {
+            return self.apply_allowed(command, memory);
+        }
+        match self.authorize(command) {
+            Ok(command) => self.apply_allowed(&command, memory),
+            Err(error) => Response::encode(&Err(error)),
+        }
+    }
+
+    fn apply_allowed(&mut self, command: &Bytes, memory: Option<&Bytes>) -> Bytes {
+        if self.is_auth_change(command) {
+            return self.change_auth(command);
+        }
         if self.is_request(command) {
             return Response::encode(&self.run(|store| store.apply_request(command, memory)));
         }
@@ -155,6 +174,11 @@ impl Store {
     /// Internal.
     #[doc(hidden)]
     pub fn growth_with(&self, command: &[u8], overhead: u64) -> u64 {
+        let command = self.bare(command);
+        if self.is_auth_change(command) {
+            let adds_item = AuthChange::of_command(command).is_some_and(|it| it.adds_item());
+            return if adds_item { command.len() as u64 + overhead } else { 0 };
+        }
         if self.is_request(command) {
             let request = Request::decode(&Bytes::copy_from_slice(command));
             return request.map_or(0, |request| self.growth_of_request(&request, overhead));
@@ -187,8 +211,16 @@ impl Store {
 
     /// Answers an encoded query, and encodes the answer.
     pub fn query_bytes(&self, query: &[u8]) -> Result<Bytes, String> {
+        let denied = |error| Ok(Response::encode(&Err(error)));
+        let (rights, query) = match self.auth.open(query) {
+            Ok(opened) => opened,
+            Err(error) => return denied(error),
+        };
         let query = Query::decode(&Bytes::copy_from_slice(query))
             .map_err(|error| format!("not a query of the key-value store: {error}"))?;
+        if rights.decide_query(&query).is_err() {
+            return denied(StoreError::PermissionDenied);
+        }
         Ok(self.query(&query).encode())
     }
 

@@ -4,6 +4,7 @@ use std::io::{self, Read, Write};
 
 use bytes::Bytes;
 use raft_core::pack::SMALL_MAX;
+use raft_kv::auth::without_identity;
 use raft_kv::messages::TxnRequest;
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::request::Request;
@@ -106,7 +107,7 @@ impl StateMachine for KvStore {
     }
 
     fn bytes(&self) -> u64 {
-        self.store.bytes()
+        self.store.item_bytes()
     }
 
     fn item_overhead(&self) -> u64 {
@@ -122,7 +123,8 @@ impl StateMachine for KvStore {
     }
 
     fn items_written_max(&self, command: &Bytes) -> u64 {
-        match Request::has_tag(command).then(|| Request::decode(command)) {
+        let bare = without_identity(command);
+        match Request::has_tag(bare).then(|| Request::decode(&command.slice_ref(bare))) {
             Some(Ok(Request::Put(put))) => items_of_put(put.lease),
             Some(Ok(Request::Txn(txn))) => items_of_txn(&txn),
             Some(_) | None => 1,
@@ -142,6 +144,7 @@ impl StateMachine for KvStore {
 
     fn on_new_cluster(&mut self) {
         self.store.skip_revisions(SKIPPED_REVISIONS);
+        self.store.forget_token_keys();
     }
 }
 

@@ -4,12 +4,12 @@ use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 
 use bytes::{Bytes, BytesMut};
 use h2::client::SendRequest;
-use http::header::{CONTENT_TYPE, HeaderMap, HeaderValue, TE, USER_AGENT};
+use http::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, TE, USER_AGENT};
 use http::uri::{Authority, PathAndQuery, Scheme};
 use http::{Method, Request, Response, Uri, Version};
 use prost::Message;
@@ -42,7 +42,12 @@ struct Shared {
     silent: Arc<AtomicBool>,
     /// The task of the connection, and the tasks that send bodies and streams.
     tasks: Mutex<JoinSet<()>>,
+    token: OnceLock<SharedToken>,
 }
+
+/// The value of the header `token`, which several connections share. It is internal to the project.
+#[doc(hidden)]
+pub type SharedToken = Arc<Mutex<Option<HeaderValue>>>;
 
 /// The limits of a connection.
 #[derive(Clone, Copy, Debug)]
@@ -146,7 +151,7 @@ impl Channel {
         let pinger = connection.ping_pong().map(|pings| Pinger::new(pings, options.keepalive));
         let mut tasks = JoinSet::new();
         tasks.spawn(drive(connection, socket, pinger, Arc::clone(&silent)));
-        let shared = Arc::new(Shared { silent, tasks: Mutex::new(tasks) });
+        let shared = Arc::new(Shared { silent, tasks: Mutex::new(tasks), token: OnceLock::new() });
         Ok(Self { requests, scheme, authority, shared })
     }
 
@@ -206,12 +211,27 @@ impl Channel {
         Ok(BidiStream::calling(self.clone(), answer, outward, bytes_max))
     }
 
+    /// Lets all further calls carry this token, while it has a value. This method is internal to the project.
+    #[doc(hidden)]
+    pub fn use_token(&self, token: &SharedToken) {
+        self.shared.token.get_or_init(|| Arc::clone(token));
+    }
+
+    fn add_token(&self, headers: &mut HeaderMap) {
+        if let Some(token) = self.shared.token.get()
+            && let Some(token) = &*token.lock().unwrap_or_else(PoisonError::into_inner)
+        {
+            headers.insert(HeaderName::from_static("token"), token.clone());
+        }
+    }
+
     /// Returns the headers of a call.
     fn request(&self, path: PathAndQuery) -> Request<()> {
         let mut headers = HeaderMap::with_capacity(3);
         headers.insert(TE, HeaderValue::from_static("trailers"));
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/grpc"));
         headers.insert(USER_AGENT, HeaderValue::from_static("raft-rpc"));
+        self.add_token(&mut headers);
         let mut request = Request::new(());
         *request.method_mut() = Method::POST;
         *request.version_mut() = Version::HTTP_2;
@@ -265,6 +285,7 @@ impl Channel {
         let path = head.uri.path_and_query().cloned();
         head.uri = self.uri(path.unwrap_or_else(|| PathAndQuery::from_static("/")));
         head.version = Version::HTTP_2;
+        self.add_token(&mut head.headers);
         let mut requests = self.ready().await?;
         let is_over = http_body::Body::is_end_stream(&body);
         let sent = requests.send_request(Request::from_parts(head, ()), is_over);

@@ -66,6 +66,15 @@ pub trait Handler: Send + Unpin + 'static {
         false
     }
 
+    /// Chooses the handler of a call, if its headers say who the client is. This method is internal to the project.
+    #[doc(hidden)]
+    fn admit(&self, _path: &str, _headers: &http::HeaderMap) -> Admission<Self>
+    where
+        Self: Sized,
+    {
+        Admission::Usual
+    }
+
     /// Decides whether the client may call this method. The error is the answer to the call.
     fn permit(&self, _path: &str) -> Result<(), Status> {
         Ok(())
@@ -147,6 +156,17 @@ pub trait Handler: Send + Unpin + 'static {
     fn is_read(&self, _method: Self::Method) -> bool {
         false
     }
+}
+
+/// The handler of a call. It is internal to the project.
+#[doc(hidden)]
+pub enum Admission<D> {
+    /// The handler of the connection.
+    Usual,
+    /// This handler.
+    With(D),
+    /// The handler that this future returns. Its error is the answer to the call.
+    Later(BoxFuture<'static, Result<D, Status>>),
 }
 
 /// The limits of a connection.

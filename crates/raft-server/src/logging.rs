@@ -42,8 +42,8 @@ impl LogLevel {
         match self {
             Self::Error => "error",
             Self::Warn => "warn",
-            Self::Info => "warn,raft_server=info",
-            Self::Debug => "warn,raft_server=debug,raft_replica=debug",
+            Self::Info => "warn,raft_server=info,raft_etcd=info",
+            Self::Debug => "warn,raft_server=debug,raft_etcd=debug,raft_replica=debug",
             Self::Trace => "debug,raft_server=trace,raft_replica=trace",
         }
     }

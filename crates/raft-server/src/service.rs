@@ -1,5 +1,6 @@
 //! The gRPC services. They convert requests for the driver and its answers, and make no decisions.
 
+mod admission;
 pub(crate) mod backup;
 pub(crate) mod calls;
 pub(crate) mod cluster;
@@ -8,7 +9,6 @@ pub(crate) mod forwarding;
 pub(crate) mod health;
 pub(crate) mod kv;
 mod leader_channel;
-mod lease_rights;
 pub(crate) mod lifecycle;
 pub(crate) mod management;
 pub(crate) mod members;
@@ -18,6 +18,7 @@ pub(crate) mod pages;
 pub(crate) mod peer;
 pub(crate) mod proposals;
 mod relay;
+mod rights;
 pub(crate) mod routes;
 
 use std::any::TypeId;
@@ -222,7 +223,7 @@ impl ServiceContext {
     /// Returns the header of a refusal, and its reason.
     pub(crate) fn refused_with_reason(&self, rejection: Rejection) -> (pb::Header, Reason) {
         let reason = match rejection {
-            Rejection::Denied(_) => Reason::Denied,
+            Rejection::Denied(reason, _) => reason,
             Rejection::Replica(Refused::DiskFull) if self.node.stats.space() == Space::Enough => {
                 self.node.budget.note_refusal();
                 Reason::OverQuota
@@ -296,7 +297,7 @@ impl ServiceContext {
             Rejection::Replica(Refused::Transfer(why)) => {
                 (pb::Refusal::Transfer, transfer_refusal(why, None), elsewhere)
             }
-            Rejection::Replica(Refused::Invalid(why)) | Rejection::Denied(why) => {
+            Rejection::Replica(Refused::Invalid(why)) | Rejection::Denied(_, why) => {
                 (pb::Refusal::Invalid, why, elsewhere)
             }
             Rejection::TooLarge { bytes, max } => {

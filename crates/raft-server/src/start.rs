@@ -58,6 +58,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
     serving: CancellationToken,
 ) -> Result<(), ServerError> {
     preflight::check_settings(&options.config)?;
+    preflight::check_auth(&options.config, Services::of::<S>())?;
     let mut disk = None;
     loop {
         let (node, lifecycle) = (find_node(&options)?, Arc::new(Lifecycle::new(&stop)));

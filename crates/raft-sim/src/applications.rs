@@ -7,17 +7,20 @@
 mod caller;
 mod holder;
 mod revisions;
+mod revoker;
 mod services;
 mod upkeep;
 mod watcher;
 mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use lin_check::store::{Action, Keys, Record, Reply, Step, Tolerance, Txn, audit};
 use lin_check::store::{Subject, messages};
 use raft_core::NodeId;
+use raft_kv::auth::Auth;
 use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
 use raft_replica::{Outcome, RequestKind};
@@ -32,6 +35,7 @@ use crate::sometimes::StoreMark;
 use caller::{Caller, Role};
 use holder::Holder;
 use revisions::Revisions;
+use revoker::Revoker;
 use services::Services;
 use upkeep::{Compactor, Filler};
 use watcher::Watcher;
@@ -79,6 +83,10 @@ struct Common {
     /// The keys of locks that their holders have abandoned.
     abandoned: BTreeSet<Bytes>,
     records: Vec<Record>,
+    /// The users as some node knows them, which may lag.
+    auth: Arc<Auth>,
+    /// The first violation that an application has noticed by itself.
+    violation: Option<Violation>,
 }
 
 /// A scheduled event.
@@ -129,6 +137,9 @@ impl Applications {
         }
         for _ in 0..workload.holders {
             roles.push(Box::new(Holder::new(rng(), roles.len() as u64)));
+        }
+        if workload.has_users {
+            roles.push(Box::new(Revoker::new(rng())));
         }
         let callers: Vec<_> = (0..).zip(roles).map(|(at, it)| Caller::new(rng(), at, it)).collect();
         let prefix = format!("x{cluster}/");
@@ -229,7 +240,12 @@ impl Applications {
 
     /// Checks the store of a node after a turn, and passes its changes to the node's watchers.
     pub(crate) fn on_turn(&mut self, env: &mut Env, host: &Host) -> Result<(), Violation> {
+        self.common.violation.take().map_or(Ok(()), Err)?;
         let Some(services) = Services::of(&mut self.services, env, host) else { return Ok(()) };
+        if let Some(replica) = host.replica().filter(|replica| !replica.is_loading()) {
+            let first = || Auth::at_revision(1, false).into();
+            self.common.auth = replica.machine().auth().map_or_else(first, Arc::clone);
+        }
         services.on_turn(host);
         if let Some(store) = host.store() {
             self.revisions.on_turn(env, (host.id, host.life(), services.loads()), store)?;

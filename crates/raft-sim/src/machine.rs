@@ -1,10 +1,12 @@
 //! The state machine of the simulated nodes: the key-value store, with rules that change.
 
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_kv::auth::Auth;
 use raft_kv::request::{Request, Response};
-use raft_kv::{ReadBudget, Store};
+use raft_kv::{RULES_MAX, ReadBudget, Store};
 use raft_replica::{Image, Invalid, KvImage, KvStore, MachineLimits, StateMachine};
 
 use crate::scenario::Workload;
@@ -14,13 +16,15 @@ use crate::scenario::Workload;
 #[derive(Debug, Default)]
 pub struct SimStore {
     store: KvStore,
+    /// A second store with the newest rules, for the application with users. Its first command creates it.
+    guarded: Option<KvStore>,
     applied: VersionTrail,
     version: u32,
 }
 
 /// A frozen copy of a [`SimStore`].
 #[derive(Debug)]
-pub struct SimImage(VersionTrail, KvImage);
+pub struct SimImage(VersionTrail, KvImage, Option<KvImage>);
 
 /// The part of the state that depends on the rules.
 #[derive(Clone, Copy, Debug, Default)]
@@ -33,6 +37,14 @@ struct VersionTrail {
 
 /// After this many commands, there is a program with newer rules.
 const COMMANDS_OF_A_VERSION: u32 = 20;
+
+/// The first byte of a command for the second store.
+const GUARDED: u8 = 0xff;
+
+/// Marks a command for the second store.
+pub(crate) fn for_guarded_store(command: &[u8]) -> Bytes {
+    [&[GUARDED], command].concat().into()
+}
 
 impl SimStore {
     /// The function that creates the empty state machine of a run.
@@ -51,6 +63,21 @@ impl SimStore {
     pub(crate) fn store(&self) -> &Store {
         self.store.store()
     }
+
+    /// The users and roles of the second store.
+    pub(crate) fn auth(&self) -> Option<&Arc<Auth>> {
+        self.guarded.as_ref().map(|guarded| guarded.store().auth())
+    }
+
+    /// The store for a command, and the command without its mark.
+    fn route(&mut self, command: &Bytes) -> (&mut KvStore, Bytes) {
+        if command.first() != Some(&GUARDED) {
+            return (&mut self.store, command.clone());
+        }
+        let guarded = self.guarded.get_or_insert_default();
+        guarded.use_version(RULES_MAX);
+        (guarded, command.slice(1..))
+    }
 }
 
 impl StateMachine for SimStore {
@@ -58,7 +85,13 @@ impl StateMachine for SimStore {
 
     /// Half of the long commands run at once. The others run in parts that are so costly that they need several turns.
     fn prepare(&mut self, command: &Bytes) -> u64 {
-        if self.applied.commands.is_multiple_of(2) { 200 * self.store.prepare(command) } else { 0 }
+        // This method must not create the second store, because the replica may still skip the command.
+        let has_store = self.guarded.is_some() || command.first() != Some(&GUARDED);
+        if !(has_store && self.applied.commands.is_multiple_of(2)) {
+            return 0;
+        }
+        let (store, command) = self.route(command);
+        200 * store.prepare(&command)
     }
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
@@ -66,7 +99,8 @@ impl StateMachine for SimStore {
         *commands += 1;
         *hash =
             (*hash ^ u64::from(self.version)).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(31);
-        self.store.apply(command)
+        let (store, command) = self.route(command);
+        store.apply(&command)
     }
 
     /// A real program knows a fixed version. This number stands for nodes that are restarted with newer
@@ -84,7 +118,7 @@ impl StateMachine for SimStore {
     }
 
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
-        self.store.validate(command)
+        if command.first() == Some(&GUARDED) { Ok(()) } else { self.store.validate(command) }
     }
 
     /// Also answers a transaction that only reads, as a server does after a linearizable read.
@@ -97,24 +131,27 @@ impl StateMachine for SimStore {
     }
 
     fn image(&self) -> SimImage {
-        SimImage(self.applied, self.store.image())
+        SimImage(self.applied, self.store.image(), self.guarded.as_ref().map(KvStore::image))
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        let (mut commands, mut has_revisions, mut hash) = ([0; 4], [0; 4], [0; 8]);
-        for field in [&mut commands[..], &mut has_revisions, &mut hash] {
+        let (mut commands, mut flags, mut hash) = ([0; 4], [0; 4], [0; 8]);
+        for field in [&mut commands[..], &mut flags, &mut hash] {
             source.read_exact(field)?;
         }
         let applied = VersionTrail {
             commands: u32::from_le_bytes(commands),
-            has_revisions: has_revisions != [0; 4],
+            has_revisions: flags[0] != 0,
             hash: u64::from_le_bytes(hash),
         };
-        Ok(Self { store: KvStore::restore(source)?, applied, version: 0 })
+        let store = KvStore::restore(source)?;
+        let guarded = (flags[1] != 0).then(|| KvStore::restore(source)).transpose()?;
+        Ok(Self { store, guarded, applied, version: 0 })
     }
 
     fn digest(&self) -> Option<u64> {
-        Some(self.applied.hash ^ self.store.digest().unwrap_or_default())
+        let guarded = self.guarded.as_ref().and_then(KvStore::digest).unwrap_or_default();
+        Some(self.applied.hash ^ self.store.digest().unwrap_or_default() ^ guarded.rotate_left(1))
     }
 
     fn len(&self) -> u64 {
@@ -156,10 +193,11 @@ impl StateMachine for SimStore {
 
 impl Image for SimImage {
     fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
-        let Self(VersionTrail { commands, has_revisions, hash }, store) = self;
+        let Self(VersionTrail { commands, has_revisions, hash }, store, guarded) = self;
         sink.write_all(&commands.to_le_bytes())?;
-        sink.write_all(&u32::from(*has_revisions).to_le_bytes())?;
+        sink.write_all(&[(*has_revisions).into(), guarded.is_some().into(), 0, 0])?;
         sink.write_all(&hash.to_le_bytes())?;
-        store.write_to(sink)
+        store.write_to(sink)?;
+        guarded.iter().try_for_each(|guarded| guarded.write_to(sink))
     }
 }

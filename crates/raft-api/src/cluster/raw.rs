@@ -27,6 +27,7 @@ pub(super) struct File {
     pub(super) raft: Option<Raft>,
     pub(super) storage: Option<Storage>,
     pub(super) etcd: Option<Etcd>,
+    pub(super) auth: Option<Auth>,
     pub(super) runner: Option<Runner>,
     /// Whether nodes and clients use TLS. `off` confirms that a cluster is meant to do without it.
     #[serde(default)]
@@ -158,6 +159,37 @@ pub(super) struct Etcd {
     pub(super) keep_age: Option<HumanDuration>,
     /// The leader compacts all but this number of revisions.
     pub(super) keep_revisions: Option<Count>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping of settings for passwords and tokens")]
+pub(super) struct Auth {
+    /// A file with the password of the user root. The node gives root this password, and enables authentication:
+    /// at its start, and when the file changes.
+    pub(super) root_password_file: Option<String>,
+    /// The cost of the hashes of new passwords. Each step doubles the time of a login.
+    #[cfg_attr(test, schemars(range(min = 4, max = 31)))]
+    pub(super) bcrypt_cost: Option<u64>,
+    /// The time without use after which a token ends. With `jwt`, the time after the login.
+    pub(super) token_ttl: Option<HumanDuration>,
+    pub(super) jwt: Option<Jwt>,
+    /// Whether a client without a token is the user that its certificate names.
+    pub(super) certificates: Option<bool>,
+}
+
+/// A key for tokens that all nodes share. By default, each process draws a key of its own.
+#[derive(Debug, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping: method, private_key, public_key")]
+pub(super) struct Jwt {
+    /// HS256, HS384, HS512, RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384 or `EdDSA`.
+    pub(super) method: String,
+    /// The file with the private key in PEM format, or with the secret of an HS method. Without it, no user can
+    /// log in at this node.
+    pub(super) private_key: Option<String>,
+    /// The file with the public key or a certificate. By default, the public half of the private key.
+    pub(super) public_key: Option<String>,
 }
 
 #[derive(Debug, Default, Deserialize)]

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use raft_core::{MEMBERS_MAX, NodeId};
 
-use super::{AccessRules, HistoryLimits, etcd, listen, node_options, raw, security};
+use super::{AccessRules, HistoryLimits, auth, etcd, listen, node_options, raw, security};
 use super::{ClusterSpec, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
 use crate::address::{Address, check_host};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
@@ -159,6 +159,7 @@ fn check(
     let [memory, quota] = [storage.memory, storage.quota].map(|size| size.map(|size| size.0));
     let raft = raft(&source, file.raft.unwrap_or_default())?;
     Ok(ClusterSpec {
+        auth: auth::check(&source, file.auth.unwrap_or_default(), &base)?,
         etcd: etcd::check(&source, &file.etcd.unwrap_or_default(), raft.command_bytes_max)?,
         raft,
         history: history(&source, &storage)?,

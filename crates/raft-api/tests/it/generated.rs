@@ -51,7 +51,7 @@ fn generate(proto: &Path, out: &Path) {
 /// Compiles the messages of the store into `store`, and etcd's services, which use them, into `api`.
 fn generate_etcd(proto: &Path, store: &Path, api: &Path) {
     const MESSAGES: &str = "::raft_kv::messages";
-    let descriptors = protox::compile(["etcd/store.proto"], [proto]).unwrap();
+    let descriptors = protox::compile(["etcd/store.proto", "etcd/auth.proto"], [proto]).unwrap();
     let mut services = tonic_prost_build::configure().out_dir(api).bytes(".");
     for file in &descriptors.file {
         for message in &file.message_type {

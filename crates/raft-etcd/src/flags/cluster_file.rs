@@ -88,8 +88,8 @@ impl Flags {
         }
         refuse_foreign_file(&dir)?;
         let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
-        let text =
-            [FIRST_LINE, &self.nodes(member, names)?, &settings, &self.tls_section()?].concat();
+        let security = self.auth_section()? + &self.tls_section()?;
+        let text = [FIRST_LINE, &self.nodes(member, names)?, &settings, &security].concat();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
         created.map_err(|error| self.unwritable(&error))?;
         Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))

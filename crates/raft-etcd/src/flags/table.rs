@@ -43,6 +43,7 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          auto-compaction-retention watch-progress-notify-interval listen-client-http-urls",
         "force-new-cluster",
     ),
+    (Treatment::Used, "auth-token auth-token-ttl bcrypt-cost", ""),
     (Treatment::Used, DISCOVERY, ""),
     (
         Treatment::Ignored,
@@ -56,7 +57,7 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          log-rotation-config-json metrics distributed-tracing-address distributed-tracing-service-name \
          distributed-tracing-instance-id distributed-tracing-sampling-rate v2-deprecation \
          discovery-fallback proxy-failure-wait proxy-refresh-interval proxy-dial-timeout \
-         proxy-write-timeout proxy-read-timeout bcrypt-cost auth-token-ttl self-signed-cert-validity \
+         proxy-write-timeout proxy-read-timeout self-signed-cert-validity \
          socket-options distributed-tracing-sampling-rate-per-million discovery-srv-name \
          discovery-proxy discovery-token discovery-dial-timeout discovery-request-timeout \
          discovery-keepalive-time discovery-keepalive-timeout discovery-cert discovery-key \
@@ -71,7 +72,6 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
     (Treatment::Used, TLS[0], TLS[1]),
     // With this certificate, etcd's gateway for JSON connects to its own member.
     (Treatment::Ignored, "client-cert-file client-key-file", ""),
-    (Treatment::Missing("this server has no users and no passwords"), "auth-token", ""),
     (Treatment::Missing("this server refuses all requests from web pages"), "cors", ""),
     (Treatment::Missing("this server has only the v3 API"), "enable-v2v3", "enable-v2"),
     (Treatment::Missing("the log is always in the data directory"), "wal-dir", ""),
@@ -113,7 +113,6 @@ pub(super) fn may_protect(name: &str) -> bool {
 pub(super) fn is_off(name: &str, value: &str) -> bool {
     match name {
         "proxy" => value == "off",
-        "auth-token" => value == "simple",
         "cors" | "host-whitelist" => value == "*",
         _ => find(name).is_some_and(|flag| flag.is_switch) && switch(value) == Some(false),
     }

@@ -183,10 +183,26 @@ fn one_error_has_all_refusals() {
 
 #[test]
 fn missing_feature_that_protects_nothing_is_a_warning() {
-    for line in ["--enable-v2", "--auth-token jwt", "--cors http://h", "--wal-dir wal"] {
+    for line in ["--enable-v2", "--bcrypt-cost 99", "--cors http://h", "--wal-dir wal"] {
         let given = flags(line, "").unwrap();
         let flag = line.split(' ').next().unwrap();
         assert!(given.warnings()[0].starts_with(&format!("{flag} has no effect: ")), "{line}");
+    }
+}
+
+#[test]
+fn flags_for_passwords_and_tokens_take_effect() {
+    let auth = |line: &str| start(line).map(|(config, _)| config.auth);
+    let simple = auth("--auth-token simple --auth-token-ttl 7 --bcrypt-cost 5").unwrap();
+    assert_eq!((simple.token_ttl.as_secs(), simple.bcrypt_cost, simple.jwt), (7, 5, None));
+    let signed = auth("--auth-token jwt,priv-key=/k,sign-method=RS256,ttl=10m").unwrap();
+    let jwt = signed.jwt.unwrap();
+    assert_eq!((signed.token_ttl.as_secs(), &*jwt.method), (600, "RS256"));
+    assert_eq!((jwt.private_key, jwt.public_key), (Some("/k".into()), None));
+    for wrong in ["jwt", "other", "jwt,sign-method=RS256,ttl=soon", "jwt,sign-method=RS256,key=/k"]
+    {
+        let error = auth(&format!("--auth-token {wrong}")).unwrap_err().error;
+        assert!(error.contains("--auth-token"), "{error}");
     }
 }
 

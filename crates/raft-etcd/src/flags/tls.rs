@@ -270,7 +270,7 @@ impl Flags {
 }
 
 /// The cluster file is in another directory than the process.
-fn absolute(flag: &str, path: &str) -> Result<Value, Failure> {
+pub(super) fn absolute(flag: &str, path: &str) -> Result<Value, Failure> {
     let absolute =
         std::path::absolute(path).ok().and_then(|it| it.into_os_string().into_string().ok());
     absolute.map(Value::from).ok_or_else(|| invalid(flag, path, "a usable path"))

@@ -24,7 +24,7 @@ fn call(fixture: &Fixture) -> KvCall {
     let until = Instant::now() + Duration::from_mins(1);
     KvCall {
         encoder,
-        rights: Rights::All,
+        identity: Identity::NODE,
         until,
         requires_leader: false,
         local: Freshness::Serializable,
@@ -70,7 +70,7 @@ async fn restricted_client_uses_only_its_keys() {
     let fixture = Fixture::start();
     fixture.node.put("secret", "1");
     let rights = Rights::limited(&["web/", "shared/"], &["web/", "inbox/"]);
-    let call = KvCall { rights, ..call(&fixture) };
+    let call = KvCall { identity: Identity::Listed(rights), ..call(&fixture) };
     let (read, write) = (|key| Op::RequestRange(prefix(key)), |key| Op::RequestPut(put(key, 1)));
     let compare = vec![Compare { key: "secret".into(), ..Compare::default() }];
     let delete = |range_end: &'static str| DeleteRangeRequest {

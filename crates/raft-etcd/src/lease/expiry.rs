@@ -64,7 +64,7 @@ pub(crate) async fn run(backend: Backend) {
 
 /// The outcome does not matter, because the clock repeats an expiry until the lease has ended.
 async fn propose(backend: Backend, expiry: Revoke) {
-    let (command, until) = (Request::Revoke(expiry).encode(), Instant::now() + RETRY);
+    let (command, until) = (backend.own_command(&Request::Revoke(expiry)), Instant::now() + RETRY);
     let attempt = || async { Ok(backend.node().propose(command.clone()).await?) };
     despite_overload(until, attempt).await.unwrap_or_default();
 }

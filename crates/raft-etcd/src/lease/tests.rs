@@ -3,6 +3,7 @@
 use futures_util::{TryStreamExt as _, stream};
 use raft_api::etcd::PutRequest;
 use raft_api::etcd::lease_client::LeaseClient;
+use raft_kv::auth::Rights;
 use tonic::Code;
 use tonic::service::Routes;
 

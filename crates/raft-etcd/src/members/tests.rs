@@ -1,9 +1,9 @@
 //! The rights for changes of the members.
 
 use raft_api::etcd::cluster_client::ClusterClient;
+use raft_kv::auth::Rights;
 
 use super::*;
-use crate::Rights;
 use crate::testing::Fixture;
 
 #[tokio::test]

@@ -9,7 +9,7 @@ use raft_kv::{KeyInfo, Lease, Store};
 use ring::digest::{Context, SHA256};
 
 use super::bolt::{self, Bucket, Layout};
-use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease};
+use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users};
 
 /// The content of a snapshot. It copies no key and no value of the store.
 pub(super) struct Export<'a> {
@@ -82,9 +82,8 @@ impl<'a> Export<'a> {
             ("lease", Box::new(leases)),
             ("meta", Box::new(meta.into_iter())),
         ];
-        for name in
-            ["alarm", "auth", "authRoles", "authUsers", "cluster", "members", "members_removed"]
-        {
+        buckets.extend(users::buckets(self.store.auth()));
+        for name in ["alarm", "cluster", "members", "members_removed"] {
             buckets.push((name, Box::new(std::iter::empty())));
         }
         buckets.sort_by_key(|(name, _)| *name);

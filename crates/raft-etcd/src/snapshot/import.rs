@@ -11,7 +11,9 @@ use ring::digest::{Context, SHA256};
 
 use super::SnapshotError::{self, Damaged};
 use super::bolt::{Database, Item, LEAF_BYTES_MAX, ReadAt};
-use super::{CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease};
+use super::{
+    AuthSummary, CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users,
+};
 
 /// The store can count on from this revision or version for ever.
 const NUMBER_MAX: i64 = 1 << 62;
@@ -33,8 +35,8 @@ const SHOWN_BYTES: usize = 100;
 pub struct Importer {
     /// Whether the checksum may be missing or wrong.
     pub skips_checksum: bool,
-    /// Whether authentication may be enabled.
-    pub ignores_auth: bool,
+    /// Whether the store gets no users and roles.
+    pub drops_auth: bool,
     /// The limit for the keys and values, with the overhead of all items.
     pub bytes_max: u64,
     /// The memory that each of [`Store::items`] needs besides its data.
@@ -46,8 +48,8 @@ pub struct Importer {
 pub struct Imported {
     /// The present keys and the leases. The store has the revision of the snapshot, and no history.
     pub store: Store,
-    /// Whether authentication is enabled.
-    pub has_auth: bool,
+    /// The users and roles of the snapshot, even if the store has not got them.
+    pub auth: AuthSummary,
 }
 
 impl Importer {
@@ -58,27 +60,29 @@ impl Importer {
         if !self.skips_checksum {
             verify_checksum(&database, read_at)?;
         }
-        let [keys, leases, meta, auth] = buckets(&mut database, ["key", "lease", "meta", "auth"])?;
+        let [keys, leases, meta, auth @ ..] = {
+            let [state, users, roles] = users::BUCKETS;
+            buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
+        };
         let (Some(keys), Some(leases), Some(meta)) = (keys, leases, meta) else {
             return Err(Damaged("it lacks one of the buckets `key`, `lease` and `meta`"));
         };
-        let has_auth = auth.map_or(Ok(false), |auth| has_auth(&mut database, &auth))?;
-        if has_auth && !self.ignores_auth {
-            return Err(SnapshotError::HasAuth);
-        }
+        let (table, auth) = users::read(&mut database, auth, self.drops_auth)?;
         let mut store = Store::new();
         store.use_rules(RULES_MAX);
+        store.import_auth(table);
+        self.check_size(&store)?;
         database.visit_backwards(&leases, |item| self.add_lease(&mut store, item))?;
         let last_change = self.add_keys(&mut store, &mut database, &keys)?;
         // A compaction can remove the last changes, if they are deletions.
         let revision = last_change.max(compacted(&mut database, &meta)?);
         store.skip_revisions(revision - store.revision());
-        Ok(Imported { store, has_auth })
+        Ok(Imported { store, auth })
     }
 
     /// The size of a store, as the limit counts it.
     pub fn bytes_of(&self, store: &Store) -> u64 {
-        store.bytes() + store.items() as u64 * self.item_overhead
+        store.item_bytes() + store.items() as u64 * self.item_overhead
     }
 
     fn add_lease(&self, store: &mut Store, item: Item) -> Result<(), SnapshotError> {
@@ -228,15 +232,6 @@ fn buckets<const COUNT: usize>(
         Ok(())
     })?;
     Ok(found)
-}
-
-fn has_auth(database: &mut Database<'_>, bucket: &Bytes) -> Result<bool, SnapshotError> {
-    let mut is_enabled = false;
-    database.visit_backwards(bucket, |item| {
-        is_enabled |= item.key == "authEnabled" && item.value != [0][..];
-        Ok(())
-    })?;
-    Ok(is_enabled)
 }
 
 /// The revision of the last compaction, even if it is unfinished.

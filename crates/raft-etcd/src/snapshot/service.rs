@@ -17,7 +17,7 @@ use tonic::Status;
 use super::export::Export;
 use crate::errors::status_of;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, Node, NodeError};
+use crate::{Backend, Freshness, Node, NodeError, check_admin};
 
 /// The size of a part of the file.
 const PART_BYTES: usize = 256 << 10;
@@ -75,12 +75,12 @@ impl SnapshotSender {
         request: &tonic::Request<T>,
     ) -> Result<SnapshotParts, Status> {
         let caller = backend.admit(request).await?;
-        caller.rights.check_all().map_err(status_of)?;
         let permit = timeout_at(caller.until, Arc::clone(&self.running).acquire_owned()).await;
         let permit = permit.or(Err(NodeError::Overloaded))?.expect("the semaphore is never closed");
         let store = Self::state(backend, caller.until).await?;
+        check_admin(&store, &caller.identity).map_err(status_of)?;
         let (shared, delay_max) = (backend.clone(), self.delay_max);
-        Responses::spawn(backend.clone(), caller, 1, |responses| async move {
+        Responses::spawn(backend, &caller, 1, |responses| async move {
             let (parts, received) = mpsc::channel(1);
             // The thread ends at its next part if the task has ended.
             let writing = spawn_blocking(move || {

@@ -17,8 +17,9 @@ use tonic::Code;
 
 use super::bolt::{self, Bucket, Database};
 use super::export::{Export, place};
+use raft_kv::auth::Rights;
+
 use super::*;
-use crate::Rights;
 use crate::testing::Fixture;
 
 /// A snapshot of etcd with authentication, inline buckets, a branch, history, and a bumped revision.
@@ -27,7 +28,7 @@ const REAL: &[u8] = include_bytes!("etcd-3.5.30.db");
 const PAGE: usize = 4096;
 
 const IMPORTER: Importer =
-    Importer { skips_checksum: false, ignores_auth: true, bytes_max: 64 << 20, item_overhead: 264 };
+    Importer { skips_checksum: false, drops_auth: false, bytes_max: 64 << 20, item_overhead: 264 };
 
 type Pair = (Vec<u8>, Vec<u8>);
 
@@ -165,8 +166,17 @@ fn snapshot_of_etcd_gives_its_present_keys_and_leases() {
     }
     assert_eq!(store.lease(lease).unwrap().ttl, 600);
     assert!(store.lease_keys(lease).eq([b"leased"]));
-    let refused = read(Importer { ignores_auth: false, ..IMPORTER }, REAL);
-    assert!(matches!(refused, Err(SnapshotError::HasAuth)));
+}
+
+#[test]
+fn users_and_roles_move_in_both_directions_unless_they_are_dropped() {
+    let store = read(IMPORTER, REAL).unwrap();
+    let (auth, root) = (store.auth(), store.auth().user("root").unwrap());
+    assert!(auth.is_enabled() && root.roles == ["root"]);
+    assert!(root.hash.as_ref().unwrap().starts_with(b"$2a$"));
+    assert_eq!(read(IMPORTER, &write(&store)).unwrap().auth(), auth);
+    let without = read(Importer { drops_auth: true, ..IMPORTER }, REAL).unwrap();
+    assert_eq!((without.auth().is_enabled(), without.auth().items()), (false, 0));
 }
 
 #[test]
@@ -175,7 +185,7 @@ fn written_snapshot_has_the_content_of_the_store() {
         let mut store = random_store(seed, commands);
         for skipped in [0, 1_000_000_000] {
             store.skip_revisions(skipped);
-            let restored = read(Importer { ignores_auth: false, ..IMPORTER }, &write(&store));
+            let restored = read(IMPORTER, &write(&store));
             assert!(content(&restored.unwrap()) == content(&store), "seed {seed}");
         }
     }

@@ -16,7 +16,8 @@ use prost::Message as _;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{WatchRequest, WatchResponse, watch_server};
 use raft_kv::KeyRange;
-use raft_kv::request::KeyUse;
+use raft_kv::auth::Identity;
+use raft_kv::request::{KeyUse, StoreError};
 use raft_rpc::ResponseBudget;
 use tokio::time::{Instant, sleep};
 use tonic::codec::{BufferSettings, CompressionEncoding};
@@ -31,7 +32,7 @@ use tonic_prost::ProstCodec;
 use super::{OpenStream, PAUSE, Watches};
 use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::no_memory_for_stream;
-use crate::{Freshness, NodeError, Rights};
+use crate::{Freshness, NodeError, count_denial};
 
 const PATH: &str = "/etcdserverpb.Watch/Watch";
 
@@ -43,9 +44,6 @@ const BUFFER_BYTES: usize = 256;
 
 /// The size up to which requests wait together for a fresh store.
 const BATCH_BYTES: usize = 8 << 10;
-
-/// etcd's reason for refusing a watcher without the right to read.
-const DENIED: &str = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
 /// Serves the watch streams of clients.
 #[derive(Clone, Debug)]
@@ -123,7 +121,7 @@ impl OpenStream {
     /// Passes on the requests until the stream must end. It stays open after the last request.
     async fn serve(self: Arc<Self>, caller: Caller, requests: Streaming<WatchRequest>) -> Status {
         let reading = async {
-            match self.read(&caller.rights, requests.fuse()).await {
+            match self.read(&caller.identity, requests.fuse()).await {
                 Ok(()) => pending().await,
                 Err(status) => status,
             }
@@ -137,27 +135,47 @@ impl OpenStream {
 
     async fn read(
         &self,
-        rights: &Rights,
+        identity: &Identity,
         mut requests: Fuse<Streaming<WatchRequest>>,
     ) -> Result<(), Status> {
         while let Some(batch) = next_batch(&mut requests).await? {
             // The box keeps the memory of an idle stream small.
             Box::pin(self.await_fresh_store()).await?;
+            // This node may not know a new right yet.
+            if batch.iter().any(|request| self.check(identity, request).is_err()) {
+                Box::pin(self.watches.0.backend.catch_up(TIME_LIMIT)).await.unwrap_or_default();
+            }
             for request in batch {
                 poll_fn(|context| self.poll_space(context)).await?;
-                self.pass_on(rights, request);
+                self.pass_on(identity, request);
             }
         }
         Ok(())
     }
 
-    fn pass_on(&self, rights: &Rights, request: WatchRequest) {
-        if let Some(RequestUnion::CreateRequest(create)) = &request.request_union
-            && rights.check(KeyRange::new(&create.key, &create.range_end), KeyUse::Read).is_err()
-        {
-            return self.watches.change(|state| state.watchers.refuse(self.id, DENIED));
-        }
-        self.watches.change(|state| state.watchers.request(self.id, request));
+    /// A later loss of the right ends the stream.
+    fn check(&self, identity: &Identity, request: &WatchRequest) -> Result<(), StoreError> {
+        let Some(RequestUnion::CreateRequest(create)) = &request.request_union else {
+            return Ok(());
+        };
+        let rights = self.watches.0.backend.auth().rights(identity)?;
+        rights.check(KeyRange::new(&create.key, &create.range_end), KeyUse::Read)
+    }
+
+    fn pass_on(&self, identity: &Identity, request: WatchRequest) {
+        // Clients compare these reasons.
+        let reason = match self.check(identity, &request) {
+            Ok(()) => return self.watches.change(|state| state.watchers.request(self.id, request)),
+            Err(StoreError::NoCredentials) => {
+                "rpc error: code = InvalidArgument desc = etcdserver: user name is empty"
+            }
+            Err(StoreError::InvalidToken) => {
+                "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"
+            }
+            Err(_) => "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
+        };
+        count_denial();
+        self.watches.change(|state| state.watchers.refuse(self.id, reason));
     }
 
     /// Waits until the store has the writes that this node has answered. Otherwise a new watcher could get

@@ -3,13 +3,13 @@
 use futures_util::stream;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::{CompactionRequest, DeleteRangeRequest, WatchProgressRequest, WatchResponse};
+use raft_kv::auth::Rights;
 use raft_kv::prefix_end;
 use raft_kv::request::Request;
 use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::*;
-use crate::Rights;
 use crate::testing::{CLUSTER_ID, Fixture, MEMBER_ID};
 
 const TIME_LIMIT: Duration = Duration::from_mins(1);

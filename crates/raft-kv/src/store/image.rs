@@ -6,6 +6,8 @@
 //!            revision · compacted revision · last serial number · leases · (id · ttl · serial number)… ·
 //!            (key bytes · version)… ·
 //!            first revision of the history · changes · (revision · key bytes · old version · new version)…
+//! version 3  "raftkv3\n" · the fields of version 2 · revision of the users · whether they are enabled ·
+//!            users · (Protobuf bytes)… · roles · (Protobuf bytes)… · keys for tokens · (Protobuf bytes)…
 //! version    value bytes · create revision · mod revision · version · lease
 //! ```
 //!
@@ -21,12 +23,15 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
 use bytes::Bytes;
+use prost::Message;
 
 use super::history::{History, WINDOW_BYTES};
 use super::leases::Lease;
 use super::version::{Change, Entry, KeyInfo, Version};
 use super::{RULES_MAX, Store};
+use crate::auth::Auth;
 use crate::key::Key;
+use crate::messages::Role;
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 /// The state of the store at a certain moment, for a snapshot.
@@ -62,6 +67,7 @@ impl Store {
         let rules = match &read_array::<8>(input)? {
             b"raftkv1\n" => 1,
             b"raftkv2\n" => 2,
+            b"raftkv3\n" => 3,
             [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
                 return Err(of_version(*version));
             }
@@ -91,6 +97,9 @@ impl Store {
         }
         if rules > 1 {
             store.read_history(input)?;
+        }
+        if rules > 2 {
+            store.auth = read_auth(input)?.into();
         }
         Ok(store)
     }
@@ -173,6 +182,9 @@ impl StoreImage {
             }
             write_optional(out, new)?;
         }
+        if store.rules > 2 {
+            write_auth(out, &store.auth)?;
+        }
         out.flush()
     }
 
@@ -185,6 +197,46 @@ impl StoreImage {
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
+}
+
+fn write_auth(out: &mut impl Write, auth: &Auth) -> io::Result<()> {
+    write_varints(out, [auth.revision(), auth.is_enabled().into()])?;
+    write_messages(out, auth.users().map(Message::encode_to_vec))?;
+    write_messages(out, auth.roles().map(|role| role.encode_to_vec()))?;
+    write_messages(out, auth.token_keys().iter().map(Message::encode_to_vec))
+}
+
+fn write_messages(
+    out: &mut impl Write,
+    mut messages: impl ExactSizeIterator<Item = Vec<u8>>,
+) -> io::Result<()> {
+    write_varints(out, [messages.len() as u64])?;
+    messages.try_for_each(|message| write_bytes(out, &message))
+}
+
+fn read_auth(input: &mut dyn Read) -> io::Result<Auth> {
+    let mut auth = Auth::at_revision(read_varint(input)?, read_varint(input)? != 0);
+    read_messages(input, |user| auth.put_user(user).ok())?;
+    read_messages(input, |Role { name, key_permission }| {
+        auth.put_role(str::from_utf8(&name).ok()?, key_permission).ok()
+    })?;
+    read_messages(input, |key| {
+        auth.token_keys.push(key);
+        Some(())
+    })?;
+    Ok(auth)
+}
+
+/// `add` returns `None` for a message that the store cannot have written.
+fn read_messages<M: Message + Default>(
+    input: &mut dyn Read,
+    mut add: impl FnMut(M) -> Option<()>,
+) -> io::Result<()> {
+    for _ in 0..read_varint(input)? {
+        let message = M::decode(&*read_bytes(input, usize::MAX)?).ok();
+        message.and_then(&mut add).ok_or_else(|| damaged("a user, a role or a key is wrong"))?;
+    }
+    Ok(())
 }
 
 fn write_optional(out: &mut impl Write, version: Option<Version<'_>>) -> io::Result<()> {

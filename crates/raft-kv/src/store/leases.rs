@@ -6,13 +6,13 @@ use bytes::Bytes;
 use imbl::{OrdMap, OrdSet};
 
 use super::Store;
+use crate::auth::Rights;
 use crate::key::Key;
 use crate::messages::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveResponse, LeaseRevokeResponse,
     ResponseHeader,
 };
-use crate::prefix_end;
-use crate::request::{Revoke, StoreError};
+use crate::request::{KeyUse, Revoke, StoreError};
 
 /// A lease in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,17 +95,15 @@ impl Store {
         self.leases.keys_from(id, &[]).map(Key::as_slice)
     }
 
-    /// Whether each key of a lease begins with one of these prefixes. This takes a search for each prefix,
+    /// Whether a client may use each key of a lease. This takes a search for each range of its rights,
     /// however many keys the lease has.
-    pub fn lease_lies_in(&self, id: i64, prefixes: &[Bytes]) -> bool {
+    pub fn allows_lease(&self, rights: &Rights, id: i64, key_use: KeyUse) -> bool {
         let mut next = self.leases.keys_from(id, &[]).next();
         while let Some(key) = next {
-            let Some(prefix) = prefixes.iter().find(|it| key.as_slice().starts_with(it)) else {
-                return false;
-            };
-            next = match &*prefix_end(prefix) {
-                [0] => None,
-                end => self.leases.keys_from(id, end).next(),
+            next = match rights.end_after(key.as_slice(), key_use) {
+                None => return false,
+                Some(Bound::Excluded(end)) => self.leases.keys_from(id, end).next(),
+                Some(_) => None,
             };
         }
         true

@@ -61,7 +61,7 @@ impl LongCommands {
     pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
         match &mut self.running {
             Some(running) if running.is_for(command) => running.run_part(keys_max),
-            _ if store.is_request(command) && Request::may_have_many_keys(command) => {
+            _ if store.rules > 1 && Request::may_have_many_keys(store.bare(command)) => {
                 self.running = LongCommand::begin(store, command);
                 self.running.as_ref().map_or(0, |running| PART_STEPS + running.steps())
             }
@@ -107,7 +107,11 @@ impl LongCommands {
 
 impl LongCommand {
     fn begin(store: &Store, command: &Bytes) -> Option<Box<Self>> {
-        let request = Request::decode(command).ok().filter(may_take_long)?;
+        let bare = command.slice_ref(store.bare(command));
+        let request = Request::decode(&bare).ok().filter(may_take_long)?;
+        if store.is_guarded(command) {
+            store.authorize(command).ok()?;
+        }
         let progress = match Execution::begin(store, request) {
             Ok(execution) => Progress::Running(execution),
             Err(error) => Progress::Ended(Err(error)),

@@ -7,6 +7,7 @@ use super::execution::Execution;
 use super::history::{History, HistoryLimits, WINDOW_BYTES};
 use super::version::{CHANGE_OVERHEAD, Change, KeyInfo};
 use super::{RULES_MAX, Store, mix};
+use crate::auth::{Auth, AuthChange, AuthError, without_identity};
 use crate::messages::request_op::Request as Op;
 use crate::messages::{CompactionResponse, PutRequest, ResponseHeader, TxnRequest};
 use crate::request::{OPERATIONS_MAX, Request, Response, StoreError};
@@ -21,12 +22,16 @@ impl Store {
         self.rules
     }
 
-    /// Raises the version of the rules, and changes no key. An empty store stays at revision 1. Any other
+    /// Raises the version of the rules, and changes no key. At version 2, an empty store stays at revision 1. Any other
     /// store is compacted at revision 2, so that no watcher expects events for its old keys.
     pub fn use_rules(&mut self, rules: u32) {
-        if self.rules == 1 && rules > 1 {
-            self.rules = RULES_MAX;
+        let before = self.rules;
+        self.rules = before.max(rules.min(RULES_MAX));
+        if before == 1 {
             self.skip_revisions(i64::from(!self.is_empty()));
+        }
+        if before < 3 && self.rules >= 3 {
+            self.auth = Auth::at_revision(1, false).into();
         }
     }
 
@@ -89,21 +94,38 @@ impl Store {
         self.history = self.history.since(self.revision.max(self.history.complete_from()));
     }
 
-    /// The number of things that need memory besides their data: keys, leases, and the links from leases
-    /// to their keys.
+    /// The number of things that need memory besides their data: keys, leases, the links from leases
+    /// to their keys, and the items of [`Store::auth`].
     pub fn items(&self) -> usize {
-        self.pairs.len() + self.leases.items()
+        self.pairs.len() + self.leases.items() + self.auth.items()
+    }
+
+    /// The length of the data of all [`Store::items`].
+    pub fn item_bytes(&self) -> u64 {
+        self.bytes + self.auth.bytes()
     }
 
     /// A hash of the numbers that describe the state. Version 1 of the rules has none.
     pub fn digest(&self) -> Option<u64> {
         let revisions = [self.revision, self.compacted].map(i64::to_le_bytes);
         let counts = [self.bytes, self.items() as u64, self.leases.serial].map(u64::to_le_bytes);
-        (self.rules > 1).then(|| mix(mix(0, revisions.as_flattened()), counts.as_flattened()))
+        let digest = mix(mix(0, revisions.as_flattened()), counts.as_flattened());
+        let auth = &self.auth;
+        let users = [auth.revision(), auth.is_enabled().into(), auth.bytes()].map(u64::to_le_bytes);
+        match self.rules {
+            1 => None,
+            2 => Some(digest),
+            _ => Some(mix(digest, users.as_flattened())),
+        }
     }
 
     /// Like [`crate::validate`], by the rules that the store follows now.
     pub fn validate(&self, command: &[u8]) -> Result<(), String> {
+        if AuthChange::has_tag(without_identity(command)) {
+            let is_supported = self.auth.is_supported();
+            return is_supported.then_some(()).ok_or_else(|| AuthError::NotUpgraded.to_string());
+        }
+        let command = self.bare(command);
         if !Request::has_tag(command) {
             return crate::validate(command);
         }

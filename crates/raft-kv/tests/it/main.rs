@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod auth;
 mod encoding;
 mod image;
 mod model;

@@ -30,7 +30,7 @@ use super::http_handler::HttpService;
 use super::read_limit::{Metered, ReadLimit, step_back};
 use super::unary::{Unary, is_ours};
 use super::unary_handler::{Answered, Answering, UnaryCall};
-use super::{Handler, MessageCheck, Options, http1};
+use super::{Admission, Handler, MessageCheck, Options, http1};
 use crate::batching::BatchingSocket;
 use crate::body::{Incoming, send};
 use crate::budget::Budget;
@@ -57,7 +57,7 @@ pub(super) struct Connection<T, D: Handler> {
     /// The calls in progress.
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
-    slow: FuturesUnordered<Slow<D::Method>>,
+    slow: FuturesUnordered<Slow<D>>,
     /// The calls of [`super::UnaryHandler`]s.
     answering: FuturesUnordered<Answering>,
     /// Their answers that have not been sent yet.
@@ -76,6 +76,8 @@ struct Call<D: Handler> {
     /// reported.
     respond: Option<SendResponse<Bytes>>,
     method: D::Method,
+    /// See [`Arrived::handler`].
+    handler: Option<D>,
     /// Dropped together with the call.
     held: Option<D::Held>,
     until: Option<Instant>,
@@ -85,12 +87,20 @@ struct Call<D: Handler> {
     reservation: Option<Reservation>,
 }
 
-/// Work that takes several steps. It may result in a message for the handler.
-type Slow<M> = Pin<Box<dyn Future<Output = Option<Arrived<M>>> + Send>>;
+/// Work that takes several steps. Its call may have to go on afterwards.
+type Slow<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
+
+/// The point that a call has reached.
+enum Step<D: Handler> {
+    Admitted(D, Box<Request<RecvStream>>, SendResponse<Bytes>, Option<Instant>),
+    Arrived(Arrived<D>),
+}
 
 /// A call whose message has arrived or failed.
-struct Arrived<M> {
-    method: M,
+struct Arrived<D: Handler> {
+    method: D::Method,
+    /// The call's own handler, if it has one.
+    handler: Option<D>,
     message: Result<Bytes, Status>,
     respond: SendResponse<Bytes>,
     /// The caller's deadline.
@@ -226,8 +236,14 @@ where
         }
         self.note_cancelled();
         while let Poll::Ready(Some(done)) = self.slow.poll_next_unpin(context) {
-            if let Some(arrived) = done {
-                self.arrived(arrived);
+            match done {
+                Some(Step::Admitted(handler, request, respond, until)) => {
+                    self.begin(context, Some(handler), *request, respond, until);
+                    // The call may have added work to a set that this turn has already polled.
+                    context.waker().wake_by_ref();
+                }
+                Some(Step::Arrived(arrived)) => self.arrived(arrived),
+                None => (),
             }
         }
         match &mut self.pinger {
@@ -261,7 +277,7 @@ where
     }
 
     fn answer(&mut self, call: Call<D>, ended: Option<D::Ended>) {
-        let Call { respond, method, held, until, message: request, reservation } = call;
+        let Call { respond, method, handler, held, until, message: request, reservation } = call;
         drop(held);
         let Some(respond) = respond else { return };
         if ended.is_none() && until.is_some_and(|until| until <= Instant::now()) {
@@ -278,8 +294,8 @@ where
             {
                 (Some(reservation), _) => reservation.hold(message),
                 (None, Some(request)) => {
-                    let read =
-                        Arrived { method, message: Ok(request), respond, until, reservation: None };
+                    let (message, reservation) = (Ok(request), None);
+                    let read = Arrived { method, handler, message, respond, until, reservation };
                     return self.slow.push(Box::pin(read_again(
                         read,
                         self.response_budget.clone(),
@@ -326,8 +342,7 @@ where
         }
     }
 
-    /// Begins a call, even if its message is still incomplete. Each of the four ways to serve a call
-    /// gets its messages only through the handler's check.
+    /// Finds the handler of a call, even if its message is still incomplete.
     fn accept(
         &mut self,
         context: &mut Context<'_>,
@@ -346,24 +361,53 @@ where
             // An error is ignored: the client has cancelled the request.
             return drop(respond.send_response(answer, true));
         }
-        if let Err(status) = self.handler.permit(request.uri().path()) {
+        let timeout = timeout_of(request.headers());
+        let until = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        match self.handler.admit(request.uri().path(), request.headers()) {
+            Admission::Usual => self.begin(context, None, request, respond, until),
+            Admission::With(own) => self.begin(context, Some(own), request, respond, until),
+            Admission::Later(admitting) => self.slow.push(Box::pin(async move {
+                let admitted = tokio::select! {
+                    biased;
+                    admitted = admitting => admitted,
+                    _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
+                };
+                match admitted {
+                    Ok(own) => return Some(Step::Admitted(own, Box::new(request), respond, until)),
+                    Err(status) => refuse(respond, status),
+                }
+                None
+            })),
+        }
+    }
+
+    /// Begins a call with its own handler, or with that of the connection. Each of the four ways to serve a call
+    /// gets its messages only through the handler's check.
+    fn begin(
+        &mut self,
+        context: &mut Context<'_>,
+        own: Option<D>,
+        mut request: Request<RecvStream>,
+        respond: SendResponse<Bytes>,
+        until: Option<Instant>,
+    ) {
+        let (chosen, path) = (own.as_ref().unwrap_or(&self.handler), request.uri().path());
+        if let Err(status) = chosen.permit(path) {
             return refuse(respond, status);
         }
-        let check = self.handler.message_check(request.uri().path());
-        let headers = request.headers();
+        let (check, headers) = (chosen.message_check(path), request.headers());
         let encoding = Encoding::of(headers);
         if encoding == Encoding::Other && check.is_some() {
             return refuse(respond, unknown_encoding());
         }
-        let until = timeout_of(headers).and_then(|timeout| Instant::now().checked_add(timeout));
         if encoding != Encoding::Other
-            && let Some(handler) = self.handler.talker(request.uri().path())
+            && let Some(handler) = chosen.talker(path)
         {
             let caller =
                 Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
             return self.stream(handler, request, respond, caller, until);
         }
-        if let Some(handler) = self.handler.unary_handler(request.uri().path(), headers) {
+        if let Some(handler) = chosen.unary_handler(path, headers) {
             if encoding == Encoding::Other {
                 return refuse(respond, unknown_encoding());
             }
@@ -373,20 +417,25 @@ where
             let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), until };
             return self.answering.push((handler.begin)(call));
         }
-        let method = self.handler.method(request.uri().path());
-        let method = method.filter(|_| !self.handler.leaves_to_routes(headers));
+        let method = chosen.method(path).filter(|_| !chosen.leaves_to_routes(headers));
         let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
+            chosen.describe(request.extensions_mut());
             return self.route(request, respond, check, until);
         };
         let (head, body) = request.into_parts();
         let mut unary = self.unary(&head.headers, body, check);
+        let arrived = move |message| Arrived {
+            method,
+            handler: own,
+            message,
+            respond,
+            until,
+            reservation: None,
+        };
         match unary.poll_message(context) {
-            Poll::Ready(message) => {
-                self.arrived(Arrived { method, message, respond, until, reservation: None });
-            }
+            Poll::Ready(message) => self.arrived(arrived(message)),
             Poll::Pending => self.slow.push(Box::pin(async move {
-                let message = poll_fn(|context| unary.poll_message(context)).await;
-                Some(Arrived { method, message, respond, until, reservation: None })
+                Some(Step::Arrived(arrived(poll_fn(|context| unary.poll_message(context)).await)))
             })),
         }
     }
@@ -398,12 +447,11 @@ where
     /// Passes a call to tonic's services.
     fn route(
         &mut self,
-        mut request: Request<RecvStream>,
+        request: Request<RecvStream>,
         respond: SendResponse<Bytes>,
         check: Option<MessageCheck>,
         until: Option<Instant>,
     ) {
-        self.handler.describe(request.extensions_mut());
         let (head, body) = request.into_parts();
         let body = match check {
             None => ready(Ok(Incoming::new(body))).left_future(),
@@ -443,8 +491,8 @@ where
         }));
     }
 
-    fn arrived(&mut self, arrived: Arrived<D::Method>) {
-        let Arrived { method, message, respond, until, reservation } = arrived;
+    fn arrived(&mut self, arrived: Arrived<D>) {
+        let Arrived { method, handler, message, respond, until, reservation } = arrived;
         let message = match message {
             Ok(_) if until.is_some_and(|until| until <= Instant::now()) => Err(out_of_time()),
             message => message,
@@ -455,9 +503,11 @@ where
         };
         let again = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
-        let call = Call { respond, method, held: None, until, message: again, reservation };
+        let call =
+            Call { respond, method, handler, held: None, until, message: again, reservation };
         let slot = self.calls.insert(call);
-        match self.handler.take_up(method, message, self.queue.responder(slot, until)) {
+        let handler = self.calls[slot].handler.as_ref().unwrap_or(&self.handler);
+        match handler.take_up(method, message, self.queue.responder(slot, until)) {
             Ok(held) => self.calls[slot].held = Some(held),
             // The responder was dropped, which is reported in the next turn. Until then, the slot
             // stays in use.
@@ -510,15 +560,17 @@ pub(super) async fn until_evicted(
 
 /// Executes a read again when there is enough memory for a response of this size, if the client
 /// still waits then.
-async fn read_again<M>(
-    mut read: Arrived<M>,
+async fn read_again<D: Handler>(
+    mut read: Arrived<D>,
     response_budget: ResponseBudget,
     length: usize,
-) -> Option<Arrived<M>> {
+) -> Option<Step<D>> {
     tokio::select! {
         biased;
         _reset = poll_fn(|context| read.respond.poll_reset(context)) => None,
-        reservation = response_budget.take(length) => Some(Arrived { reservation: Some(reservation), ..read }),
+        reservation = response_budget.take(length) => {
+            Some(Step::Arrived(Arrived { reservation: Some(reservation), ..read }))
+        }
         () = fallback::expired(read.until) => {
             refuse(read.respond, out_of_time());
             None
@@ -552,10 +604,7 @@ fn head() -> Response<()> {
     head
 }
 
-fn rest_of_answer<M>(Rest { mut stream, message }: Rest) -> Slow<M>
-where
-    M: Send + 'static,
-{
+fn rest_of_answer<D: Handler>(Rest { mut stream, message }: Rest) -> Slow<D> {
     Box::pin(async move {
         send(message, &mut stream).await.ok()?;
         stream.send_trailers(frame::end(Ok(()))).ok()?;

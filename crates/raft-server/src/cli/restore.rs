@@ -7,8 +7,10 @@ use std::process::ExitCode;
 
 use clap::builder::BoolishValueParser;
 use raft_api::cluster::ClusterSpec;
+use raft_console::numbers::counted;
 use raft_core::NodeId;
 use raft_etcd::flags::keep_etcd_out;
+use raft_etcd::snapshot::AuthSummary;
 use raft_replica::{BackupError, StateMachine};
 
 pub(super) use self::etcd_flags::EtcdFlags;
@@ -68,7 +70,7 @@ pub(super) struct Restore {
     #[arg(short = 'f', long, value_name = "FILE", requires = "id")]
     config: Option<PathBuf>,
 
-    /// Accept a snapshot of etcd with authentication enabled. Its users, passwords and roles are lost
+    /// Drop the users, passwords and roles in a snapshot of etcd, so that clients need no credentials
     #[arg(long)]
     without_auth: bool,
 
@@ -106,7 +108,7 @@ impl Restore {
         let has_etcd_flags = self.id.is_none();
         let options = RestoreOptions {
             skips_checksum: self.skip_hash_check == Some(true),
-            ignores_auth: self.without_auth,
+            drops_auth: self.without_auth,
             has_etcd_flags,
             ..RestoreOptions::default()
         };
@@ -126,7 +128,7 @@ impl Restore {
         } else {
             next_steps(id, &config)
         };
-        print(&describe(&restored, found, &config, &steps));
+        print(&describe((&restored, self.without_auth), found, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -163,7 +165,7 @@ pub(super) fn without_etcd_flags(command: clap::Command) -> clap::Command {
 
 /// Describes the new cluster and the next steps.
 fn describe(
-    restored: &Restored,
+    (restored, drops_auth): (&Restored, bool),
     (cluster_id, upgrade): (String, &str),
     config: &ClusterSpec,
     steps: &str,
@@ -171,8 +173,18 @@ fn describe(
     let Restored { state, data_dir, from_etcd } = restored;
     let items = state.items;
     let content = match from_etcd {
-        Some((revision, leases)) => {
-            format!("the {items} keys and {leases} leases that etcd had at revision {revision}")
+        Some((revision, leases, auth)) => {
+            let users = match auth {
+                _ if *auth == AuthSummary::default() => String::new(),
+                _ if drops_auth => format!(".\nIt has dropped {}", users_in_words(auth)),
+                AuthSummary { is_enabled, .. } => {
+                    let state = if *is_enabled { "enabled" } else { "disabled" };
+                    format!(".\nIt has {}, and authentication is {state}", users_in_words(auth))
+                }
+            };
+            format!(
+                "the {items} keys and {leases} leases that etcd had at revision {revision}{users}"
+            )
         }
         None => format!(
             "all writes up to entry {} of the old cluster: {items} items, {} client sessions, \
@@ -190,6 +202,10 @@ fn describe(
         node = state.node,
         name = config.name,
     )
+}
+
+pub(super) fn users_in_words(auth: &AuthSummary) -> String {
+    format!("{} and {}", counted(auth.users, "user"), counted(auth.roles, "role"))
 }
 
 impl From<RestoreError> for Failure {

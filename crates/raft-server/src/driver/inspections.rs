@@ -1,6 +1,7 @@
 //! Shows the key-value store to etcd's services and to monitoring.
 
 use std::any::Any;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use raft_kv::Store;
@@ -34,9 +35,15 @@ impl<S: StateMachine> Driver<S> {
         self.replica.keep_history_from(self.inbox.ends.signals.unread_from.load(Ordering::Relaxed));
     }
 
-    /// Publishes the applied index. This must precede the answers of a turn.
+    /// Publishes the users and the applied index. This must precede the answers of a turn.
     pub(super) fn publish_applied(&self) {
-        let is_awaited = self.inbox.ends.signals.publish_applied(self.replica.applied().0);
+        let signals = &self.inbox.ends.signals;
+        if let Some(auth) = self.store().map(Store::auth)
+            && !Arc::ptr_eq(auth, &signals.auth.borrow())
+        {
+            signals.auth.send_replace(Arc::clone(auth));
+        }
+        let is_awaited = signals.publish_applied(self.replica.applied().0);
         self.outputs.identity.note_watchers(is_awaited);
     }
 

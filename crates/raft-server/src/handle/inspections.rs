@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64};
 
 use parking_lot::Mutex;
 use raft_etcd::{Inspection, View};
+use raft_kv::auth::Auth;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -21,6 +22,8 @@ pub(crate) struct StoreSignals {
     /// The index of the last applied entry.
     pub(crate) applied: watch::Sender<u64>,
     pub(crate) view: watch::Sender<View>,
+    /// The users and roles of the store.
+    pub(crate) auth: watch::Sender<Arc<Auth>>,
     /// Whether the replica awaited newer rules at the last inspection.
     pub(crate) awaits_rules: AtomicBool,
     /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
@@ -50,9 +53,9 @@ impl StoreSignals {
     pub(super) fn new(view: NodeView) -> Self {
         let leader = view.leader.map(|id| id.0).ok_or_else(Instant::now);
         let view = watch::Sender::new(View { leader, term: view.term.0 });
-        let (awaits_rules, has_caught_up) = Default::default();
+        let (auth, awaits_rules, has_caught_up) = Default::default();
         let (applied, unread_from) = (watch::Sender::new(0), AtomicI64::new(i64::MAX));
-        Self { applied, view, awaits_rules, has_caught_up, unread_from }
+        Self { applied, view, auth, awaits_rules, has_caught_up, unread_from }
     }
 
     /// Publishes the leader and the term. The time without a leader continues across terms.

@@ -1,6 +1,7 @@
 //! A request to the driver, and its result.
 
 use bytes::Bytes;
+use raft_api::reason::Reason;
 use raft_core::{MembershipChange, NodeId};
 use raft_replica::{Backup, Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::server::Responder;
@@ -134,8 +135,8 @@ pub(crate) type RequestResult = Result<Outcome, Rejection>;
 pub(crate) enum Rejection {
     /// The replica refused.
     Replica(Refused),
-    /// The client lacks the right for this write of a stream.
-    Denied(String),
+    /// The client lacks a right, or valid credentials.
+    Denied(Reason, String),
     /// The command or query is larger than the limit.
     TooLarge { bytes: usize, max: usize },
     /// The node has applied nothing since its start, so it cannot answer a read.

@@ -24,7 +24,6 @@ use self::text::{Labels, MetricsText};
 use crate::driver::NodeHealth;
 use crate::latency::{BucketCounts, LIMITS};
 use crate::program;
-use crate::security::access;
 use crate::service::ServiceContext;
 use crate::transport::PeerLink;
 use crate::transport::connection_limit::ConnectionLimit;
@@ -300,7 +299,7 @@ impl Instruments {
         text.counter(
             "raft_requests_denied_total",
             "The requests from clients without the necessary right.",
-            access::denied_so_far(),
+            raft_etcd::denials(),
         );
         let tls = self.context.node.security.tls();
         text.gauge(

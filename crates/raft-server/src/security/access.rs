@@ -1,23 +1,21 @@
-//! The rights of a client. A node looks them up once for each connection, and closes the connection if
-//! they change.
+//! What the cluster file says about a client, and what each method needs. A node looks the client up once for each
+//! connection, and closes the connection if its entry changes.
 //!
-//! raft-rpc asks this module before a handler gets a call or a message, and [`need_of`] is the complete
-//! list of the methods for restricted clients. Only etcd's services check keys themselves, because the
-//! keys of a lease or a lock are not in the message. They use the same [`Rights`].
+//! [`need_of`] is the complete list of the methods for clients without all rights. The node checks the messages of a
+//! client in the file before they reach the log. The store checks those of a user, with the same [`Rights`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use prost::Message;
-use raft_api::cluster::{AccessRules, ClientRights};
+use raft_api::cluster::{AccessRules, AuthConfig, ClientRights};
 use raft_api::pb;
 use raft_api::reason::Reason;
 use raft_api::status_warnings::DENIED;
-use raft_etcd::Rights;
-use raft_kv::request::{KeyUse, Request};
-use raft_kv::{Command, KeyRange, Query};
+use raft_kv::auth::{Decision, Identity, Rights};
+use raft_kv::request::{Request, StoreError};
+use raft_kv::{Command, Query};
 use raft_rpc::server::MessageCheck;
 use serde_json::json;
 use tonic::Status;
@@ -25,8 +23,12 @@ use tonic::Status;
 /// The rights of the process at the other end of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// It may do everything: a member, or a client without restrictions.
+    /// It may do everything: a member, or a client with `all`.
     Full,
+    /// The file restricts no client. This one has this name in its certificate, or none.
+    Open(Option<Arc<str>>),
+    /// The file does not list the client with this name. It has rights only as a user.
+    Unlisted(Arc<str>),
     /// It may read and write some keys.
     Keys(Arc<KeyAccess>),
     /// It has no rights, for this reason.
@@ -43,21 +45,33 @@ pub(crate) struct KeyAccess {
     pub(crate) has_keys: bool,
 }
 
-/// Whether a client may do something. The error says what it may not do.
-type Decision = Result<(), &'static str>;
-
 /// The rights that a method needs.
-enum Need {
-    /// Every listed client may call it.
+pub(crate) enum Need {
+    /// The method needs no user, because it shows no more than the pages for monitoring, or serves the login.
     Nothing,
-    /// The client must have the right to write some key.
+    /// Every user and every listed client may call it. The service checks the keys that it reads.
+    Client,
+    /// The same, for a request that may also write.
+    Transaction,
+    /// The service checks each watcher, also those of a client without credentials.
+    KeysOfWatchers,
+    /// A listed client must have the right to write some key. The store checks the keys.
     SomeWrite,
-    /// The rights depend on the keys in each message.
-    Keys(fn(&KeyAccess, &Bytes) -> Decision),
-    /// The service checks the keys, with [`Access::rights`].
-    KeysInService,
+    /// The rights depend on the keys in each message, which only reads.
+    Reads(Decide),
+    /// The same for a message that writes.
+    Writes(Decide),
     /// The client must have all rights.
     Everything,
+}
+
+type Decide = fn(&KeyAccess, &Bytes) -> Decision;
+
+impl Need {
+    /// Whether the method may append a command for the client.
+    pub(crate) fn may_write(&self) -> bool {
+        matches!(self, Self::Transaction | Self::SomeWrite | Self::Writes(_) | Self::Everything)
+    }
 }
 
 /// The services that reveal nothing about the data.
@@ -70,39 +84,54 @@ const ETCD: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
 const UNREADABLE: &str = "may not send a request that this node cannot decode";
 
 /// A method that is not named here needs all rights, so that a new method is never open by accident.
-fn need_of(path: &str) -> Need {
-    if HARMLESS.iter().any(|service| path.starts_with(service)) {
-        return Need::Nothing;
-    }
+pub(crate) fn need_of(path: &str) -> Need {
     if let Some(method) = etcd_method(path) {
         return etcd_need_of(method);
     }
+    if HARMLESS.iter().any(|service| path.starts_with(service)) {
+        return Need::Nothing;
+    }
     match path.strip_prefix("/raft.v1.").unwrap_or_default() {
-        "ClusterRpc/GetDigest"
-        | "ClusterRpc/GetIdentity"
+        "ClusterRpc/GetIdentity"
         | "ClusterRpc/GetMemory"
-        | "ClusterRpc/GetTrace"
         | "ManagementRpc/GetConfiguration"
         | "ManagementRpc/GetLeader"
         | "ManagementRpc/Status" => Need::Nothing,
+        "ClusterRpc/GetDigest" | "ClusterRpc/GetTrace" => Need::Client,
         // A session takes space in the state of every node.
         "Kv/OpenSession" | "ManagementRpc/OpenSession" => Need::SomeWrite,
-        "Kv/Put" => Need::Keys(|keys, it| keys.write(&decode::<pb::PutRequest>(it)?.key)),
-        "Kv/Delete" => Need::Keys(|keys, it| keys.write(&decode::<pb::DeleteRequest>(it)?.key)),
-        "Kv/Cas" => Need::Keys(|keys, it| keys.swap(&decode::<pb::CasRequest>(it)?.key)),
-        "Kv/Get" => Need::Keys(|keys, it| keys.get(&decode::<pb::GetRequest>(it)?.key)),
-        "Kv/Range" => Need::Keys(|keys, it| {
-            let pb::RangeRequest { start, end, .. } = decode(it)?;
-            keys.range(&start, &end)
+        "Kv/Put" => Need::Writes(|keys, it| {
+            let pb::PutRequest { key, value, .. } = decode(it)?;
+            keys.rights.decide_command(&Command::Put { key, value })
+        }),
+        "Kv/Delete" => Need::Writes(|keys, it| {
+            keys.rights
+                .decide_command(&Command::Delete { key: decode::<pb::DeleteRequest>(it)?.key })
+        }),
+        "Kv/Cas" => Need::Writes(|keys, it| {
+            let pb::CasRequest { key, expected, value, .. } = decode(it)?;
+            keys.rights.decide_command(&Command::Cas { key, expected, value })
+        }),
+        "Kv/Get" => Need::Reads(|keys, it| {
+            keys.rights.decide_query(&Query::Get { key: decode::<pb::GetRequest>(it)?.key })
+        }),
+        "Kv/Range" => Need::Reads(|keys, it| {
+            let pb::RangeRequest { start, end, limit, .. } = decode(it)?;
+            keys.rights.decide_query(&Query::Range { start, end, limit })
         }),
         "ManagementRpc/Propose" | "ManagementRpc/ProposeStream" => {
-            Need::Keys(|keys, it| keys.command(&decode::<pb::ProposeRequest>(it)?.data))
+            Need::Writes(|keys, it| keys.command(&decode::<pb::ProposeRequest>(it)?.data))
         }
         "ManagementRpc/Query" => {
-            Need::Keys(|keys, it| keys.query(&decode::<pb::QueryRequest>(it)?.data))
+            Need::Reads(|keys, it| keys.query(&decode::<pb::QueryRequest>(it)?.data))
         }
         _ => Need::Everything,
     }
+}
+
+/// Whether the clients of this method compare the texts of etcd's errors.
+pub(crate) fn is_of_etcd(path: &str) -> bool {
+    etcd_method(path).is_some()
 }
 
 fn etcd_method(path: &str) -> Option<&str> {
@@ -111,17 +140,19 @@ fn etcd_method(path: &str) -> Option<&str> {
 
 fn etcd_need_of(method: &str) -> Need {
     match method.split_once('/').unwrap_or_default() {
-        ("Auth", "AuthStatus" | "Authenticate")
-        | ("Cluster", "MemberList")
-        | ("Maintenance", "Alarm" | "Status") => Need::Nothing,
-        ("Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke") => Need::SomeWrite,
-        ("KV", "Range" | "Put" | "DeleteRange" | "Txn")
-        | ("Watch", "Watch")
-        | ("Lease", "LeaseTimeToLive")
+        ("KV", "Put" | "DeleteRange")
+        | ("Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke")
         | ("Lock", "Lock" | "Unlock")
-        | ("Election", "Campaign" | "Proclaim" | "Leader" | "Observe" | "Resign") => {
-            Need::KeysInService
-        }
+        | ("Election", "Campaign" | "Proclaim" | "Resign") => Need::SomeWrite,
+        ("KV", "Txn") => Need::Transaction,
+        ("KV", "Range")
+        | ("Lease", "LeaseTimeToLive")
+        | ("Election", "Leader" | "Observe")
+        | ("Auth", "UserGet" | "RoleGet")
+        | ("Cluster", "MemberList")
+        | ("Maintenance", "Alarm" | "Status") => Need::Client,
+        ("Watch", "Watch") => Need::KeysOfWatchers,
+        ("Auth", "AuthStatus" | "Authenticate") => Need::Nothing,
         _ => Need::Everything,
     }
 }
@@ -148,38 +179,51 @@ impl Access {
         }
     }
 
-    /// Whether the client may call a method at all.
+    /// Who the client is, unless it has a token.
+    pub(crate) fn identity(&self, config: &AuthConfig) -> Identity {
+        match self {
+            Self::Full => Identity::NODE,
+            Self::Keys(keys) => Identity::Listed(keys.rights.clone()),
+            Self::Open(Some(name)) if config.trusts_certificates => {
+                Identity::Certificate(Arc::clone(name))
+            }
+            Self::Open(_) => Identity::Anonymous,
+            Self::Unlisted(_) | Self::None(..) => Identity::invalid(),
+        }
+    }
+
+    /// Whether the process may forward requests to the port for peers.
+    pub(crate) fn check_member(&self) -> Result<(), Status> {
+        self.check_method("")
+    }
+
+    /// Whether the file lets the client call a method at all.
     pub(crate) fn check_method(&self, path: &str) -> Result<(), Status> {
         let keys = match self {
-            Self::Full => return Ok(()),
+            Self::Full | Self::Open(_) => return Ok(()),
             Self::Keys(keys) => keys,
+            Self::Unlisted(client) => {
+                let why =
+                    format!("the section `access` of the cluster file does not name {client}");
+                return Err(denied(Reason::Denied, format!("{DENIED}: {why}")));
+            }
             Self::None(reason, why) => return Err(denied(*reason, why.to_string())),
         };
         let what = match need_of(path) {
             Need::SomeWrite if !keys.rights.allows_some_write() => "may not write any key",
             Need::Everything => "may only read and write keys",
-            Need::Nothing | Need::SomeWrite | Need::Keys(_) | Need::KeysInService => return Ok(()),
+            _ => return Ok(()),
         };
-        Err(match etcd_method(path) {
-            // etcd's clients compare this text.
-            Some(_) => denied(Reason::Denied, "etcdserver: permission denied".to_owned()),
-            None => keys.denied(what),
-        })
-    }
-
-    /// The keys that the client may use, if it may call any method.
-    pub(crate) fn rights(&self) -> Option<&Rights> {
-        match self {
-            Self::Full => Some(&Rights::All),
-            Self::Keys(keys) => Some(&keys.rights),
-            Self::None(..) => None,
+        if is_of_etcd(path) {
+            return Err(raft_etcd::status_of(StoreError::PermissionDenied));
         }
+        Err(keys.denied(what))
     }
 
     /// The check for the messages of a call that [`Access::check_method`] has permitted.
     pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
         let Self::Keys(keys) = self else { return None };
-        let Need::Keys(decide) = need_of(path) else { return None };
+        let (Need::Reads(decide) | Need::Writes(decide)) = need_of(path) else { return None };
         let keys = Arc::clone(keys);
         Some(MessageCheck::new(move |message| {
             decide(&keys, message).map_err(|what| keys.denied(what))
@@ -200,21 +244,8 @@ pub(crate) fn checksum_of(rules: Option<&AccessRules>) -> u32 {
     crc32c::crc32c(json!(rules).to_string().as_bytes())
 }
 
-/// The number of requests that this process has denied.
-static REFUSALS: AtomicU64 = AtomicU64::new(0);
-
-pub(crate) fn denied_so_far() -> u64 {
-    REFUSALS.load(Ordering::Relaxed) + raft_etcd::denials()
-}
-
-/// Counts the refusal of a command with a lease, and returns its message.
-pub(crate) fn denied_lease() -> String {
-    REFUSALS.fetch_add(1, Ordering::Relaxed);
-    format!("{DENIED}: the lease has a key that the client may not write")
-}
-
 fn denied(reason: Reason, why: String) -> Status {
-    REFUSALS.fetch_add(1, Ordering::Relaxed);
+    raft_etcd::count_denial();
     reason.attach(Status::permission_denied(why))
 }
 
@@ -222,60 +253,24 @@ impl KeyAccess {
     /// Decides about an encoded command. The data of other state machines belongs to no key.
     fn command(&self, command: &Bytes) -> Decision {
         if !self.has_keys {
-            return self.write(b"");
+            return self.rights.decide_command(&Command::Propose { data: Bytes::new() });
         }
         if Request::has_tag(command) {
             let request = Request::decode(command).or(Err(UNREADABLE))?;
-            let is_allowed = self.rights.allows_request(&request);
+            // Each entry takes space on every node, even if it changes no key.
+            let is_allowed =
+                self.rights.allows_some_write() && self.rights.allows_request(&request);
             return is_allowed.then_some(()).ok_or("lacks a right for this request");
         }
-        match Command::decode(command).or(Err(UNREADABLE))? {
-            Command::Put { key, .. } | Command::Delete { key } | Command::Append { key, .. } => {
-                self.write(&key)
-            }
-            Command::Cas { key, .. } => self.swap(&key),
-            Command::Propose { .. } => self.write(b""),
-        }
+        self.rights.decide_command(&Command::decode(command).or(Err(UNREADABLE))?)
     }
 
     /// Decides about an encoded query.
     fn query(&self, query: &Bytes) -> Decision {
         if !self.has_keys {
-            return self.get(b"");
+            return self.rights.decide_query(&Query::Get { key: Bytes::new() });
         }
-        match Query::decode(query).or(Err(UNREADABLE))? {
-            Query::Get { key } => self.get(&key),
-            Query::Range { start, end, .. } => self.range(&start, &end),
-        }
-    }
-
-    fn write(&self, key: &[u8]) -> Decision {
-        let is_allowed = self.rights.allows(KeyRange::new(key, &[]), KeyUse::Write);
-        is_allowed.then_some(()).ok_or("may not write this key")
-    }
-
-    /// The answer to a compare-and-swap can contain the current value.
-    fn swap(&self, key: &[u8]) -> Decision {
-        self.write(key)?;
-        self.get(key).or(Err("may not read this key, which `cas` needs"))
-    }
-
-    fn get(&self, key: &[u8]) -> Decision {
-        self.read(KeyRange::new(key, &[]))
-    }
-
-    /// An empty `end` means the last key.
-    fn range(&self, start: &[u8], end: &[u8]) -> Decision {
-        self.read(match end {
-            [] => KeyRange::new(start, KeyRange::ALL.range_end),
-            // No key lies before this end, which would mean the opposite in a `KeyRange`.
-            [0] => KeyRange::new(start, &[]),
-            end => KeyRange::new(start, end),
-        })
-    }
-
-    fn read(&self, range: KeyRange<'_>) -> Decision {
-        self.rights.allows(range, KeyUse::Read).then_some(()).ok_or("may not read these keys")
+        self.rights.decide_query(&Query::decode(query).or(Err(UNREADABLE))?)
     }
 
     fn denied(&self, what: &str) -> Status {
@@ -339,10 +334,6 @@ mod tests {
             success: Vec::new(),
             failure: vec![RequestOp { request: Some(otherwise) }],
         };
-        let revoke = |prefixes: &[&'static str]| Revoke {
-            prefixes: prefixes.iter().map(|&it| it.into()).collect(),
-            ..Revoke::new(1)
-        };
         for (request, may) in [
             (Request::Put(put("inbox/a", false)), true),
             (Request::Put(put("inbox/a", true)), false),
@@ -358,10 +349,8 @@ mod tests {
             (Request::Compact(CompactionRequest::default()), false),
             (Request::Grant(LeaseGrantRequest { ttl: 1, id: 1 }), true),
             (Request::Renew(LeaseKeepAliveRequest { id: 1 }), true),
-            (Request::Revoke(revoke(&["web/a", "inbox/"])), true),
-            (Request::Revoke(revoke(&["web/", "web"])), false),
-            (Request::Revoke(Revoke::new(1)), false),
-            (Request::Revoke(Revoke { serial: Some(1), ..revoke(&["web/"]) }), false),
+            (Request::Revoke(Revoke::new(1)), true),
+            (Request::Revoke(Revoke::expiry(1, 1)), false),
         ] {
             assert_eq!(web().command(&request.encode()).is_ok(), may, "{request:?}");
             assert!(client(&[""], &[]).command(&request.encode()).is_err(), "{request:?}");

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use futures_util::stream;
 use raft_api::pb;
+use raft_kv::auth::Identity;
 use raft_replica::{Backup, BackupFile, Refused, StorageError};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::{JoinSet, spawn_blocking};
@@ -66,14 +67,18 @@ impl BackupSender {
     }
 
     /// Starts a backup, and returns the responses for the client.
-    pub(super) fn send(&self, context: ServiceContext) -> BoxStream<pb::BackupResponse> {
+    pub(super) fn send(
+        &self,
+        context: ServiceContext,
+        identity: Identity,
+    ) -> BoxStream<pb::BackupResponse> {
         let (parts, mut received) = mpsc::channel(PARTS_MAX);
         let (place, stop) = (Arc::clone(&self.place).try_acquire_owned(), self.stop.clone());
         let mut task = JoinSet::new();
         task.spawn(async move {
             let sending = async {
                 let Ok(_place) = place else { return Err(BackupEnd::Refused(busy(&context))) };
-                send_file(&context, &parts).await
+                send_file(&context, &identity, &parts).await
             };
             let ended = tokio::select! {
                 biased;
@@ -104,14 +109,22 @@ fn busy(context: &ServiceContext) -> pb::Header {
     pb::Header { message: format!("{} is sending another backup", context.node.id), ..header }
 }
 
-async fn send_file(context: &ServiceContext, parts: &Parts) -> Result<(), BackupEnd> {
+async fn send_file(
+    context: &ServiceContext,
+    identity: &Identity,
+    parts: &Parts,
+) -> Result<(), BackupEnd> {
     let mut file = prepare(context, parts).await?;
+    // The node now knows all changes of the users that precede the request. It also follows later changes.
+    let check = || context.check_admin(identity).map_err(|denial| BackupEnd::Failed(denial.into()));
+    check()?;
     let header = Some(context.header(file.last()));
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
     send(parts, first).await?;
     loop {
         let (read, returned) = read(file).await;
         file = returned;
+        check()?;
         let data = read.map_err(|error| failed(context, &error))?;
         if data.is_empty() {
             let checksum = Some(file.checksum());

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use prost::Message as _;
 use raft_api::pb;
 use raft_etcd::{Backend, Client};
+use raft_kv::auth::Identity;
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Handler, HttpHandler, MessageCheck, Responder, UnaryHandler};
+use raft_rpc::server::{Admission, Handler, HttpHandler, MessageCheck, Responder, UnaryHandler};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -19,8 +20,7 @@ use tonic::Status;
 use tonic::codegen::http::{Extensions, HeaderMap, Version};
 
 use super::forwarding::Forwarder;
-use super::lease_rights::LeaseRights;
-use super::owners::{Forwarded, NODES};
+use super::owners::{self, Forwarded, NODES};
 use super::pages::{self, PageQueries};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
@@ -31,14 +31,21 @@ use crate::transport::security::Remote;
 /// A client that has not read an answer after this time loses it if memory is short.
 const SLOW_ANSWER: Duration = Duration::from_secs(1);
 
-/// Serves the calls that only involve the replica.
+/// Serves the calls that only involve the replica. A call with a token has a clone with another identity.
 #[derive(Clone, Debug)]
 pub(crate) struct Calls {
+    pub(super) connection: Arc<ClientConnection>,
+    pub(super) identity: Identity,
+}
+
+/// What all calls of a connection share.
+#[derive(Debug)]
+pub(crate) struct ClientConnection {
     pub(crate) context: ServiceContext,
     pub(crate) remote: Remote,
     /// The rights of the client when it connected.
     pub(crate) access: Access,
-    /// The owner of the client's sessions.
+    /// The owner of the client's sessions, unless it has a token.
     pub(crate) client: Owner,
     /// Ends the streams when the node stops, because the listener waits for them.
     pub(crate) stop: CancellationToken,
@@ -68,47 +75,63 @@ impl Handler for Calls {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
-            let Self { context, client, stop, .. } = self.clone();
-            let (stop, rights) = (stop.cancelled_owned(), self.lease_rights());
-            StreamHandler::new(|it| Proposals::new(context, client, rights, it, stop).serve())
+            let ClientConnection { context, stop, etcd, .. } = &*self.connection;
+            let (context, client, identity) =
+                (context.clone(), self.owner(), self.identity.clone());
+            let (stop, lost) = (stop.clone(), etcd.as_ref().map(|it| it.rights_lost(&identity)));
+            let stop = async move {
+                tokio::select! {
+                    () = stop.cancelled() => (),
+                    Some(()) = OptionFuture::from(lost) => (),
+                }
+            };
+            StreamHandler::new(|it| {
+                Proposals::new(context, client, Some(identity), it, stop).serve()
+            })
         })
     }
 
+    fn admit(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
+        self.admission(path, headers)
+    }
+
     fn permit(&self, path: &str) -> Result<(), Status> {
-        self.access.check_method(path)?;
-        self.etcd.as_ref().and_then(|_| raft_etcd::unsupported(path)).map_or(Ok(()), Err)
+        self.check_method(path)?;
+        self.connection.etcd.as_ref().and_then(|_| raft_etcd::unsupported(path)).map_or(Ok(()), Err)
     }
 
     fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
-        self.etcd.as_ref()?.kv_handler(path, headers, self.access.rights()?)
+        self.connection.etcd.as_ref()?.kv_handler(path, headers, &self.identity)
     }
 
     fn http_handler(&self) -> Option<HttpHandler> {
-        let shared = Arc::new((self.etcd.clone()?, self.clone()));
-        Some(HttpHandler::new(self.http_version, move |request| {
+        let shared = Arc::new((self.connection.etcd.clone()?, self.clone()));
+        Some(HttpHandler::new(self.connection.http_version, move |request| {
             let shared = Arc::clone(&shared);
             async move { pages::respond(&shared.1, &shared.0, request).await }
         }))
     }
 
     fn message_check(&self, path: &str) -> Option<MessageCheck> {
-        self.access.message_check(path)
+        // The store checks the keys of a user.
+        let is_listed = matches!(self.identity, Identity::Listed(_));
+        is_listed.then(|| self.connection.access.message_check(path))?
     }
 
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
-        // Without a certificate, the rights never change.
-        self.remote.certificate.as_ref()?;
-        let Self { context, remote, access, .. } = self.clone();
-        Some(Box::pin(async move { context.access_ends(&remote, &access).await }))
+        // Without a certificate, the cluster file has no rights that could change.
+        self.connection.remote.certificate.as_ref()?;
+        let it = Arc::clone(&self.connection);
+        Some(Box::pin(async move { it.context.access_ends(&it.remote, &it.access).await }))
     }
 
     fn eviction(&self) -> Option<BoxFuture<'static, ()>> {
-        let budget = Arc::clone(&self.context.node.budget);
+        let budget = Arc::clone(&self.connection.context.node.budget);
         Some(Box::pin(async move { budget.gauge.eviction().await }))
     }
 
     fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
-        let budget = Arc::clone(&self.context.node.budget);
+        let budget = Arc::clone(&self.connection.context.node.budget);
         Some(Box::pin(async move {
             sleep(SLOW_ANSWER).await;
             while budget.gauge.free() > 0 {
@@ -118,14 +141,9 @@ impl Handler for Calls {
     }
 
     fn describe(&self, call: &mut Extensions) {
-        call.insert(self.client.clone());
-        call.insert(Arc::clone(&self.forwarder));
-        if let Some(rights) = self.lease_rights() {
-            call.insert(rights);
-        }
-        if let Some(rights) = self.access.rights().cloned() {
-            call.insert(Client { rights, stop: self.stop.clone() });
-        }
+        call.insert(self.owner());
+        call.insert(Arc::clone(&self.connection.forwarder));
+        call.insert(Client { identity: self.identity.clone(), stop: self.connection.stop.clone() });
     }
 
     fn leaves_to_routes(&self, headers: &HeaderMap) -> bool {
@@ -134,12 +152,9 @@ impl Handler for Calls {
 
     fn method(&self, path: &str) -> Option<Method> {
         match path {
-            // The check of leases must wait, which only tonic's services can do.
-            "/raft.v1.ManagementRpc/Propose" if self.lease_rights().is_none() => {
-                Some(Method::Propose)
-            }
+            "/raft.v1.ManagementRpc/Propose" => Some(Method::Propose),
             "/raft.v1.ManagementRpc/Query" => Some(Method::Query),
-            "/raft.v1.ManagementRpc/OpenSession" if self.client == NODES => {
+            "/raft.v1.ManagementRpc/OpenSession" if self.owner() == NODES => {
                 Some(Method::ForwardedOpening)
             }
             _ => None,
@@ -152,7 +167,13 @@ impl Handler for Calls {
         message: Bytes,
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
-        take_up(&self.context, &self.client, method, message, responder)
+        take_up(
+            &self.connection.context,
+            (&self.owner(), Some(&self.identity)),
+            method,
+            message,
+            responder,
+        )
     }
 
     fn answer(
@@ -161,7 +182,9 @@ impl Handler for Calls {
         reply: Option<ReplyMessage>,
         out: &mut BytesMut,
     ) -> Result<(), Status> {
-        answer(&self.context, method, reply, out)
+        let context = &self.connection.context;
+        reply.as_ref().and_then(|reply| context.denial_of(&reply.ended)).map_or(Ok(()), Err)?;
+        answer(context, method, reply, out)
     }
 
     fn is_read(&self, method: Method) -> bool {
@@ -170,16 +193,20 @@ impl Handler for Calls {
 }
 
 impl Calls {
-    fn lease_rights(&self) -> Option<LeaseRights> {
-        let Access::Keys(keys) = &self.access else { return None };
-        Some(LeaseRights { etcd: self.etcd.clone()?, rights: keys.rights.clone() })
+    pub(crate) fn new(connection: ClientConnection) -> Self {
+        let identity = connection.access.identity(&connection.context.node.config.auth);
+        Self { connection: Arc::new(connection), identity }
+    }
+
+    fn owner(&self) -> Owner {
+        owners::of_token(&self.identity).unwrap_or_else(|| self.connection.client.clone())
     }
 }
 
-/// Passes a call of this sender to the replica. The port for peers uses this too.
+/// Passes a call of this sender to the replica. The port for peers uses this too, without an identity.
 pub(super) fn take_up(
     context: &ServiceContext,
-    sender: &Owner,
+    (sender, identity): (&Owner, Option<&Identity>),
     method: Method,
     message: Bytes,
     responder: Responder<ReplyMessage>,
@@ -188,7 +215,11 @@ pub(super) fn take_up(
         Method::Propose => {
             let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
             let client = request.owner(sender);
-            command(request.data, request.session).map(|kind| Operation::write(kind, client))
+            let data = match identity {
+                Some(identity) => context.command_for(identity, request.data)?,
+                None => request.data,
+            };
+            command(data, request.session).map(|kind| Operation::write(kind, client))
         }
         Method::ForwardedOpening => {
             let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
@@ -197,7 +228,8 @@ pub(super) fn take_up(
         Method::Query => {
             let pb::QueryRequest { data, consistency: wire } =
                 pb::QueryRequest::decode(message).map_err(|error| unreadable(&error))?;
-            Ok(Operation::Query { query: data, consistency: consistency(wire) })
+            let query = context.query_for(identity.unwrap_or(&Identity::Anonymous), data)?;
+            Ok(Operation::Query { query, consistency: consistency(wire) })
         }
     };
     Ok(match operation {

@@ -9,6 +9,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 
 use super::management::Management;
+use super::rights::identity_of;
 use super::{lifecycle, mismatch};
 use crate::memory::available;
 use crate::process::clock::wall_ms;
@@ -108,9 +109,11 @@ impl ClusterRpc for Management {
 
     async fn backup(
         &self,
-        _request: Request<pb::BackupRequest>,
+        request: Request<pb::BackupRequest>,
     ) -> Result<Response<BoxStream<pb::BackupResponse>>, Status> {
-        Ok(Response::new(self.context.node.backups.send(self.context.clone())))
+        Ok(Response::new(
+            self.context.node.backups.send(self.context.clone(), identity_of(&request)),
+        ))
     }
 
     async fn found(
@@ -141,11 +144,15 @@ impl ClusterRpc for Management {
 
     async fn upgrade(
         &self,
-        _request: Request<pb::UpgradeRequest>,
+        request: Request<pb::UpgradeRequest>,
     ) -> Result<Response<pb::UpgradeResponse>, Status> {
         let identity = &self.context.node.identity;
         let before = identity.used();
-        let header = match self.context.handle.upgrade().await {
+        let ended = match self.context.confirm_admin(identity_of(&request)).await? {
+            Ok(()) => self.context.handle.upgrade().await,
+            Err(rejection) => Err(rejection),
+        };
+        let header = match ended {
             Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(Outcome::Applied { id, .. }) => self.context.header(id.index),
             Ok(other) => return Err(mismatch(&other)),

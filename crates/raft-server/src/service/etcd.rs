@@ -10,8 +10,9 @@ use raft_api::pb;
 use raft_core::NodeId;
 use raft_etcd::{
     Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
-    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, View,
+    MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View,
 };
+use raft_kv::auth::Auth;
 use raft_replica::{Consistency, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use tokio::sync::watch;
@@ -23,6 +24,7 @@ use super::forwarding::{ForwardError, Forwarder};
 use super::owners::NODES;
 use super::{ServiceContext, members, peer};
 use crate::handle::{Handle, OperationKind, Rejection, SharedInspection};
+use crate::process::background::lower_priority;
 
 /// The pause before a refused read is tried again. It ends early when the leader changes.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -38,20 +40,22 @@ struct EtcdNode {
     context: ServiceContext,
     forwarder: Arc<Forwarder>,
     view: watch::Receiver<View>,
+    auth: watch::Receiver<Arc<Auth>>,
     /// The highest index of a write that this node has answered. A follower answers before it applies.
     answered: AtomicU64,
 }
 
 /// Starts the backend of etcd's services.
-pub(super) fn start(forwarder: &Arc<Forwarder>) -> std::io::Result<Backend> {
+pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::io::Result<Backend> {
     let context = &forwarder.context;
     let node = EtcdNode {
         context: context.clone(),
         forwarder: Arc::clone(forwarder),
         view: context.handle.signals().view.subscribe(),
+        auth: context.handle.signals().auth.subscribe(),
         answered: AtomicU64::new(0),
     };
-    Backend::start(Arc::new(node), settings(context))
+    Backend::start(Arc::new(node), settings(context, token_key))
 }
 
 /// Makes a linearizable read as soon as there is a leader, so that the node can serve reads by itself if it
@@ -66,7 +70,20 @@ pub(super) async fn catch_up(handle: Handle) {
     }
 }
 
-fn settings(context: &ServiceContext) -> Settings {
+/// Warns once if clients need passwords, and anyone can do without them at the port for peers.
+pub(super) async fn warn_of_open_peers(context: ServiceContext) {
+    let mut auth = context.handle.signals().auth.subscribe();
+    if context.node.config.tls.peer_scheme() == "http"
+        && auth.wait_for(|auth| auth.is_enabled()).await.is_ok()
+    {
+        tracing::warn!(
+            node = %context.node.id,
+            "passwords do not protect the port for peers: use TLS there, or let only the nodes reach it"
+        );
+    }
+}
+
+fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
     let (config, budget) = (&context.node.config, &context.node.budget);
     let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let request_bytes_max = config.etcd.request_bytes_max;
@@ -80,6 +97,11 @@ fn settings(context: &ServiceContext) -> Settings {
         call_bytes_max: context.handle.bytes_max(),
         stream_bytes_max: budget.for_buffers() / 2,
         response_bytes_max: RESPONSE_BYTES_MAX.min(budget.bytes / 4),
+        bcrypt_cost: config.auth.bcrypt_cost,
+        lower_priority,
+        token_key: token_key.into(),
+        token_ttl: config.auth.token_ttl,
+        root_password_file: config.auth.root_password_file.clone(),
     }
 }
 
@@ -170,6 +192,14 @@ impl Node for EtcdNode {
 
     fn view(&self) -> &watch::Receiver<View> {
         &self.view
+    }
+
+    fn auth(&self) -> &watch::Receiver<Arc<Auth>> {
+        &self.auth
+    }
+
+    fn is_member(&self, id: u64) -> bool {
+        self.context.node.address_book.members().contains(&NodeId(id))
     }
 
     fn cluster_id(&self) -> u64 {

@@ -8,6 +8,7 @@ use raft_api::pb;
 use raft_api::pb::kv_server::Kv;
 use raft_core::Index;
 use raft_etcd::until_of;
+use raft_kv::auth::Identity;
 use raft_kv::{Answer, Command, Query, Reply};
 use raft_replica::Owner;
 use raft_rpc::{Reservation, ResponseBudget};
@@ -15,12 +16,27 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::forwarding::Forwarder;
+use super::rights::identity_of;
 use super::{consistency, owners};
 
 /// `raft.v1.Kv`. A request that was not served ends with an error, and never with a response that
 /// looks like an answer from the store.
 #[derive(Debug)]
 pub(crate) struct KvService(pub(crate) Arc<Forwarder>);
+
+/// What the service knows about a call besides its message.
+struct KvCall {
+    identity: Identity,
+    client: Owner,
+    until: Instant,
+}
+
+impl KvCall {
+    fn of<T>(request: &Request<T>) -> Self {
+        let (identity, client) = (identity_of(request), owners::of_call(request));
+        Self { identity, client, until: until_of(request) }
+    }
+}
 
 #[tonic::async_trait]
 impl Kv for KvService {
@@ -38,11 +54,9 @@ impl Kv for KvService {
         &self,
         request: Request<pb::PutRequest>,
     ) -> Result<Response<pb::PutResponse>, Status> {
-        let until = until_of(&request);
-        let client = owners::of_call(&request);
+        let call = KvCall::of(&request);
         let pb::PutRequest { key, value, session } = request.into_inner();
-        let (header, reply) =
-            self.write(&Command::Put { key, value }, session, until, client).await?;
+        let (header, reply) = self.write(&Command::Put { key, value }, session, call).await?;
         let Reply::Put { replaced } = reply else { return Err(reply_mismatch(&reply)) };
         Ok(Response::new(pb::PutResponse { header: Some(header), replaced }))
     }
@@ -51,10 +65,10 @@ impl Kv for KvService {
         &self,
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
-        let (until, room) = (until_of(&request), response_budget_of(&request));
+        let (call, room) = (KvCall::of(&request), response_budget_of(&request));
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
-        let (header, answer, reservation) = self.read(&query, consistency, until, room).await?;
+        let (header, answer, reservation) = self.read(&query, consistency, call, room).await?;
         let Answer::Value(value) = answer else { return Err(reply_mismatch(&answer)) };
         let found = pb::GetResponse { header: Some(header), value };
         Ok(response(fit_message_limit(found, |found| &mut found.header), reservation))
@@ -64,10 +78,9 @@ impl Kv for KvService {
         &self,
         request: Request<pb::DeleteRequest>,
     ) -> Result<Response<pb::DeleteResponse>, Status> {
-        let until = until_of(&request);
-        let client = owners::of_call(&request);
+        let call = KvCall::of(&request);
         let pb::DeleteRequest { key, session } = request.into_inner();
-        let (header, reply) = self.write(&Command::Delete { key }, session, until, client).await?;
+        let (header, reply) = self.write(&Command::Delete { key }, session, call).await?;
         let Reply::Deleted { existed } = reply else { return Err(reply_mismatch(&reply)) };
         Ok(Response::new(pb::DeleteResponse { header: Some(header), existed }))
     }
@@ -76,11 +89,11 @@ impl Kv for KvService {
         &self,
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
-        let (until, room) = (until_of(&request), response_budget_of(&request));
-        let client = owners::of_call(&request);
+        let (call, room) = (KvCall::of(&request), response_budget_of(&request));
+        let until = call.until;
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
-        let (header, reply) = self.write(&command, session, until, client).await?;
+        let (header, reply) = self.write(&command, session, call).await?;
         let Reply::Cas { swapped, actual } = reply else { return Err(reply_mismatch(&reply)) };
         let reservation = match (&actual, room) {
             // The swap failed, so an error that means "not done" is correct.
@@ -98,10 +111,10 @@ impl Kv for KvService {
         &self,
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
-        let (until, room) = (until_of(&request), response_budget_of(&request));
+        let (call, room) = (KvCall::of(&request), response_budget_of(&request));
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
-        let (header, answer, reservation) = self.read(&query, consistency, until, room).await?;
+        let (header, answer, reservation) = self.read(&query, consistency, call, room).await?;
         let Answer::Pairs { pairs, more } = answer else { return Err(reply_mismatch(&answer)) };
         let pairs = pairs.into_iter().map(|(key, value)| pb::KeyValue { key, value }).collect();
         Ok(response(pb::RangeResponse { header: Some(header), pairs, more }, reservation))
@@ -113,12 +126,12 @@ impl KvService {
         &self,
         change: &Command,
         session: Option<pb::Session>,
-        until: Instant,
-        client: Owner,
+        KvCall { identity, client, until }: KvCall,
     ) -> Result<(pb::Header, Reply), Status> {
-        let command = change.encode();
+        let command = self.0.context.command_for(&identity, change.encode())?;
         let written = self.0.write(command, session, client, until).await;
         let written = written.map_err(|failure| failure.into_status(until))?;
+        self.0.context.check_result(&written.result)?;
         match Reply::decode(&written.result).map_err(|error| unreadable(&error))? {
             Reply::Invalid(why) => Err(self.0.invalid(&why).into_status(until)),
             reply => Ok((self.header(written.index), reply)),
@@ -129,12 +142,13 @@ impl KvService {
         &self,
         query: &Query,
         wire: i32,
-        until: Instant,
+        KvCall { identity, until, .. }: KvCall,
         room: Option<ResponseBudget>,
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
-        let query = query.encode();
+        let query = self.0.context.query_for(&identity, query.encode())?;
         let read = self.0.read(query, consistency(wire), until, room).await;
         let (read, reservation) = read.map_err(|failure| failure.into_status(until))?;
+        self.0.context.check_result(&read.result)?;
         let answer = Answer::decode(&read.result).map_err(|error| unreadable(&error))?;
         Ok((self.header(read.index), answer, reservation))
     }

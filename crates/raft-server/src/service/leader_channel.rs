@@ -84,10 +84,13 @@ impl LeaderChannel {
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
         let mut open = self.open.lock().await;
-        if let Some(open) = open.as_ref().filter(|open| open.leader == leader) {
+        let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
+        // After an upgrade, the port for clients may need a password.
+        let fits =
+            |it: &&Arc<LeaderConnection>| it.leader == leader && (is_old || it.writes.is_some());
+        if let Some(open) = open.as_ref().filter(fits) {
             return Ok(Arc::clone(open));
         }
-        let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
         let (paths, addresses) = if is_old && !context.node.security.separates_ports() {
             (&AT_CLIENT_PORT, vec![context.client_address(Some(leader))])
         } else {

@@ -5,12 +5,11 @@ use raft_api::pb::management_rpc_server::ManagementRpc;
 use std::sync::atomic::Ordering;
 
 use raft_api::contact::{NodeAddresses, members_from_wire, members_to_wire, roles_from_wire};
-use raft_api::reason::Reason;
 use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::lease_rights::LeaseRights;
+use super::rights::identity_of;
 use super::{
     ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
 };
@@ -70,7 +69,8 @@ impl ManagementRpc for Management {
         &self,
         request: Request<pb::SetConfigurationRequest>,
     ) -> Reply<pb::SetConfigurationResponse> {
-        let ended = match requested_change(request.into_inner()) {
+        let confirmed = self.context.confirm_admin(identity_of(&request)).await?;
+        let ended = match confirmed.and_then(|()| requested_change(request.into_inner())) {
             Ok(change) => self.context.handle.change_membership(change).await,
             Err(rejection) => Err(rejection),
         };
@@ -91,6 +91,10 @@ impl ManagementRpc for Management {
         &self,
         request: Request<pb::TransferLeadershipRequest>,
     ) -> Reply<pb::TransferLeadershipResponse> {
+        if let Err(rejection) = self.context.confirm_admin(identity_of(&request)).await? {
+            let header = Some(self.context.refused(rejection));
+            return Ok(Response::new(pb::TransferLeadershipResponse { header }));
+        }
         let to = Some(request.into_inner().to).filter(|&to| to != 0).map(NodeId);
         let header = match self.context.handle.transfer(to).await {
             Ok(Outcome::Done) => self.context.header(Index(0)),
@@ -116,19 +120,14 @@ impl ManagementRpc for Management {
         self.context.opened(ended).map(Response::new)
     }
 
-    async fn propose(&self, request: Request<pb::ProposeRequest>) -> Reply<pb::ProposeResponse> {
-        let rights = request.extensions().get::<LeaseRights>();
-        if let Some(check) = rights.and_then(|rights| rights.check(&request.get_ref().data)) {
-            match check.await {
-                Ok(()) => (),
-                Err(Rejection::Denied(why)) => {
-                    return Err(Reason::Denied.attach(Status::permission_denied(why)));
-                }
-                Err(rejection) => return self.context.proposed(Err(rejection)).map(Response::from),
-            }
-        }
+    async fn propose(
+        &self,
+        mut request: Request<pb::ProposeRequest>,
+    ) -> Reply<pb::ProposeResponse> {
+        let data = std::mem::take(&mut request.get_mut().data);
+        request.get_mut().data = self.context.command_for(&identity_of(&request), data)?;
         if let Some(forwarder) = relay::forwarder_of(&request) {
-            return Ok(relay::propose(&forwarder, request).await.into());
+            return Ok(relay::propose(&forwarder, request).await?.into());
         }
         let client = owners::of_call(&request);
         let pb::ProposeRequest { data, session } = request.into_inner();
@@ -136,6 +135,7 @@ impl ManagementRpc for Management {
             Ok(kind) => self.context.handle.propose(kind, client).await,
             Err(rejection) => Err(rejection),
         };
+        self.context.denial_of(&ended).map_or(Ok(()), Err)?;
         self.context.proposed(ended).map(Response::from)
     }
 
@@ -151,8 +151,11 @@ impl ManagementRpc for Management {
     }
 
     async fn query(&self, request: Request<pb::QueryRequest>) -> Reply<pb::QueryResponse> {
+        let identity = identity_of(&request);
         let pb::QueryRequest { data, consistency: wire } = request.into_inner();
-        let ended = self.context.handle.query(data, consistency(wire)).await;
+        let query = self.context.query_for(&identity, data)?;
+        let ended = self.context.handle.query(query, consistency(wire)).await;
+        self.context.denial_of(&ended).map_or(Ok(()), Err)?;
         self.context.queried(ended).map(Response::new)
     }
 

@@ -1,17 +1,21 @@
 //! Determines the client to which a session belongs.
 //!
-//! The name comes from the certificate of the connection. A node that forwards a request passes the name
-//! on, and the leader accepts a name in a request only from a node.
+//! The name comes from the token of the call, or else from the certificate of the connection. A node that forwards a
+//! request passes the name on, and the leader accepts a name in a request only from a sender that may use all sessions.
 
 use bytes::Bytes;
 use raft_api::certificate_names::{client_and_cluster, of_any_node};
 use raft_api::pb;
+use raft_kv::auth::Identity;
 use raft_replica::Owner;
 
 use crate::security::access::Access;
 
 /// The owner of the sessions that nodes open for themselves. No client's name begins with a dot.
 pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
+
+/// The beginning of the owner for a user with a token.
+const USER: &[u8] = b".user.";
 
 /// A `ProposeRequest`, or without data and session an `OpenSessionRequest`, with the client for which a
 /// node forwards it. Older programs skip the client.
@@ -34,6 +38,10 @@ impl Forwarded {
     pub(super) fn owner(&self, sender: &Owner) -> Owner {
         match &self.client {
             Some(name) if *sender == NODES => Owner::named(name.clone()),
+            // Without TLS, other nodes are anonymous.
+            Some(name) if *sender == Owner::ANONYMOUS && name.starts_with(USER) => {
+                Owner::named(name.clone())
+            }
             Some(_) | None => sender.clone(),
         }
     }
@@ -51,7 +59,14 @@ pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -
 
 /// The owner for a client whose certificate has this name, or none.
 pub(crate) fn of_client(name: Option<&str>) -> Owner {
+    let name = name.filter(|name| !name.starts_with('.'));
     name.map_or(UNKNOWN, |name| Owner::named(name.to_owned().into()))
+}
+
+/// The owner for a client with a token.
+pub(super) fn of_token(identity: &Identity) -> Option<Owner> {
+    let Identity::User { name, serial: Some(_) } = identity else { return None };
+    Some(Owner::named([USER, name.as_bytes()].concat().into()))
 }
 
 /// The owner of a call that tonic serves.

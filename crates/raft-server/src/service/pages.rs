@@ -39,7 +39,7 @@ async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Sta
     let busy = || Status::resource_exhausted("too many requests for pages at a time");
     let (answer, page) = oneshot::channel();
     let query = PageQuery { method: head.method, uri: head.uri, answer };
-    calls.pages.try_send(query).map_err(|_full| busy())?;
+    calls.connection.pages.try_send(query).map_err(|_full| busy())?;
     let page = page.await.map_err(|_closed| Status::unavailable("the node is shutting down"))?;
     let reservation = budget.try_take(page.body().len()).ok_or_else(busy)?;
     Ok(page.map(|text| Body::new(Full::new(reservation.hold(Bytes::from(text))))))

@@ -75,7 +75,7 @@ impl Handler for PeerService {
             let stop = async move {
                 let Self { context, remote, stop, .. } = service;
                 // The peer may have been removed since `permit`.
-                if access.check_method(PROPOSE_STREAM).is_ok() {
+                if access.check_member().is_ok() {
                     stop.run_until_cancelled(context.access_ends(&remote, &access)).await;
                 }
             };
@@ -117,7 +117,7 @@ impl Handler for PeerService {
         if path == STREAM || path == LIST_MEMBERS {
             Ok(())
         } else {
-            self.context.access_of(&self.remote).check_method(path)
+            self.context.access_of(&self.remote).check_member()
         }
     }
 
@@ -137,7 +137,13 @@ impl Handler for PeerService {
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
         if let ForwardMethod::Write(method) = method {
-            return calls::take_up(&self.context, &self.sender(), method, message, responder);
+            return calls::take_up(
+                &self.context,
+                (&self.sender(), None),
+                method,
+                message,
+                responder,
+            );
         }
         responder.tell(ReplyMessage { ended: Ok(Outcome::Done), applied: None });
         Ok(None)

@@ -8,19 +8,18 @@ use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use futures_util::TryFutureExt as _;
 use futures_util::future::BoxFuture;
 use prost::Message as _;
-use raft_api::reason::ProposeAnswer;
+use raft_api::reason::{ProposeAnswer, Reason};
+use raft_kv::auth::Identity;
 use raft_replica::{Outcome, Owner, Refused};
 use raft_rpc::{BidiStream, Disconnected};
 use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Code, Status};
 
-use super::lease_rights::LeaseRights;
 use super::owners::Forwarded;
 use super::{ServiceContext, command};
 use crate::handle::{
@@ -49,9 +48,8 @@ pub(crate) struct Proposals {
     context: ServiceContext,
     /// The sender of the writes.
     client: Owner,
-    rights: Option<LeaseRights>,
-    /// The write whose leases are being checked. No later request is read meanwhile.
-    checking: Option<BoxFuture<'static, Result<Write, Rejection>>>,
+    /// `None` for a node, whose commands contain the identities of its clients.
+    identity: Option<Identity>,
     /// The number of the stream.
     id: u64,
     stream: BidiStream,
@@ -76,7 +74,7 @@ impl Proposals {
     pub(super) fn new(
         context: ServiceContext,
         client: Owner,
-        rights: Option<LeaseRights>,
+        identity: Option<Identity>,
         stream: BidiStream,
         stop: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
@@ -86,8 +84,7 @@ impl Proposals {
         Self {
             context,
             client,
-            rights,
-            checking: None,
+            identity,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
             read_all: false,
@@ -144,8 +141,13 @@ impl Proposals {
         // The answers differ only in a few fields.
         let mut done = None;
         while self.stream.unsent() < UNSENT_MAX
-            && let Some(ReplyMessage { ended, .. }) = self.unsent.pop_front()
+            && let Some(ReplyMessage { mut ended, .. }) = self.unsent.pop_front()
         {
+            if self.identity.is_some()
+                && let Some(denial) = self.context.denial_of(&ended)
+            {
+                ended = Err(denial.into());
+            }
             self.context.handle.answers().count(OperationKind::Write, ended.as_ref().err());
             if let Ok(Outcome::Applied { id, result, duplicate }) = ended {
                 let new =
@@ -208,24 +210,20 @@ impl Proposals {
         while !self.read_all
             && self.read.len() < BATCH_WRITES.min(IN_FLIGHT_MAX - self.in_flight)
             && bytes < BATCH_BYTES
-            && self.poll_check(context).is_ready()
             && let Poll::Ready(message) = self.stream.poll_message(context)
         {
             let decode = |it| Forwarded::decode(it).map_err(|it| Status::internal(it.to_string()));
             match message.map(|message| message.and_then(decode)) {
                 Some(Ok(request)) => {
                     bytes += request.data.len();
-                    let check = self.rights.as_ref().and_then(|it| it.check(&request.data));
-                    match (check, self.check(request)) {
-                        (Some(check), Ok(write)) => {
-                            self.checking = Some(Box::pin(check.map_ok(|()| write)));
-                        }
-                        (_, write) => self.read.push_back(write),
-                    }
+                    self.read.push_back(self.check(request));
                 }
                 // An error status would end the stream, and the outcome of the earlier writes would be unknown.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
-                    self.read.push_back(Err(Rejection::Denied(status.message().to_owned())));
+                    self.read.push_back(Err(Rejection::Denied(
+                        Reason::Denied,
+                        status.message().to_owned(),
+                    )));
                 }
                 Some(Err(status)) => (self.read_all, self.broken) = (true, Some(status)),
                 None => self.read_all = true,
@@ -234,23 +232,18 @@ impl Proposals {
         !self.read.is_empty()
     }
 
-    /// Ready if no write waits for the check of its leases.
-    fn poll_check(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        if let Some(checking) = &mut self.checking {
-            self.read.push_back(ready!(checking.as_mut().poll(context)));
-            self.checking = None;
-        }
-        Poll::Ready(())
-    }
-
     fn check(&self, request: Forwarded) -> Result<Write, Rejection> {
-        let (client, bytes) = (request.owner(&self.client), request.data.len());
-        let kind = command(request.data, request.session)?;
-        self.context.handle.check_size(bytes).map(|()| Write { client, kind })
+        let client = request.owner(&self.client);
+        let data = match &self.identity {
+            Some(identity) => self.context.command_for(identity, request.data)?,
+            None => request.data,
+        };
+        self.context.handle.check_size(data.len())?;
+        Ok(Write { client, kind: command(data, request.session)? })
     }
 
     fn read_no_more(&mut self) {
-        (self.read_all, self.checking) = (true, None);
+        self.read_all = true;
         self.read.clear();
     }
 }
@@ -263,6 +256,6 @@ fn leads_no_longer(ended: &RequestResult) -> bool {
         Rejection::Replica(why) => {
             matches!(why, Refused::NotLeader { .. } | Refused::OutcomeUnknown)
         }
-        Rejection::Denied(_) | Rejection::TooLarge { .. } | Rejection::NoState => false,
+        Rejection::Denied(..) | Rejection::TooLarge { .. } | Rejection::NoState => false,
     }
 }

@@ -13,6 +13,7 @@ use tonic::Request;
 
 use super::forwarding::{Forwarder, Served};
 use super::owners;
+use super::rights::Denial;
 
 /// Returns the forwarder if the client has asked for it.
 pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
@@ -34,16 +35,17 @@ pub(super) async fn open_session(
 pub(super) async fn propose(
     forwarder: &Forwarder,
     request: Request<pb::ProposeRequest>,
-) -> ProposeAnswer {
+) -> Result<ProposeAnswer, Denial> {
     let (client, until) = (owners::of_call(&request), until_of(&request));
     let pb::ProposeRequest { data, session } = request.into_inner();
-    match forwarder.write(data, session, client, until).await {
+    Ok(match forwarder.write(data, session, client, until).await {
         Ok(Served { index, result, duplicate, .. }) => {
+            forwarder.context.check_result(&result)?;
             ProposeAnswer::done(forwarder.context.header(index), result, duplicate)
         }
         Err(failure) => {
             let (header, reason) = failure.into_refusal();
             ProposeAnswer::refused(header, reason)
         }
-    }
+    })
 }

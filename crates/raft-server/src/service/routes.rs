@@ -10,7 +10,7 @@ use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::{self, ClusterRpcServer};
 use raft_api::pb::kv_server::{self, KvServer};
 use raft_api::pb::management_rpc_server::{self, ManagementRpcServer};
-use raft_etcd::Backend;
+use raft_etcd::{Backend, SigningKey};
 use raft_rpc::KeepAlive;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -20,7 +20,7 @@ use tonic_health::pb::health_server::{self, HealthServer};
 use tonic_reflection::pb::v1::server_reflection_server::SERVICE_NAME as REFLECTION;
 use tonic_reflection::pb::v1alpha::server_reflection_server::SERVICE_NAME as REFLECTION_ALPHA;
 
-use crate::service::calls::Calls;
+use crate::service::calls::{Calls, ClientConnection};
 use crate::service::forwarding::Forwarder;
 use crate::service::health::GrpcHealthService;
 use crate::service::kv::KvService;
@@ -70,11 +70,15 @@ pub(crate) struct ClientServices {
 
 impl ClientServices {
     /// Prepares services that end at `stop`. Fails if a thread cannot start.
-    pub(crate) fn start(context: &ServiceContext, stop: CancellationToken) -> io::Result<Self> {
+    pub(crate) fn start(
+        context: &ServiceContext,
+        token_key: SigningKey,
+        stop: CancellationToken,
+    ) -> io::Result<Self> {
         let forwarder = Forwarder::new(context.clone(), message_max(context), stop.clone());
         let forwarder = Arc::new(forwarder);
         let has_keys = context.node.services == Services::WithKv;
-        let etcd = has_keys.then(|| etcd::start(&forwarder)).transpose()?;
+        let etcd = has_keys.then(|| etcd::start(&forwarder, token_key)).transpose()?;
         Ok(Self { forwarder, etcd, stop })
     }
 }
@@ -111,16 +115,18 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let incoming = accepted(port, PortRole::Clients, &context.node.security);
     let generation = Generation::new(stop.clone());
     let renewals = generation.renewals(&context.node.security);
-    let calls = move |socket: &Socket| Calls {
-        access: context.access_of(socket.remote()),
-        client: context.owner_of(socket.remote()),
-        remote: socket.remote().clone(),
-        context: context.clone(),
-        stop: generation.token(),
-        forwarder: Arc::clone(&forwarder),
-        etcd: etcd.clone(),
-        pages: pages.clone(),
-        http_version: socket.http_version(),
+    let calls = move |socket: &Socket| {
+        Calls::new(ClientConnection {
+            access: context.access_of(socket.remote()),
+            client: context.owner_of(socket.remote()),
+            remote: socket.remote().clone(),
+            context: context.clone(),
+            stop: generation.token(),
+            forwarder: Arc::clone(&forwarder),
+            etcd: etcd.clone(),
+            pages: pages.clone(),
+            http_version: socket.http_version(),
+        })
     };
     raft_rpc::server::serve_with_renewals(
         incoming,
@@ -163,6 +169,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         routes.add_service(limited!(KvServer::new(KvService(Arc::clone(forwarder)))));
         names.extend(raft_etcd::add_services(etcd, &mut routes, tasks));
         tasks.spawn(etcd::catch_up(context.handle.clone()));
+        tasks.spawn(etcd::warn_of_open_peers(context.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
     }
     names.extend([REFLECTION, REFLECTION_ALPHA]);

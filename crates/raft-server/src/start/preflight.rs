@@ -9,6 +9,7 @@ use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig, PortTls, TlsMode}
 use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
 use raft_console::units::ByteSize;
 use raft_core::{Membership, NodeId};
+use raft_etcd::{SigningKey, read_root_password};
 use raft_replica::{LockError, OpenError, ReadOnlyDisk};
 use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, timeout};
@@ -17,6 +18,7 @@ use super::addresses;
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
 use crate::program;
+use crate::service::Services;
 use crate::transport::security::Security;
 use crate::transport::{LocalNode, copies};
 
@@ -165,6 +167,28 @@ pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
         return Err(ServerError::Settings { reason, hint: "switch TLS on".to_owned() });
     }
     check_memory(config)
+}
+
+/// Refuses settings of the section `auth` that cannot protect the cluster.
+pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(), ServerError> {
+    let Some(file) = &config.auth.root_password_file else { return token_key(config).map(drop) };
+    let (reason, hint) = match read_root_password(file) {
+        _ if services != Services::WithKv => (
+            "only the key-value store has users and passwords".to_owned(),
+            "remove `auth.root_password_file`, and give rights to certificates in the section `access`",
+        ),
+        Err(reason) => (reason, "`auth.root_password_file` needs a file with one line"),
+        Ok(_) => return token_key(config).map(drop),
+    };
+    Err(ServerError::Settings { reason, hint: hint.to_owned() })
+}
+
+/// Reads or draws the key that signs tokens.
+pub(super) fn token_key(config: &ClusterSpec) -> Result<SigningKey, ServerError> {
+    SigningKey::new(config.auth.jwt.as_ref()).map_err(|why| ServerError::Settings {
+        reason: format!("the key for tokens cannot be used: {why}"),
+        hint: "correct `auth.jwt` or --auth-token. Without them, the nodes need no key".to_owned(),
+    })
 }
 
 /// Refuses a limit of the memory with which no node can work.

@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::disk_threads::{DiskThreads, Queues};
+use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
 use crate::error::ServerError;
@@ -132,7 +133,7 @@ impl<S: StateMachine> Running<S> {
         };
         let context = ServiceContext { handle, node: Arc::new(facts) };
         Ok(Self {
-            services: ClientServices::start(&context, leave.clone())
+            services: ClientServices::start(&context, token_key(config)?, leave.clone())
                 .map_err(ServerError::Thread)?,
             context,
             network,

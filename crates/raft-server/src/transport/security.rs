@@ -12,7 +12,7 @@ use futures_util::stream::{self, Stream, StreamExt};
 use raft_api::certificate_names::{client_and_cluster, of_any_node, of_node};
 use raft_api::cluster::ClusterSpec;
 use raft_api::reason::Reason;
-use raft_api::status_warnings::{DENIED, PEER_PORT};
+use raft_api::status_warnings::PEER_PORT;
 use raft_core::NodeId;
 use raft_rpc::tls::TlsError;
 use raft_rpc::tls::hosts::host_of;
@@ -214,7 +214,7 @@ impl Security {
         has_keys: bool,
     ) -> Access {
         let (Some(tls), Some(certificate)) = (&self.0, &remote.certificate) else {
-            return Access::Full;
+            return Access::Open(None);
         };
         let refused = |why: String| Access::None(Reason::Certificate, why.into());
         let client = match (&tls.naming, remote.role) {
@@ -256,18 +256,13 @@ impl Security {
             (Naming::Hosts(_), PortRole::Clients) => certificate.common_name.as_deref(),
         };
         let rules = tls.rules.read();
-        let Some(rules) = &*rules else { return Access::Full };
+        let Some(rules) = &*rules else { return Access::Open(client.map(Arc::from)) };
         let Some(client) = client else {
             return refused(
                 "the certificate has no common name that identifies a client".to_owned(),
             );
         };
-        let Some(rights) = rules.get(client) else {
-            let why = format!(
-                "{DENIED}: the section `access` of the cluster file does not name {client}"
-            );
-            return Access::None(Reason::Denied, why.into());
-        };
+        let Some(rights) = rules.get(client) else { return Access::Unlisted(client.into()) };
         Access::of(client, rights, has_keys)
     }
 

@@ -168,7 +168,7 @@ async fn refused_requests_change_nothing_and_keep_their_connection() {
             (put(3_000_000), 429, "the body of the request has more than 2097152 bytes"),
             (get("/v3/kv/put"), 501, "Method Not Allowed"),
             (post("kv/nothing", ""), 404, "Not Found"),
-            (post("auth/user/add", ""), 501, "no users"),
+            (post("maintenance/downgrade", ""), 501, "older formats"),
             (post("watch", "{"), 400, r#""grpc_code":3"#),
         ] {
             let answer = client.text(request).await;

@@ -123,13 +123,11 @@ async fn every_node_serves_and_describes_the_cluster() {
     assert_eq!(second.client_ur_ls, [format!("http://{}", cluster.client_address(2))]);
     let login = AuthClient::new(channel.clone()).authenticate(AuthenticateRequest::default()).await;
     assert_error(login, Code::FailedPrecondition, "etcdserver: authentication is not enabled");
-    for (method, hint) in [("Auth/AuthEnable", "`access`"), ("KV/RangeStream", "`Range`")] {
-        let mut grpc = Grpc::new(channel.clone());
-        grpc.ready().await.unwrap();
-        let path = format!("/etcdserverpb.{method}").try_into().unwrap();
-        let answer = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
-        assert_error(answer, Code::Unimplemented, hint);
-    }
+    let mut grpc = Grpc::new(channel);
+    grpc.ready().await.unwrap();
+    let path = "/etcdserverpb.KV/RangeStream".try_into().unwrap();
+    let answer = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
+    assert_error(answer, Code::Unimplemented, "`Range`");
 }
 
 #[tokio::test]

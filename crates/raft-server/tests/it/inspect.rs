@@ -102,7 +102,7 @@ async fn inspect_shows_a_data_dir() {
     let told = json(&dir);
     assert_eq!((&told["log"]["last"]["index"], &told["in_use"]), (&last.into(), &false.into()));
     assert_eq!(told["members"]["voters"], serde_json::json!([1]));
-    assert!(told["rules"] == 2 && shown.contains("\nrules       version 2\n"), "{shown}");
+    assert!(told["rules"] == 3 && shown.contains("\nrules       version 3\n"), "{shown}");
     assert_eq!(told["identity"]["cluster_id"], *id);
     assert!(all_files(&dir) == before, "a look changes nothing");
 

@@ -60,3 +60,4 @@ mod trace;
 mod typed;
 mod unread;
 mod upgrade;
+mod users;

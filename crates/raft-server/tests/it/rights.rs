@@ -216,7 +216,8 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
         let delete = etcd::DeleteRangeRequest { key: name.into(), ..Default::default() };
         let compare = vec![etcd::Compare { key: name.into(), ..Default::default() }];
         let txn = etcd::TxnRequest { compare, ..Default::default() };
-        let revoke = Revoke { prefixes: vec![name.into()], ..Revoke::new(1) };
+        let serial = (name == "secret").then_some(1);
+        let revoke = Revoke { serial, ..Revoke::new(1) };
         let answers = [
             call(&web, "/etcdserverpb.KV/Put", put.clone()).await,
             call(&web, "/etcdserverpb.KV/Range", range).await,
@@ -275,6 +276,8 @@ async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
             exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
         let done: Vec<_> = answers.iter().map(|it| it.response.success).collect();
         assert_eq!(done, [may, may, may, true]);
+        let revoke = proposal(StoreRequest::Revoke(Revoke::new(id)));
+        assert_eq!(call(&web, "ManagementRpc/Propose", revoke).await, expected);
     }
 }
 

@@ -128,7 +128,7 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
         .await;
     };
     tokio::join!(ask(1), ask(2), ask(3));
-    assert_eq!(cluster.identity(cluster.leader().await).await.rules, 2);
+    assert_eq!(cluster.identity(cluster.leader().await).await.rules, raft_kv::RULES_MAX);
 }
 
 /// A cluster that was created by an older program is upgraded on request, while clients write. It
@@ -162,7 +162,7 @@ async fn an_old_cluster_is_upgraded_under_load() {
         let answer = cluster.upgrade(leader).await;
         assert!(answer.header.as_ref().unwrap().success, "{answer:?}");
         assert_eq!((answer.level_before, answer.level), (1, LEVEL_MAX));
-        assert_eq!((answer.rules_before, answer.rules), (1, 2));
+        assert_eq!((answer.rules_before, answer.rules), (1, raft_kv::RULES_MAX));
         assert!(cluster.grant_at(leader).await.success);
         let before = written.load(Ordering::Relaxed);
         until("more writes", async || before + 20 <= written.load(Ordering::Relaxed)).await;

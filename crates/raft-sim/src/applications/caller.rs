@@ -1,9 +1,11 @@
 //! An application that makes one call at a time. Its [`Role`] chooses the calls. It has no session, so
 //! it repeats a write only after a refusal.
 
+use bytes::Bytes;
 use lin_check::store::{Action, Reply, Step, Txn};
 use raft_core::NodeId;
-use raft_kv::messages::{LeaseGrantRequest, LeaseKeepAliveRequest, TxnRequest};
+use raft_kv::auth::AuthChange;
+use raft_kv::messages::{LeaseGrantRequest, LeaseKeepAliveRequest, PutResponse, TxnRequest};
 use raft_kv::request::{Request, Response, Revoke, StoreError};
 use raft_replica::{Outcome, Refused, RequestKind};
 
@@ -36,6 +38,8 @@ pub(super) enum Intent {
     Revoke(i64),
     /// A command without a record.
     Write(Request),
+    /// An encoded command without a record. A change of the users ends like a put, or fails as malformed.
+    Command(Bytes),
     /// A linearizable read without a record.
     Read(TxnRequest),
 }
@@ -129,7 +133,13 @@ impl Caller {
         call.is_sent = false;
         let ending = match outcome {
             Outcome::Applied { result, .. } | Outcome::Read { result, .. } => {
-                Reply::Done(Response::decode(&result).expect("the store's responses are sound"))
+                let of_change = AuthChange::decode_result(&result).map(|changed| {
+                    changed
+                        .map(|_| Response::Put(PutResponse::default()))
+                        .or(Err(StoreError::Malformed))
+                });
+                let response = of_change.or_else(|| Response::decode(&result));
+                Reply::Done(response.expect("the store's responses are sound"))
             }
             Outcome::Refused(Refused::OutcomeUnknown) => Reply::Unknown,
             // Before the upgrade, the commands are invalid.
@@ -192,6 +202,12 @@ impl Intent {
             &Self::Renew(id) => Request::Renew(LeaseKeepAliveRequest { id }),
             &Self::Revoke(id) => Request::Revoke(Revoke::new(id)),
             Self::Write(request) => request.clone(),
+            Self::Command(command) => {
+                return Ask::Write(RequestKind::Command {
+                    session: None,
+                    command: command.clone(),
+                });
+            }
         };
         Ask::Write(RequestKind::Command { session: None, command: request.encode() })
     }
@@ -229,7 +245,7 @@ impl Intent {
                 });
                 Action::Revoke { lease, reply }
             }
-            Self::Write(_) | Self::Read(_) => return None,
+            Self::Write(_) | Self::Command(_) | Self::Read(_) => return None,
         })
     }
 }

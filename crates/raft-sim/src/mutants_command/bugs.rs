@@ -71,8 +71,8 @@ impl fmt::Display for Finder {
 }
 
 /// The files of the list, in the order in which the command looks for the bugs.
-const FILES: [&str; 7] =
-    ["elections", "replication", "clients", "reads", "members", "storage", "revisions"];
+const FILES: [&str; 8] =
+    ["elections", "replication", "clients", "reads", "members", "storage", "revisions", "users"];
 
 /// All bugs.
 pub(super) fn all() -> io::Result<Vec<Bug>> {

@@ -82,6 +82,7 @@ impl Scenario {
             ("writers", &mut self.workload.writers),
             ("watchers", &mut self.workload.watchers),
             ("holders", &mut self.workload.holders),
+            ("users", &mut self.workload.has_users),
             ("heartbeat", &mut core.heartbeat),
             ("election_timeout", &mut core.election_timeout),
             ("election_jitter", &mut core.election_jitter),

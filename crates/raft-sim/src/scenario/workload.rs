@@ -10,6 +10,7 @@ pub(super) const APPLICATIONS_MAX: u64 = 16;
 
 /// The applications of a run. By default there are none, and the store keeps version 1 of its rules.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
 pub(crate) struct Workload {
     /// Whether the store gets version 2 of its rules. Otherwise the other settings have no effect.
     pub(crate) has_revisions: bool,
@@ -23,6 +24,8 @@ pub(crate) struct Workload {
     pub(crate) watchers: u64,
     /// The number of applications that hold leases and locks.
     pub(crate) holders: u64,
+    /// Whether an application changes the rights of users.
+    pub(crate) has_users: bool,
 }
 
 impl Scenario {
@@ -40,6 +43,7 @@ impl Scenario {
             writers: rng.between(1, 3),
             watchers: rng.between(1, 3),
             holders: rng.pick(&[0, 2, 3, 3]),
+            has_users: Rng::stream(self.seed, "users").chance(400),
         };
         let padding = self.padding.min(100);
         // A quota leaves room for some keys and leases of the applications, of about 300 bytes each.

@@ -44,4 +44,6 @@ sometimes! {
     LockPassed = "locks that passed to a waiting client",
     /// A client got a lock that its holder had abandoned.
     LockPassedAfterExpiry = "locks that passed on after an expiry",
+    /// The store denied the write of a user after a revocation.
+    WriteDenied = "writes denied after a revocation",
 }

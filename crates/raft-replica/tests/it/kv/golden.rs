@@ -8,11 +8,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raft_core::NodeId;
-use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
+use raft_kv::Store;
+use raft_kv::auth::{AuthChange, ChangeKind, Identity, Rights, TokenKey};
+use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest, Permission};
 use raft_kv::request::{Request, Revoke, StoreError};
 use raft_replica::{
-    Disk, KvStore, LEVEL_MAX, Options, Outcome, ReadOnlyDisk, RealDisk, Refused, force_new_cluster,
-    inspect, restore_backup,
+    Disk, KvStore, LEVEL_MAX, Options, Outcome, ReadOnlyDisk, RealDisk, Refused, RequestKind,
+    force_new_cluster, inspect, restore_backup,
 };
 use tempfile::{TempDir, tempdir};
 
@@ -22,7 +24,8 @@ use crate::golden::{copy, golden, remove_needless_files};
 use crate::machine::{Only, options};
 
 const RELEASED: [&str; 2] = ["level1-rules1", "level3-rules1"];
-const NEWEST: &str = "level4-rules2";
+const WITHOUT_USERS: &str = "level4-rules2";
+const NEWEST: &str = "level4-rules3";
 
 fn stored(name: &str) -> PathBuf {
     golden().join("kv").join(name)
@@ -114,21 +117,78 @@ fn released_data_is_upgraded() {
         for _ in 0..2 {
             drop(node);
             node = start(dir.path());
-            assert_eq!((node.replica.rules(), node.store()), (2, &expected), "{name}");
+            assert_eq!((node.replica.rules(), node.store()), (3, &expected), "{name}");
             assert_old_keys(&node);
             node.back_up();
         }
-        assert!(image(dir.path()).starts_with(b"raftkv2\n"));
+        assert!(image(dir.path()).starts_with(b"raftkv3\n"));
     }
+}
+
+/// Until the upgrade, the program that wrote the directory has the same hash and the same digest.
+#[test]
+fn rules_2_are_unchanged_and_can_be_upgraded() {
+    let dir = copy_of(WITHOUT_USERS);
+    let (stored, mut written) = (image(dir.path()), Vec::new());
+    Store::restore(&mut &*stored).unwrap().image().write_to(&mut written).unwrap();
+    assert_eq!(written, stored);
+    let mut node = start(dir.path());
+    run_all_requests(&mut node, 3);
+    let hash = node.replica.status(node.now()).state_hash;
+    assert_eq!(
+        (node.replica.rules(), hash, node.replica.digest()),
+        (2, 8_876_580_088_620_222_488, Some(11_251_695_143_473_520_136))
+    );
+
+    let before = node.store().clone();
+    node.upgrade(LEVEL_MAX);
+    assert!(node.store().iter().eq(before.iter()) && node.store().revision() == before.revision());
+    add_users(&mut node);
+    node.back_up();
+    let expected = node.store().clone();
+    drop(node);
+    assert_eq!(start(dir.path()).store(), &expected);
+}
+
+/// Gives each part of the users' image some content, and leaves authentication disabled.
+fn add_users(node: &mut KvNode) {
+    use ChangeKind::{
+        AddRole, AddTokenKey, AddUser, Disable, GrantPermission, GrantRole, SetUpRoot,
+    };
+    for kind in [SetUpRoot, AddUser, AddRole, GrantRole, GrantPermission, AddTokenKey, Disable] {
+        let change = AuthChange {
+            hash: Some("hash".into()),
+            permission: Some(Permission { perm_type: 2, key: "a".into(), range_end: "b".into() }),
+            token_key: Some(TokenKey { member: 1, public_key: "key".into() }),
+            revision: 1,
+            ..AuthChange::new(kind, "user", "role")
+        };
+        node.request(RequestKind::Command {
+            session: None,
+            command: Identity::NODE.change(&change),
+        });
+    }
+    let user = node.store().auth().identify(&"user".into(), u64::MAX).unwrap();
+    for identity in [
+        user,
+        Identity::Certificate("user".into()),
+        Identity::Listed(Rights::limited(&["a"], &["a"])),
+    ] {
+        let renewal = Request::Renew(LeaseKeepAliveRequest { id: 1 }).encode();
+        let command = node.store().auth().command_for(&identity, renewal).unwrap();
+        node.request(RequestKind::Command { session: None, command });
+    }
+    assert_eq!(node.store().auth().revision(), 7);
 }
 
 /// The same requests still give the stored image, and the same hash of all responses. If the directory is
 /// missing, this test prints the command that stores it.
 #[test]
-fn rules_2_are_unchanged() {
+fn rules_3_are_unchanged() {
     let new = tempdir().unwrap();
     let mut node = start(new.path());
     run_all_requests(&mut node, 1);
+    add_users(&mut node);
     node.back_up();
     run_all_requests(&mut node, 2);
     drop(node);
@@ -157,7 +217,10 @@ fn restored_and_recovered(name: &str) -> [TempDir; 2] {
 
 #[test]
 fn restored_revisions_never_go_back() {
-    for (dir, revision) in restored_and_recovered(NEWEST).iter().zip([6, 11]) {
+    for (dir, revision) in [WITHOUT_USERS, NEWEST]
+        .into_iter()
+        .flat_map(|name| restored_and_recovered(name).into_iter().zip([6, 11]))
+    {
         let mut node = start(dir.path());
         let skipped = revision + 1_000_000_000;
         assert_eq!((node.store().revision(), node.store().compacted()), (skipped, skipped));
@@ -177,6 +240,6 @@ fn restored_released_data_keeps_its_rules() {
         assert_eq!((node.replica.rules(), node.replica.awaits_rules()), (1, false));
         assert_eq!(node.store().get(b"key 1").unwrap(), "value 1");
         node.upgrade(LEVEL_MAX);
-        assert_eq!((node.replica.rules(), node.store().revision()), (2, 2));
+        assert_eq!((node.replica.rules(), node.store().revision()), (3, 2));
     }
 }

@@ -21,7 +21,7 @@ pub(crate) fn open_etcd_snapshot<S: StateMachine>(
 /// The strictest settings for a state of at most `bytes_max` bytes, as the quota counts them.
 pub(crate) fn importer(bytes_max: u64) -> Importer {
     let item_overhead = KvStore::default().item_overhead();
-    Importer { skips_checksum: false, ignores_auth: false, bytes_max, item_overhead }
+    Importer { skips_checksum: false, drops_auth: false, bytes_max, item_overhead }
 }
 
 pub(crate) fn read_etcd_snapshot(

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::NodeId;
-use raft_etcd::snapshot::{Importer, SnapshotError};
+use raft_etcd::snapshot::{AuthSummary, Imported, Importer, SnapshotError};
 use raft_replica::disk::UNFINISHED_RECOVERY;
 use raft_replica::{
     BackupError, Disk, DiskError, ForceNewClusterError, ForcedNewCluster, RealDisk, StateMachine,
@@ -22,7 +22,7 @@ use crate::memory::budget::MemoryBudget;
 #[derive(Debug, Default)]
 pub(crate) struct RestoreOptions {
     pub(crate) skips_checksum: bool,
-    pub(crate) ignores_auth: bool,
+    pub(crate) drops_auth: bool,
     /// Whether etcd's flags describe the new cluster.
     pub(crate) has_etcd_flags: bool,
     /// The contacts of further members, if the file is a snapshot of etcd.
@@ -36,8 +36,8 @@ pub(crate) struct Restored {
     pub(crate) state: ForcedNewCluster,
     /// The data directory of the new cluster's first node.
     pub(crate) data_dir: PathBuf,
-    /// The revision and the number of leases, if the file is a snapshot of etcd.
-    pub(crate) from_etcd: Option<(i64, usize)>,
+    /// The revision, the number of leases and the users, if the file is a snapshot of etcd.
+    pub(crate) from_etcd: Option<(i64, usize, AuthSummary)>,
 }
 
 /// An error that prevented the restoration.
@@ -62,7 +62,7 @@ pub(crate) fn restore<S: StateMachine>(
     (id, config): (NodeId, &ClusterSpec),
     options: RestoreOptions,
 ) -> Result<Restored, RestoreError> {
-    let RestoreOptions { skips_checksum, ignores_auth, has_etcd_flags, learners } = options;
+    let RestoreOptions { skips_checksum, drops_auth, has_etcd_flags, learners } = options;
     let member = only_member(config, id)?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
@@ -73,9 +73,10 @@ pub(crate) fn restore<S: StateMachine>(
         };
         let budget = MemoryBudget::of(config, member);
         let strict = importer(budget.quota.min(budget.bytes));
-        let read = read_etcd_snapshot(&Importer { skips_checksum, ignores_auth, ..strict }, &*file);
-        let store = read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?.store;
-        let numbers = (store.revision(), store.lease_count());
+        let read = read_etcd_snapshot(&Importer { skips_checksum, drops_auth, ..strict }, &*file);
+        let Imported { store, auth } =
+            read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?;
+        let numbers = (store.revision(), store.lease_count(), auth);
         let state =
             restore_store(store, (&disk, into), (id, new), learners).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(numbers)))

@@ -60,12 +60,8 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
     let contacts = others.iter().map(|member| member.encode_to_vec().into());
     let learners = (2..).map(NodeId).zip(contacts).collect();
     // `etcdutl` has checked the checksum, and removed it.
-    let options = RestoreOptions {
-        skips_checksum: true,
-        ignores_auth: false,
-        has_etcd_flags: true,
-        learners,
-    };
+    let options =
+        RestoreOptions { skips_checksum: true, drops_auth: false, has_etcd_flags: true, learners };
     let restored = restore::<S>(&database, (id, &config), options).map_err(|error| {
         if !matches!(error, RestoreError::Etcd(..)) {
             return error.into();

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use raft_core::Entry;
 use raft_kv::Command;
+use raft_kv::auth::{AuthChange, without_identity};
 use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
 use raft_kv::request::Request;
@@ -98,13 +99,14 @@ fn line(entry: &Entry, services: Services) -> Value {
                 put("sequence", session.sequence.into());
                 put("first_outstanding", session.first_outstanding.into());
             }
-            match (
-                services == Services::WithKv,
-                Command::decode(&command),
-                Request::decode(&command),
-            ) {
-                (true, Ok(command), _) => put_command(&mut fields, &command),
-                (true, _, Ok(request)) => fields.extend(request_fields(&request)),
+            let bare = command.slice_ref(without_identity(&command));
+            let decoded =
+                (Command::decode(&bare), Request::decode(&bare), AuthChange::of_command(&bare));
+            match decoded {
+                _ if services != Services::WithKv => put_bytes(&mut fields, "data", Some(&command)),
+                (Ok(command), ..) => put_command(&mut fields, &command),
+                (_, Ok(request), _) => fields.extend(request_fields(&request)),
+                (.., Some(change)) => fields.extend(auth_fields(change)),
                 _ => put_bytes(&mut fields, "data", Some(&command)),
             }
         }
@@ -152,6 +154,12 @@ fn request_fields(request: &Request) -> Map<String, Value> {
             fields_of("lease_revoke", [lease(it.id), ("is_expiry", it.serial.is_some().into())])
         }
     }
+}
+
+/// The fields leave the hash of a password out.
+fn auth_fields(change: AuthChange) -> Map<String, Value> {
+    let kind = ("change", format!("{:?}", change.kind()).into());
+    fields_of("auth", [kind, ("user", change.user.into()), ("role", change.role.into())])
 }
 
 fn put_fields(put: &PutRequest) -> Map<String, Value> {

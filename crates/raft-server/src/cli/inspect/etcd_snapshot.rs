@@ -18,7 +18,7 @@ pub(super) fn run(
     (path, name): (&Path, &Path),
     format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
-    let strict = Importer { ignores_auth: true, ..importer(available(1) / 3) };
+    let strict = importer(available(1) / 3);
     let (mut found, mut problem) = (read_etcd_snapshot(&strict, file), None);
     if matches!(found, Err(SnapshotError::NoChecksum)) {
         found = read_etcd_snapshot(&Importer { skips_checksum: true, ..strict }, file);
@@ -41,7 +41,9 @@ pub(super) fn run(
             json["leases"] = it.store.lease_count().into();
             json["bytes"] = it.store.bytes().into();
             json["quota_bytes"] = quota(it).into();
-            json["auth"] = it.has_auth.into();
+            json["auth"] = it.auth.is_enabled.into();
+            json["users"] = it.auth.users.into();
+            json["roles"] = it.auth.roles.into();
         }
         format!("{json:#}\n")
     } else {
@@ -55,23 +57,20 @@ pub(super) fn run(
     Ok(if problem.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
-fn text(name: &Path, Imported { store, has_auth }: &Imported, quota: u64) -> String {
+fn text(name: &Path, Imported { store, auth }: &Imported, quota: u64) -> String {
     format!(
         "{name}: a snapshot of etcd\n\
          revision    {revision}\n\
          state       {keys} keys, {bytes} bytes, {leases} leases\n\
          quota       at least {mib} MiB, and three times as much memory\n\
-         auth        {auth}\n\n",
+         auth        {state}, {users}\n\n",
         name = name.display(),
         revision = store.revision(),
         keys = store.len(),
         bytes = store.bytes(),
         leases = store.lease_count(),
         mib = quota.div_ceil(1 << 20),
-        auth = named(if *has_auth {
-            "enabled: `raft-server restore` needs --without-auth"
-        } else {
-            "off"
-        }),
+        state = if auth.is_enabled { "enabled" } else { "off" },
+        users = super::super::restore::users_in_words(auth),
     )
 }

@@ -57,7 +57,7 @@ const SETTINGS: [(&str, &str, &str); 11] = [
     (
         "Bitnami's chart",
         "http://CLIENT",
-        "ETCD_AUTH_TOKEN=jwt,priv-key=own.pem,sign-method=RS256,ttl=10m ETCD_LOG_LEVEL=INFO PLAIN",
+        "ETCD_AUTH_TOKEN=jwt,priv-key=own.pem,sign-method=ES384,ttl=10m ETCD_LOG_LEVEL=INFO PLAIN",
     ),
     ("APISIX and Patroni", "http://CLIENT", "ETCD_ENABLE_V2=true PLAIN"),
     (

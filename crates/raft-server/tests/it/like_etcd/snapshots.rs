@@ -178,7 +178,7 @@ async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
     std::fs::write(cluster.dir.path().join("etcd.db"), REAL).unwrap();
     let (code, output) =
         shell(cluster.dir.path(), "cat etcd.db | \"$0\" restore - --id 1 --without-auth");
-    assert_eq!(code, Some(0), "{output}");
+    assert!(code == Some(0) && output.contains("It has dropped 1 user and 1 role"), "{output}");
     cluster.start(1);
     let ((keys, leases), revision) = content(&cluster, 1).await;
     assert_eq!((keys.len(), leases.len(), revision), (54, 2, 1_000_001_012));
@@ -212,7 +212,6 @@ fn refused_snapshot_leaves_nothing_behind() {
         (&changed[..], REAL.len() as u64, "its checksum is wrong"),
         (REAL, 30_000, "it is cut short"),
         (REAL, 1 << 40, "does not end with a checksum"),
-        (REAL, REAL.len() as u64, "add --without-auth"),
     ] {
         std::fs::write(dir.join("etcd.db"), file).unwrap();
         std::fs::File::options()
@@ -224,7 +223,8 @@ fn refused_snapshot_leaves_nothing_behind() {
         refuse("--id 1", expected);
         refuse("--data-dir new/a", expected);
     }
-    refuse("--without-auth --quota-backend-bytes 8192", "more data than the 8192 bytes");
+    std::fs::write(dir.join("etcd.db"), REAL).unwrap();
+    refuse("--quota-backend-bytes 8192", "more data than the 8192 bytes");
     refuse("--name a --initial-cluster a=https://localhost:1,b=https://localhost:2", "member add");
     std::fs::write(dir.join("etcd.db"), "").unwrap();
     refuse("--name a", "is not a backup");
@@ -244,7 +244,11 @@ fn inspect_describes_a_snapshot_and_its_damage() {
     assert_eq!(code, Some(0));
     for (len, expected_code, expected) in [
         (REAL.len(), 0, "etcd.db: a snapshot of etcd\nrevision    1012\n"),
-        (REAL.len() - 32, 1, "--without-auth\n\netcd.db is a database of etcd, but does not end"),
+        (
+            REAL.len() - 32,
+            1,
+            "enabled, 1 user and 1 role\n\netcd.db is a database of etcd, but does not end",
+        ),
         (9000, 1, "etcd.db is a damaged snapshot of etcd: it is cut short\n"),
     ] {
         let (code, text) = inspect(&REAL[..len], "");

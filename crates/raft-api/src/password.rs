@@ -1,0 +1,25 @@
+//! Reads a password from a file. This module is internal to the programs of this workspace.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+/// No password is longer. The limit ends the reading of a wrong file.
+const FILE_BYTES_MAX: u64 = 1 << 10;
+
+/// Returns the only line of a file, without its line end. The error names the file, and nothing of its content.
+pub fn read(path: &Path) -> Result<String, String> {
+    let error = |why: &dyn std::fmt::Display| format!("the password file {} {why}", path.display());
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
+        .map_err(|why| error(&format_args!("cannot be read: {why}")))?;
+    let text = str::from_utf8(&bytes).or(Err(error(&"is not in UTF-8")))?;
+    match text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']) {
+        "" => Err(error(&"is empty")),
+        line if line.contains(['\n', '\0']) || bytes.len() as u64 == FILE_BYTES_MAX => {
+            Err(error(&"contains more than one password"))
+        }
+        line => Ok(line.to_owned()),
+    }
+}

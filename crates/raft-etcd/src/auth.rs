@@ -1,0 +1,113 @@
+//! Finds out who a client is: by its password at a login, and by its token afterwards. The store in `raft-kv` decides
+//! what the client may do.
+
+mod key;
+mod passwords;
+pub(crate) mod root;
+mod service;
+#[cfg(test)]
+mod tests;
+mod tokens;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft_kv::Store;
+use raft_kv::auth::{Auth, AuthChange, Identity, Rights};
+use raft_kv::request::StoreError;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tonic::codegen::http::{HeaderMap, HeaderValue};
+
+pub use self::key::SigningKey;
+pub(crate) use self::passwords::Passwords;
+pub(crate) use self::service::AuthService;
+pub(crate) use self::tokens::Tokens;
+use crate::caller::Caller;
+use crate::errors::CallError;
+use crate::kv::CALL_BYTES;
+use crate::lease::UNEXPECTED;
+use crate::{Backend, Freshness, NodeError};
+
+/// After this time, a node decides about a client with the users that it knows.
+const CATCH_UP_MAX: Duration = Duration::from_secs(2);
+
+/// The token of a call, if it has one.
+pub fn token_of(headers: &HeaderMap) -> Option<&HeaderValue> {
+    let has_token = |name: &str| name == "token" || name == "authorization";
+    headers.iter().find(|(name, it)| has_token(name.as_str()) && !it.is_empty()).map(|(_, it)| it)
+}
+
+impl Backend {
+    /// The users and roles that this node has applied. Drop the result soon, because it blocks their changes.
+    pub fn auth(&self) -> watch::Ref<'_, Arc<Auth>> {
+        self.node().auth().borrow()
+    }
+
+    /// Whether the node has applied all that was committed at its start.
+    pub fn has_caught_up(&self) -> bool {
+        self.node().has_caught_up()
+    }
+
+    /// Waits a short time until the node knows all acknowledged changes of the users.
+    pub async fn catch_up(&self, time_limit: Duration) -> Result<(), NodeError> {
+        let _memory = self.take_memory(CALL_BYTES)?;
+        let until = Instant::now() + CATCH_UP_MAX.min(time_limit / 2);
+        self.require_leader(until).await?;
+        self.run(Freshness::Linearizable, until, |_| ()).await
+    }
+
+    /// Waits until a client has lost any of the rights that it has now, or gets later.
+    pub fn rights_lost(&self, identity: &Identity) -> impl Future<Output = ()> + Send + use<> {
+        let (mut auth, identity) = (self.node().auth().clone(), identity.clone());
+        let now = move |auth: &Auth| {
+            // A user must connect again when authentication ends, because its certificate then decides.
+            let has_ended = matches!(identity, Identity::User { .. }) && !auth.is_enabled();
+            auth.rights(&identity).ok().filter(|_| !has_ended)
+        };
+        let mut held = now(&auth.borrow_and_update());
+        async move {
+            while auth.changed().await.is_ok() {
+                let rights = now(&auth.borrow_and_update());
+                if held.is_some_and(|held| !rights.as_ref().is_some_and(|it| it.includes(&held))) {
+                    return;
+                }
+                held = rights;
+            }
+            std::future::pending::<()>().await;
+        }
+    }
+
+    /// Fails unless the client has all rights after all acknowledged changes.
+    pub(crate) async fn confirm_admin(&self, caller: &Caller) -> Result<(), CallError> {
+        let identity = caller.identity.clone();
+        if identity == Identity::NODE {
+            return Ok(());
+        }
+        let check = move |store: &Store| check_admin(store, &identity);
+        Ok(self.run(Freshness::Linearizable, caller.until, check).await??)
+    }
+
+    /// Appends a change of the users or roles. Returns the revision of the keys.
+    pub(crate) async fn change_auth(
+        &self,
+        identity: &Identity,
+        change: &AuthChange,
+        until: Instant,
+    ) -> Result<i64, CallError> {
+        let result = self.node().write(identity.change(change), until).await?;
+        StoreError::denial_in(&result).map_or(Ok(()), Err)?;
+        Ok(AuthChange::decode_result(&result).ok_or(UNEXPECTED)??)
+    }
+
+    /// The command with which this node makes a request of its own.
+    pub(crate) fn own_command(&self, request: &raft_kv::request::Request) -> bytes::Bytes {
+        let command = self.auth().command_for(&Identity::NODE, request.encode());
+        command.expect("a request is not internal")
+    }
+}
+
+/// Fails unless the client has all rights in this state.
+pub fn check_admin(store: &Store, identity: &Identity) -> Result<(), StoreError> {
+    store.rights(identity).and_then(|rights: Rights| rights.check_all())
+}

@@ -1,0 +1,171 @@
+//! The keys that sign and check tokens. A key has one method, and a token cannot choose another.
+
+use std::fmt;
+use std::path::Path;
+
+use bytes::Bytes;
+use raft_api::cluster::JwtConfig;
+use raft_rpc::tls::pem::{Blocks, signing_key};
+use ring::hmac;
+use ring::signature::{
+    self, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey, VerificationAlgorithm,
+};
+use rustls::SignatureScheme as Scheme;
+use rustls::sign::Signer;
+use x509_parser::prelude::{FromDer as _, SubjectPublicKeyInfo, parse_x509_pem};
+
+/// The methods with a key pair: the name, the scheme for signing, and the algorithm for checking.
+const METHODS: [(&str, Scheme, &dyn VerificationAlgorithm); 9] = [
+    ("RS256", Scheme::RSA_PKCS1_SHA256, &signature::RSA_PKCS1_2048_8192_SHA256),
+    ("RS384", Scheme::RSA_PKCS1_SHA384, &signature::RSA_PKCS1_2048_8192_SHA384),
+    ("RS512", Scheme::RSA_PKCS1_SHA512, &signature::RSA_PKCS1_2048_8192_SHA512),
+    ("PS256", Scheme::RSA_PSS_SHA256, &signature::RSA_PSS_2048_8192_SHA256),
+    ("PS384", Scheme::RSA_PSS_SHA384, &signature::RSA_PSS_2048_8192_SHA384),
+    ("PS512", Scheme::RSA_PSS_SHA512, &signature::RSA_PSS_2048_8192_SHA512),
+    ("ES256", Scheme::ECDSA_NISTP256_SHA256, &signature::ECDSA_P256_SHA256_FIXED),
+    ("ES384", Scheme::ECDSA_NISTP384_SHA384, &signature::ECDSA_P384_SHA384_FIXED),
+    ("EdDSA", Scheme::ED25519, &signature::ED25519),
+];
+
+/// The key of a node.
+pub struct SigningKey {
+    method: String,
+    kind: KeyKind,
+}
+
+enum KeyKind {
+    /// The process has drawn the key, and only its public half leaves the memory.
+    Own(Ed25519KeyPair),
+    /// All nodes have this secret.
+    Secret(hmac::Key),
+    /// All nodes have this pair, or only its public half.
+    Pair(Option<Box<dyn Signer>>, UnparsedPublicKey<Vec<u8>>),
+}
+
+impl SigningKey {
+    /// Reads the configured key, or draws a key. The error is a sentence for the operator.
+    pub fn new(config: Option<&JwtConfig>) -> Result<Self, String> {
+        let Some(JwtConfig { method, private_key, public_key }) = config else {
+            let pair = Ed25519KeyPair::from_seed_unchecked(&rand::random::<[u8; 32]>());
+            let kind = KeyKind::Own(pair.expect("each seed of 32 bytes is valid"));
+            return Ok(Self { method: "EdDSA".to_owned(), kind });
+        };
+        let secret = |algorithm| {
+            let path = private_key.as_ref().ok_or(format!("{method} needs a private key"))?;
+            let key = read(path, |bytes| match bytes {
+                [] => Err("the file is empty".to_owned()),
+                _ => Ok(hmac::Key::new(algorithm, bytes)),
+            });
+            key.map(KeyKind::Secret)
+        };
+        let kind = match &**method {
+            "HS256" => secret(hmac::HMAC_SHA256)?,
+            "HS384" => secret(hmac::HMAC_SHA384)?,
+            "HS512" => secret(hmac::HMAC_SHA512)?,
+            _ => pair(method, private_key.as_deref(), public_key.as_deref())?,
+        };
+        let key = Self { method: method.clone(), kind };
+        if key.sign(b"").is_some_and(|signature| !key.verify(b"", &signature)) {
+            return Err("the public key does not belong to the private key".to_owned());
+        }
+        Ok(key)
+    }
+
+    pub(super) fn method(&self) -> &str {
+        &self.method
+    }
+
+    /// Whether only this process has the key.
+    pub(super) fn is_drawn(&self) -> bool {
+        matches!(self.kind, KeyKind::Own(_))
+    }
+
+    /// The public half of a key that only this process has.
+    pub(super) fn own_public_key(&self) -> Option<Bytes> {
+        let KeyKind::Own(pair) = &self.kind else { return None };
+        Some(Bytes::copy_from_slice(pair.public_key().as_ref()))
+    }
+
+    /// `None` if the node has only a public key.
+    pub(super) fn sign(&self, message: &[u8]) -> Option<Vec<u8>> {
+        match &self.kind {
+            KeyKind::Own(pair) => Some(pair.sign(message).as_ref().to_vec()),
+            KeyKind::Secret(key) => Some(hmac::sign(key, message).as_ref().to_vec()),
+            KeyKind::Pair(signer, _) => {
+                let signature = signer.as_ref()?.sign(message).ok()?;
+                match &*self.method {
+                    "ES256" => fixed_width(&signature, 32),
+                    "ES384" => fixed_width(&signature, 48),
+                    _ => Some(signature),
+                }
+            }
+        }
+    }
+
+    pub(super) fn verify(&self, message: &[u8], signature: &[u8]) -> bool {
+        match &self.kind {
+            KeyKind::Own(pair) => verify_drawn(pair.public_key().as_ref(), message, signature),
+            KeyKind::Secret(key) => hmac::verify(key, message, signature).is_ok(),
+            KeyKind::Pair(_, public) => public.verify(message, signature).is_ok(),
+        }
+    }
+}
+
+impl fmt::Debug for SigningKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.method)
+    }
+}
+
+/// Checks a signature of a key that some process has drawn.
+pub(super) fn verify_drawn(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+    UnparsedPublicKey::new(&signature::ED25519, public_key).verify(message, signature).is_ok()
+}
+
+fn pair(method: &str, private: Option<&Path>, public: Option<&Path>) -> Result<KeyKind, String> {
+    let Some(&(_, scheme, algorithm)) = METHODS.iter().find(|(name, ..)| *name == method) else {
+        let others = METHODS.map(|(name, ..)| name).join(", ");
+        return Err(format!("the method `{method}` is not one of HS256, HS384, HS512, {others}"));
+    };
+    let load = |bytes: &[u8]| {
+        let key = signing_key(Blocks::read(bytes)?.key()?)?;
+        let signer = key.choose_scheme(&[scheme]).ok_or(format!("the key is not for {method}"))?;
+        Ok((signer, key.public_key().and_then(|info| key_in_info(&info))))
+    };
+    let (signer, half) = private.map(|path| read(path, load)).transpose()?.unzip();
+    let no_key = || "the file contains no public key or certificate in PEM format".to_owned();
+    let public = public.map(|path| read(path, |bytes| key_in_file(bytes).ok_or_else(no_key)));
+    let public = public.transpose()?.or(half.flatten());
+    let public = public.ok_or(format!("{method} needs a private or a public key"))?;
+    Ok(KeyKind::Pair(signer, UnparsedPublicKey::new(algorithm, public)))
+}
+
+fn read<T>(path: &Path, parse: impl FnOnce(&[u8]) -> Result<T, String>) -> Result<T, String> {
+    let parsed = std::fs::read(path).map_err(|error| error.to_string()).and_then(|it| parse(&it));
+    parsed.map_err(|why| format!("{}: {why}", path.display()))
+}
+
+fn key_in_file(bytes: &[u8]) -> Option<Vec<u8>> {
+    let (_, block) = parse_x509_pem(bytes).ok()?;
+    match &*block.label {
+        "CERTIFICATE" => key_in_info(block.parse_x509().ok()?.public_key().raw),
+        "RSA PUBLIC KEY" => Some(block.contents),
+        _ => key_in_info(&block.contents),
+    }
+}
+
+fn key_in_info(der: &[u8]) -> Option<Vec<u8>> {
+    Some(SubjectPublicKeyInfo::from_der(der).ok()?.1.subject_public_key.data.to_vec())
+}
+
+/// Converts an ECDSA signature from the two DER integers of TLS to the two numbers of this width in a token.
+fn fixed_width(der: &[u8], width: usize) -> Option<Vec<u8>> {
+    let (mut rest, mut fixed) = (der.get(2..)?, Vec::new());
+    while let [_tag, length, tail @ ..] = rest {
+        let (number, next) = tail.split_at_checked(usize::from(*length))?;
+        fixed.resize(fixed.len() + width.saturating_sub(number.len()), 0);
+        fixed.extend(&number[number.len().saturating_sub(width)..]);
+        rest = next;
+    }
+    Some(fixed)
+}

@@ -1,0 +1,78 @@
+//! Keeps the password of the user root equal to a file.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use raft_kv::Store;
+use raft_kv::auth::{AuthChange, AuthError, ChangeKind, Identity, ROOT};
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
+use tonic::Status;
+
+use super::passwords::PASSWORD_BYTES_MAX;
+use crate::caller::TIME_LIMIT;
+use crate::errors::CallError;
+use crate::{Backend, Freshness};
+
+/// The time between two readings of the file.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Reads the password of root. The error is a sentence for the operator.
+pub fn read_root_password(path: &Path) -> Result<String, String> {
+    let password = raft_api::password::read(path)?;
+    if password.len() > PASSWORD_BYTES_MAX {
+        let path = path.display();
+        return Err(format!("the password in {path} has more than {PASSWORD_BYTES_MAX} bytes"));
+    }
+    Ok(password)
+}
+
+/// Runs until the node stops. The node applies each content of the file once, so two nodes with different files do not
+/// undo each other's changes for ever.
+pub(crate) async fn run(backend: Backend, file: PathBuf) {
+    let (mut applied, mut reported) = (String::new(), String::new());
+    loop {
+        let path = file.clone();
+        let Ok(read) = spawn_blocking(move || read_root_password(&path)).await else { return };
+        let problem = match read {
+            Ok(password) if password == applied => None,
+            Ok(password) => match set_up(&backend, &password).await {
+                Ok(()) => {
+                    applied = password;
+                    None
+                }
+                // Another node was faster.
+                Err(CallError::Auth(AuthError::OldRevision)) => continue,
+                Err(CallError::Node(error)) if error.is_temporary() => None,
+                Err(error) => Some(Status::from(error).message().to_owned()),
+            },
+            Err(why) => Some(why),
+        };
+        if let Some(why) = problem.filter(|why| *why != reported) {
+            tracing::warn!("could not set the password of root: {why}");
+            reported = why;
+        }
+        sleep(INTERVAL).await;
+    }
+}
+
+async fn set_up(backend: &Backend, password: &str) -> Result<(), CallError> {
+    let until = Instant::now() + TIME_LIMIT;
+    let read = |store: &Store| Arc::clone(store.auth());
+    let auth = backend.inspect(Freshness::Linearizable, until, read).await?;
+    if !auth.is_supported() {
+        return Err(AuthError::NotUpgraded.into());
+    }
+    if let Some(root) = auth.user(ROOT).filter(|_| auth.is_enabled())
+        && backend.passwords().matches(password, root.hash.clone(), until).await?
+    {
+        return Ok(());
+    }
+    let hash = Some(backend.passwords().hash(password, until).await?);
+    let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
+    let change = AuthChange { hash, revision: auth.revision(), ..change };
+    backend.change_auth(&Identity::NODE, &change, until).await?;
+    tracing::info!("gave root the password in its file; clients need credentials");
+    Ok(())
+}

@@ -1,0 +1,277 @@
+//! The service `Auth`.
+
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use bytes::Bytes;
+use raft_api::etcd::auth_server;
+use raft_api::etcd::{
+    AuthDisableRequest, AuthDisableResponse, AuthEnableRequest, AuthEnableResponse,
+    AuthRoleAddRequest, AuthRoleAddResponse, AuthRoleDeleteRequest, AuthRoleDeleteResponse,
+    AuthRoleGetRequest, AuthRoleGetResponse, AuthRoleGrantPermissionRequest,
+    AuthRoleGrantPermissionResponse, AuthRoleListRequest, AuthRoleListResponse,
+    AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse, AuthStatusRequest,
+    AuthStatusResponse, AuthUserAddRequest, AuthUserAddResponse, AuthUserChangePasswordRequest,
+    AuthUserChangePasswordResponse, AuthUserDeleteRequest, AuthUserDeleteResponse,
+    AuthUserGetRequest, AuthUserGetResponse, AuthUserGrantRoleRequest, AuthUserGrantRoleResponse,
+    AuthUserListRequest, AuthUserListResponse, AuthUserRevokeRoleRequest,
+    AuthUserRevokeRoleResponse, AuthenticateRequest, AuthenticateResponse, Permission,
+    ResponseHeader,
+};
+use raft_kv::Store;
+use raft_kv::auth::{Auth, AuthChange, AuthError, ChangeKind, User};
+use tokio::time::Instant;
+use tonic::{Code, Request, Response, Status};
+
+use super::passwords::PASSWORD_BYTES_MAX;
+use crate::caller::TIME_LIMIT;
+use crate::errors::{CallError, known, status_of, wrong_password};
+use crate::{Backend, Freshness, until_of};
+
+/// Serves logins, and the calls about users and roles.
+#[derive(Clone, Debug)]
+pub(crate) struct AuthService(pub(crate) Backend);
+
+type Reply<T> = Result<Response<T>, Status>;
+
+impl AuthService {
+    /// Every valid request is smaller. The limit protects a node from clients that have not logged in.
+    pub(crate) const REQUEST_BYTES_MAX: usize = 16 << 10;
+
+    /// Appends a change, and returns the header of its response. The store checks the rights.
+    async fn change<T: Sync>(
+        &self,
+        request: &Request<T>,
+        change: AuthChange,
+    ) -> Result<Option<ResponseHeader>, CallError> {
+        let caller = self.0.admit(request).await?;
+        let read = |store: &Store| (store.auth().is_supported(), store.revision());
+        match self.0.inspect(Freshness::Linearizable, caller.until, read).await? {
+            (true, _) => (),
+            (false, revision) if change.kind() == ChangeKind::Disable => {
+                return Ok(Some(self.0.header(revision)));
+            }
+            (false, _) => return Err(AuthError::NotUpgraded.into()),
+        }
+        let revision = self.0.change_auth(&caller.identity, &change, caller.until).await?;
+        Ok(Some(self.0.header(revision)))
+    }
+
+    /// Reads the users and roles for a client with all rights, or for a user that `is_concerned`.
+    async fn read<T: Sync>(
+        &self,
+        request: &Request<T>,
+        is_concerned: impl FnOnce(&User) -> bool,
+    ) -> Result<(Option<ResponseHeader>, Arc<Auth>), Status> {
+        let caller = self.0.admit(request).await?;
+        let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
+        let (revision, auth) = self.0.inspect(Freshness::Linearizable, caller.until, read).await?;
+        let rights = auth.rights(&caller.identity).map_err(status_of)?;
+        if !caller.identity.name().and_then(|name| auth.user(name)).is_some_and(is_concerned) {
+            rights.check_all().map_err(status_of)?;
+        }
+        Ok((Some(self.0.header(revision)), auth))
+    }
+
+    /// The hash of a new password. The node computes it, so that no password reaches the log.
+    async fn hash<T: Sync>(
+        &self,
+        request: &Request<T>,
+        password: &str,
+        hashed: &str,
+    ) -> Result<Bytes, Status> {
+        if password.is_empty() && !hashed.is_empty() {
+            let is_hash = |text: &String| text.parse::<bcrypt::HashParts>().is_ok();
+            let text = BASE64.decode(hashed).ok().and_then(|it| String::from_utf8(it).ok());
+            let wrong =
+                || known(Code::InvalidArgument, "hashedPassword is no bcrypt hash in Base64");
+            return text.filter(is_hash).map(Bytes::from).ok_or_else(wrong);
+        }
+        if password.len() > PASSWORD_BYTES_MAX {
+            let text = format!("bcrypt: password length exceeds {PASSWORD_BYTES_MAX} bytes");
+            return Err(Status::unknown(text));
+        }
+        Ok(self.0.passwords().hash(password, until_of(request)).await?)
+    }
+}
+
+#[tonic::async_trait]
+impl auth_server::Auth for AuthService {
+    async fn auth_enable(&self, request: Request<AuthEnableRequest>) -> Reply<AuthEnableResponse> {
+        let change = AuthChange::new(ChangeKind::Enable, "", "");
+        Ok(Response::new(AuthEnableResponse { header: self.change(&request, change).await? }))
+    }
+
+    async fn auth_disable(
+        &self,
+        request: Request<AuthDisableRequest>,
+    ) -> Reply<AuthDisableResponse> {
+        let change = AuthChange::new(ChangeKind::Disable, "", "");
+        Ok(Response::new(AuthDisableResponse { header: self.change(&request, change).await? }))
+    }
+
+    async fn auth_status(&self, request: Request<AuthStatusRequest>) -> Reply<AuthStatusResponse> {
+        let caller = self.0.admit(&request).await?;
+        let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
+        // The status of a cluster without a leader is that of this node.
+        let (revision, auth) = match self.0.catch_up(TIME_LIMIT).await {
+            Ok(()) => self.0.run(Freshness::Applied, caller.until, read).await?,
+            Err(_no_leader) => (0, Arc::clone(&self.0.auth())),
+        };
+        let (enabled, auth_revision) = (auth.is_enabled(), auth.revision().max(1));
+        let header = Some(self.0.header(revision));
+        Ok(Response::new(AuthStatusResponse { header, enabled, auth_revision }))
+    }
+
+    async fn authenticate(
+        &self,
+        request: Request<AuthenticateRequest>,
+    ) -> Reply<AuthenticateResponse> {
+        let until = self.0.admit(&request).await?.until;
+        let AuthenticateRequest { name, password } = request.into_inner();
+        // An old state does no harm, because the token for an old password is invalid in every newer state.
+        self.0.catch_up(until.saturating_duration_since(Instant::now())).await.unwrap_or_default();
+        let auth = Arc::clone(&self.0.auth());
+        if !auth.is_enabled() {
+            // After this error, etcd's clients continue without their password.
+            return Err(known(Code::FailedPrecondition, "authentication is not enabled"));
+        }
+        let hash = auth.user(&name).and_then(|user| user.hash.clone());
+        if !self.0.passwords().matches(&password, hash, until).await? {
+            return Err(wrong_password());
+        }
+        let token = self.0.issue(name, auth.revision(), until).await?.ok_or_else(|| {
+            known(Code::FailedPrecondition, "this member has no private key that signs tokens")
+        })?;
+        Ok(Response::new(AuthenticateResponse { header: Some(self.0.header(0)), token }))
+    }
+
+    async fn user_add(&self, request: Request<AuthUserAddRequest>) -> Reply<AuthUserAddResponse> {
+        let AuthUserAddRequest { name, password, options, hashed_password } = request.get_ref();
+        let mut change = AuthChange::new(ChangeKind::AddUser, name, "");
+        if !options.is_some_and(|it| it.no_password) {
+            change.hash = Some(self.hash(&request, password, hashed_password).await?);
+        }
+        Ok(Response::new(AuthUserAddResponse { header: self.change(&request, change).await? }))
+    }
+
+    async fn user_get(&self, request: Request<AuthUserGetRequest>) -> Reply<AuthUserGetResponse> {
+        let name = &request.get_ref().name;
+        let (header, auth) = self.read(&request, |own| own.name == *name).await?;
+        let roles = auth.user(name).ok_or(CallError::Auth(AuthError::UserNotFound))?.roles.clone();
+        Ok(Response::new(AuthUserGetResponse { header, roles }))
+    }
+
+    async fn user_list(
+        &self,
+        request: Request<AuthUserListRequest>,
+    ) -> Reply<AuthUserListResponse> {
+        let (header, auth) = self.read(&request, |_| false).await?;
+        let users = auth.users().map(|user| user.name.clone()).collect();
+        Ok(Response::new(AuthUserListResponse { header, users }))
+    }
+
+    async fn user_delete(
+        &self,
+        request: Request<AuthUserDeleteRequest>,
+    ) -> Reply<AuthUserDeleteResponse> {
+        let change = AuthChange::new(ChangeKind::DeleteUser, &request.get_ref().name, "");
+        Ok(Response::new(AuthUserDeleteResponse { header: self.change(&request, change).await? }))
+    }
+
+    async fn user_change_password(
+        &self,
+        request: Request<AuthUserChangePasswordRequest>,
+    ) -> Reply<AuthUserChangePasswordResponse> {
+        let AuthUserChangePasswordRequest { name, password, hashed_password } = request.get_ref();
+        // As in etcd, no login matches after a change to the empty password.
+        let hash = if password.is_empty() && hashed_password.is_empty() {
+            Bytes::new()
+        } else {
+            self.hash(&request, password, hashed_password).await?
+        };
+        let change = AuthChange::new(ChangeKind::ChangePassword, name, "");
+        let header = self.change(&request, AuthChange { hash: Some(hash), ..change }).await?;
+        Ok(Response::new(AuthUserChangePasswordResponse { header }))
+    }
+
+    async fn user_grant_role(
+        &self,
+        request: Request<AuthUserGrantRoleRequest>,
+    ) -> Reply<AuthUserGrantRoleResponse> {
+        let change = AuthChange::new(
+            ChangeKind::GrantRole,
+            &request.get_ref().user,
+            &request.get_ref().role,
+        );
+        Ok(Response::new(AuthUserGrantRoleResponse {
+            header: self.change(&request, change).await?,
+        }))
+    }
+
+    async fn user_revoke_role(
+        &self,
+        request: Request<AuthUserRevokeRoleRequest>,
+    ) -> Reply<AuthUserRevokeRoleResponse> {
+        let change = AuthChange::new(
+            ChangeKind::RevokeRole,
+            &request.get_ref().name,
+            &request.get_ref().role,
+        );
+        Ok(Response::new(AuthUserRevokeRoleResponse {
+            header: self.change(&request, change).await?,
+        }))
+    }
+
+    async fn role_add(&self, request: Request<AuthRoleAddRequest>) -> Reply<AuthRoleAddResponse> {
+        let change = AuthChange::new(ChangeKind::AddRole, "", &request.get_ref().name);
+        Ok(Response::new(AuthRoleAddResponse { header: self.change(&request, change).await? }))
+    }
+
+    async fn role_get(&self, request: Request<AuthRoleGetRequest>) -> Reply<AuthRoleGetResponse> {
+        let role = &request.get_ref().role;
+        let (header, auth) = self.read(&request, |own| own.roles.contains(role)).await?;
+        let perm = auth.role(role).ok_or(CallError::Auth(AuthError::RoleNotFound))?.to_vec();
+        Ok(Response::new(AuthRoleGetResponse { header, perm }))
+    }
+
+    async fn role_list(
+        &self,
+        request: Request<AuthRoleListRequest>,
+    ) -> Reply<AuthRoleListResponse> {
+        let (header, auth) = self.read(&request, |_| false).await?;
+        let roles = auth.role_names().map(str::to_owned).collect();
+        Ok(Response::new(AuthRoleListResponse { header, roles }))
+    }
+
+    async fn role_delete(
+        &self,
+        request: Request<AuthRoleDeleteRequest>,
+    ) -> Reply<AuthRoleDeleteResponse> {
+        let change = AuthChange::new(ChangeKind::DeleteRole, "", &request.get_ref().role);
+        Ok(Response::new(AuthRoleDeleteResponse { header: self.change(&request, change).await? }))
+    }
+
+    async fn role_grant_permission(
+        &self,
+        request: Request<AuthRoleGrantPermissionRequest>,
+    ) -> Reply<AuthRoleGrantPermissionResponse> {
+        let AuthRoleGrantPermissionRequest { name, perm } = request.get_ref();
+        let change = AuthChange::new(ChangeKind::GrantPermission, "", name);
+        let header =
+            self.change(&request, AuthChange { permission: perm.clone(), ..change }).await?;
+        Ok(Response::new(AuthRoleGrantPermissionResponse { header }))
+    }
+
+    async fn role_revoke_permission(
+        &self,
+        request: Request<AuthRoleRevokePermissionRequest>,
+    ) -> Reply<AuthRoleRevokePermissionResponse> {
+        let AuthRoleRevokePermissionRequest { role, key, range_end } = request.get_ref().clone();
+        let permission = Some(Permission { key, range_end, ..Permission::default() });
+        let change = AuthChange::new(ChangeKind::RevokePermission, "", role);
+        let header = self.change(&request, AuthChange { permission, ..change }).await?;
+        Ok(Response::new(AuthRoleRevokePermissionResponse { header }))
+    }
+}

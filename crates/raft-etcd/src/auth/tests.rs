@@ -1,0 +1,203 @@
+//! Passwords and tokens. The tests of raft-server have the routes, and several nodes.
+
+use std::process::Command;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
+use futures_util::future::join_all;
+use raft_api::cluster::JwtConfig;
+use raft_api::etcd::auth_client::AuthClient;
+use raft_api::etcd::{
+    AuthEnableRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserGrantRoleRequest,
+    AuthenticateRequest, UserAddOptions,
+};
+use tokio::time::sleep;
+use tonic::{Code, Status};
+
+use super::*;
+use crate::Settings;
+use crate::testing::Fixture;
+
+impl Fixture {
+    /// The user root has the password `pw`.
+    pub(super) async fn with_root(change: impl FnOnce(&mut Settings)) -> Self {
+        let fixture = Self::with(change);
+        let mut client = AuthClient::new(fixture.routes.clone());
+        fixture
+            .add_user(AuthUserAddRequest {
+                name: "root".into(),
+                password: "pw".into(),
+                ..Default::default()
+            })
+            .await
+            .unwrap();
+        let grant = AuthUserGrantRoleRequest { user: "root".into(), role: "root".into() };
+        client.user_grant_role(fixture.request(grant)).await.unwrap();
+        client.auth_enable(fixture.request(AuthEnableRequest {})).await.unwrap();
+        fixture
+    }
+
+    async fn add_user(&self, request: AuthUserAddRequest) -> Result<(), Status> {
+        AuthClient::new(self.routes.clone()).user_add(self.request(request)).await.map(drop)
+    }
+
+    pub(super) async fn log_in(&self, name: &str, password: &str) -> Result<String, Code> {
+        let request = AuthenticateRequest { name: name.into(), password: password.into() };
+        let answer = AuthClient::new(self.routes.clone()).authenticate(request).await;
+        answer.map(|it| it.into_inner().token).map_err(|status| status.code())
+    }
+
+    pub(super) async fn accepts(&self, token: &str) -> bool {
+        let token = token.parse().unwrap();
+        self.backend.verify(&token).await.unwrap();
+        self.backend.identify(&token).is_some()
+    }
+}
+
+#[tokio::test]
+async fn only_the_present_password_logs_in() {
+    let fixture = Fixture::with_root(|_| ()).await;
+    let options = Some(UserAddOptions { no_password: true });
+    let request = AuthUserAddRequest {
+        name: "none".into(),
+        password: "pw".into(),
+        options,
+        ..Default::default()
+    };
+    fixture.add_user(request).await.unwrap();
+    let token = fixture.log_in("root", "pw").await.unwrap();
+    assert!(fixture.accepts(&token).await && fixture.accepts(&format!("Bearer {token}")).await);
+    for name in ["root", "none"] {
+        let request = AuthUserChangePasswordRequest {
+            name: name.into(),
+            password: "new".into(),
+            ..Default::default()
+        };
+        AuthClient::new(fixture.routes.clone())
+            .user_change_password(fixture.request(request))
+            .await
+            .unwrap();
+    }
+    assert!(!fixture.accepts(&token).await);
+    for (name, password) in
+        [("root", "pw"), ("root", ""), ("none", ""), ("none", "new"), ("x", "new"), ("", "")]
+    {
+        assert_eq!(
+            fixture.log_in(name, password).await,
+            Err(Code::InvalidArgument),
+            "{name}:{password}"
+        );
+    }
+    fixture.log_in("root", "new").await.unwrap();
+}
+
+#[tokio::test]
+async fn new_user_has_a_short_password_or_a_valid_hash() {
+    let fixture = Fixture::with_root(|_| ()).await;
+    let user = |password: &str, hashed_password| AuthUserAddRequest {
+        name: "u".into(),
+        password: password.into(),
+        hashed_password,
+        options: None,
+    };
+    let encode = |text: &str| base64::engine::general_purpose::STANDARD.encode(text);
+    fixture.add_user(user(&"x".repeat(73), String::new())).await.unwrap_err();
+    fixture.add_user(user("", encode("clear"))).await.unwrap_err();
+    fixture.add_user(user("", encode(&bcrypt::hash("hashed", 4).unwrap()))).await.unwrap();
+    assert_eq!(fixture.log_in("u", "").await, Err(Code::InvalidArgument));
+    fixture.log_in("u", "hashed").await.unwrap();
+}
+
+#[tokio::test]
+async fn changed_or_incomplete_token_is_invalid() {
+    let (fixture, other) = (Fixture::with_root(|_| ()).await, Fixture::with_root(|_| ()).await);
+    let token = fixture.log_in("root", "pw").await.unwrap();
+    let [header, claims, signature] = token.split('.').collect::<Vec<_>>()[..] else {
+        panic!("{token}")
+    };
+    let mut forged = vec![
+        other.log_in("root", "pw").await.unwrap(),
+        format!("{}.{claims}.", BASE64.encode(r#"{"alg":"none"}"#)),
+        format!("{header}.{claims}"),
+        "..".to_owned(),
+    ];
+    let changed =
+        [r#"{"username":"root","revision":9,"exp":99999999999}"#, r#"{"username":"root"}"#, "[]"];
+    forged.extend(changed.map(|it| format!("{header}.{}.{signature}", BASE64.encode(it))));
+    for token in forged {
+        assert!(!fixture.accepts(&token).await, "{token}");
+    }
+}
+
+#[tokio::test]
+async fn wrong_passwords_fill_a_short_queue_and_do_not_stop_other_users() {
+    let fixture = Fixture::with_root(|settings| settings.bcrypt_cost = 6).await;
+    fixture.log_in("root", "pw").await.unwrap();
+    let guesses = join_all((0..400).map(|_| fixture.log_in("other", "guess")));
+    let (guesses, known) = tokio::join!(guesses, fixture.log_in("root", "pw"));
+    known.unwrap();
+    assert!(guesses.iter().all(Result::is_err) && guesses.contains(&Err(Code::ResourceExhausted)));
+}
+
+/// Runs `openssl` in a directory.
+fn openssl(program: &std::path::Path, dir: &std::path::Path, arguments: &str) {
+    let output =
+        Command::new(program).current_dir(dir).args(arguments.split(' ')).output().unwrap();
+    assert!(output.status.success(), "{arguments}: {output:?}");
+}
+
+#[tokio::test]
+async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_expire() {
+    let Some(program) = test_support::installed("openssl") else { return };
+    let dir = tempfile::tempdir().unwrap();
+    let key = |method: &str, private: Option<&str>, public: Option<&str>| {
+        let [private_key, public_key] =
+            [private, public].map(|it| it.map(|it| dir.path().join(it)));
+        SigningKey::new(Some(&JwtConfig { method: method.into(), private_key, public_key }))
+            .map(Arc::new)
+    };
+    for (name, kind) in [
+        ("rsa", "RSA"),
+        ("p256", "EC -pkeyopt ec_paramgen_curve:P-256"),
+        ("p384", "EC -pkeyopt ec_paramgen_curve:P-384"),
+        ("ed", "ed25519"),
+    ] {
+        openssl(&program, dir.path(), &format!("genpkey -out {name} -algorithm {kind}"));
+        openssl(&program, dir.path(), &format!("pkey -in {name} -pubout -out {name}.pub"));
+    }
+    for (method, name) in [
+        ("RS256", "rsa"),
+        ("PS512", "rsa"),
+        ("ES256", "p256"),
+        ("ES384", "p384"),
+        ("EdDSA", "ed"),
+        ("HS256", "ed"),
+    ] {
+        let signer =
+            Fixture::with_root(|it| it.token_key = key(method, Some(name), None).unwrap()).await;
+        let (secret, public) = (method.starts_with('H').then_some(name), format!("{name}.pub"));
+        let checker =
+            Fixture::with_root(|it| it.token_key = key(method, secret, Some(&public)).unwrap())
+                .await;
+        assert!(checker.accepts(&signer.log_in("root", "pw").await.unwrap()).await, "{method}");
+        assert_eq!(checker.log_in("root", "pw").await.is_ok(), secret.is_some(), "{method}");
+    }
+    for (method, private, public) in [
+        ("ES256", "rsa", "rsa.pub"),
+        ("ES256", "p256", "p384.pub"),
+        ("none", "rsa", "rsa.pub"),
+        ("RS256", "x", "rsa.pub"),
+    ] {
+        key(method, Some(private), Some(public)).unwrap_err();
+    }
+    let short = |it: &mut Settings| {
+        (it.token_key, it.token_ttl) =
+            (key("HS256", Some("ed"), None).unwrap(), Duration::from_secs(1));
+    };
+    let fixture = Fixture::with_root(short).await;
+    let (token, began) = (fixture.log_in("root", "pw").await.unwrap(), Instant::now());
+    while fixture.accepts(&token).await {
+        assert!(began.elapsed() < Duration::from_mins(1), "use has prolonged the token");
+        sleep(Duration::from_millis(50)).await;
+    }
+}

@@ -1,0 +1,83 @@
+//! Turns etcd's flags for passwords and tokens into the section `auth`.
+
+use raft_console::exit::Failure;
+use raft_console::units::{HumanDuration, parse_duration};
+use serde_yaml::Mapping;
+
+use super::table::integer;
+use super::tls::absolute;
+use super::{Flags, invalid};
+
+const TOKEN: &str = "auth-token";
+const COST: &str = "bcrypt-cost";
+
+impl Flags {
+    /// Returns the section `auth`, or nothing if all settings have their defaults.
+    pub(super) fn auth_section(&self) -> Result<String, Failure> {
+        let mut keys = self.token_keys()?;
+        keys.extend(self.bcrypt_cost().map(|cost| ("bcrypt_cost".into(), cost.into())));
+        if self.value("trusted-ca-file").is_some() && self.value("client-cert-auth").is_none() {
+            keys.insert("certificates".into(), false.into());
+        }
+        if keys.is_empty() {
+            return Ok(String::new());
+        }
+        let section = Mapping::from_iter([("auth".into(), keys.into())]);
+        Ok(serde_yaml::to_string(&section).expect("all keys are texts"))
+    }
+
+    /// Like etcd, the member uses the default instead of an impossible cost.
+    pub(super) fn warn_of_auth(&mut self) {
+        if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
+            self.warn(&format!("--{COST}"), "the cost is a number from 4 to 31");
+        }
+    }
+
+    fn bcrypt_cost(&self) -> Option<i64> {
+        integer(self.value(COST)?).filter(|cost| (4..=31).contains(cost))
+    }
+
+    fn token_keys(&self) -> Result<Mapping, Failure> {
+        let mut keys = Mapping::new();
+        let mut options = self.value(TOKEN).unwrap_or("simple").split(',');
+        match options.next().unwrap_or_default() {
+            "jwt" => (),
+            "simple" => {
+                let seconds = self.value("auth-token-ttl").and_then(integer).filter(|&it| it > 0);
+                keys.extend(seconds.map(|it| ("token_ttl".into(), format!("{it}s").into())));
+                return Ok(keys);
+            }
+            other => return Err(invalid(TOKEN, other, "simple or jwt")),
+        }
+        let mut jwt = Mapping::new();
+        for option in options {
+            match option.split_once('=') {
+                Some(("sign-method", method)) => jwt.insert("method".into(), method.into()),
+                Some(("priv-key", path)) => {
+                    jwt.insert("private_key".into(), absolute(TOKEN, path)?)
+                }
+                Some(("pub-key", path)) => jwt.insert("public_key".into(), absolute(TOKEN, path)?),
+                Some(("ttl", time)) => {
+                    let ttl = parse_duration(time).or(Err(invalid(
+                        TOKEN,
+                        time,
+                        "a duration such as 10m",
+                    )))?;
+                    keys.insert("token_ttl".into(), HumanDuration(ttl).to_string().into())
+                }
+                _ => {
+                    return Err(invalid(
+                        TOKEN,
+                        option,
+                        "sign-method=, priv-key=, pub-key= or ttl=",
+                    ));
+                }
+            };
+        }
+        if !jwt.contains_key("method") {
+            return Err(Failure::usage(format!("--{TOKEN}: jwt needs sign-method=")));
+        }
+        keys.insert("jwt".into(), jwt.into());
+        Ok(keys)
+    }
+}

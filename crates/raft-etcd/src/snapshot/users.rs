@@ -1,0 +1,103 @@
+//! The buckets `auth`, `authUsers` and `authRoles`.
+
+use bytes::{Buf as _, Bytes};
+use prost::Message as _;
+use raft_kv::auth::{Auth, User};
+use raft_kv::messages::{self, Role, UserAddOptions};
+
+use super::SnapshotError::{self, Damaged};
+use super::bolt::{Bucket, Database};
+
+pub(super) const BUCKETS: [&str; 3] = ["auth", "authUsers", "authRoles"];
+
+const ENABLED: &str = "authEnabled";
+const REVISION: &str = "authRevision";
+
+/// The store can count on from this revision for ever.
+const REVISION_MAX: u64 = 1 << 62;
+
+/// The number of users and roles in a snapshot, and whether authentication is enabled.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct AuthSummary {
+    /// Whether clients need credentials.
+    pub is_enabled: bool,
+    /// The number of users.
+    pub users: usize,
+    /// The number of roles.
+    pub roles: usize,
+}
+
+/// Reads the [`BUCKETS`]. With `only_counts`, the table stays empty, so no limit applies.
+pub(super) fn read(
+    database: &mut Database<'_>,
+    [state, users, roles]: [Option<Bytes>; 3],
+    only_counts: bool,
+) -> Result<(Auth, AuthSummary), SnapshotError> {
+    let (mut summary, mut revision) = (AuthSummary::default(), 0);
+    if let Some(state) = state {
+        database.visit_backwards(&state, |mut item| {
+            summary.is_enabled |= item.key == ENABLED && item.value != [0][..];
+            if item.key == REVISION {
+                let number = item.value.try_get_u64().ok().filter(|&it| it <= REVISION_MAX);
+                revision = number.ok_or(Damaged("the revision of its users is wrong"))?;
+            }
+            Ok(())
+        })?;
+    }
+    let mut auth = if only_counts {
+        Auth::at_revision(1, false)
+    } else {
+        Auth::at_revision(revision, summary.is_enabled)
+    };
+    if let Some(users) = users {
+        database.visit_backwards(&users, |item| {
+            summary.users += 1;
+            if only_counts { Ok(()) } else { add_user(&mut auth, &item.value) }
+        })?;
+    }
+    if let Some(roles) = roles {
+        database.visit_backwards(&roles, |item| {
+            summary.roles += 1;
+            if only_counts { Ok(()) } else { add_role(&mut auth, &item.value) }
+        })?;
+    }
+    Ok((auth, summary))
+}
+
+fn add_user(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
+    const WRONG: SnapshotError = Damaged("a user is wrong");
+    let messages::User { name, password, roles, options } =
+        messages::User::decode(stored).or(Err(WRONG))?;
+    let name = String::from_utf8(name.into()).or(Err(WRONG))?;
+    let hash = (!options.is_some_and(|it| it.no_password)).then_some(password);
+    Ok(auth.put_user(User { name, hash, roles, serial: auth.revision() })?)
+}
+
+fn add_role(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
+    const WRONG: SnapshotError = Damaged("a role is wrong");
+    let Role { name, key_permission } = Role::decode(stored).or(Err(WRONG))?;
+    Ok(auth.put_role(str::from_utf8(&name).or(Err(WRONG))?, key_permission)?)
+}
+
+/// The content of the [`BUCKETS`]. The keys for tokens stay behind.
+pub(super) fn buckets(auth: &Auth) -> [Bucket<'_>; 3] {
+    let state = [
+        (ENABLED.into(), vec![auth.is_enabled().into()]),
+        (REVISION.into(), auth.revision().max(1).to_be_bytes().to_vec()),
+    ];
+    let users = auth.users().map(|User { name, hash, roles, .. }| {
+        let user = messages::User {
+            name: name.clone().into(),
+            password: hash.clone().unwrap_or_default(),
+            roles: roles.clone(),
+            options: Some(UserAddOptions { no_password: hash.is_none() }),
+        };
+        (name.clone().into(), user.encode_to_vec())
+    });
+    let roles = auth.roles().map(|role| (role.name.to_vec(), role.encode_to_vec()));
+    [
+        (BUCKETS[0], Box::new(state.into_iter())),
+        (BUCKETS[1], Box::new(users)),
+        (BUCKETS[2], Box::new(roles)),
+    ]
+}

@@ -1,0 +1,299 @@
+//! Changes of the users and roles.
+//!
+//! ```text
+//! command  24 · Protobuf message
+//! result   24 · revision of the keys u64 · after an error: code u8
+//! ```
+
+use bytes::Bytes;
+use prost::Message;
+
+use super::{
+    Auth, NAME_BYTES_MAX, NAMES_MAX, PERMISSIONS_MAX, ROOT, TokenKey, USER_ROLES_MAX, User,
+};
+use crate::codec::Writer;
+use crate::messages::Permission;
+use crate::messages::permission::Type;
+use crate::{KEY_BYTES_MAX, KeyRange};
+
+const CHANGE: u8 = 24;
+
+/// The store keeps this many keys of each member. A member draws a new key at each start.
+const MEMBER_KEYS_MAX: usize = 4;
+
+/// The limit for the keys of all members, including former members.
+const TOKEN_KEYS_MAX: usize = 256;
+
+/// A change. Each kind uses only some fields.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct AuthChange {
+    /// What changes.
+    #[prost(enumeration = "ChangeKind", tag = "1")]
+    pub kind: i32,
+    /// The name of the user.
+    #[prost(string, tag = "2")]
+    pub user: String,
+    /// The name of the role.
+    #[prost(string, tag = "3")]
+    pub role: String,
+    /// The hash of the password.
+    #[prost(bytes = "bytes", optional, tag = "4")]
+    pub hash: Option<Bytes>,
+    /// The permission. Its type does not matter for a revocation.
+    #[prost(message, optional, tag = "5")]
+    pub permission: Option<Permission>,
+    /// The new key for tokens.
+    #[prost(message, optional, tag = "6")]
+    pub token_key: Option<TokenKey>,
+    /// For [`ChangeKind::SetUpRoot`]: the revision that the users and roles must still have.
+    #[prost(uint64, tag = "7")]
+    pub revision: u64,
+}
+
+/// The kinds of changes. Most are calls of etcd's service `Auth`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
+#[repr(i32)]
+#[expect(missing_docs, reason = "the names describe the changes")]
+pub enum ChangeKind {
+    Unknown = 0,
+    Enable = 1,
+    Disable = 2,
+    AddUser = 3,
+    DeleteUser = 4,
+    ChangePassword = 5,
+    GrantRole = 6,
+    RevokeRole = 7,
+    AddRole = 8,
+    DeleteRole = 9,
+    GrantPermission = 10,
+    RevokePermission = 11,
+    AddTokenKey = 12,
+    /// Creates the user root if it is missing, gives it its role and this password, and enables authentication.
+    SetUpRoot = 13,
+}
+
+/// Why users and roles did not change. The numbers are the codes in results. Where etcd has the same error, the
+/// text is etcd's, which clients compare.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, prost::Enumeration)]
+#[repr(i32)]
+#[expect(missing_docs, reason = "the messages describe the variants")]
+pub enum AuthError {
+    #[error("invalid auth management")]
+    Invalid = 0,
+    #[error("user name is empty")]
+    UserNameEmpty = 1,
+    #[error("user name already exists")]
+    UserExists = 2,
+    #[error("user name not found")]
+    UserNotFound = 3,
+    #[error("role name is empty")]
+    RoleNameEmpty = 4,
+    #[error("role name already exists")]
+    RoleExists = 5,
+    #[error("role name not found")]
+    RoleNotFound = 6,
+    #[error("root user does not exist")]
+    RootMissing = 7,
+    #[error("root user does not have root role")]
+    RootLacksRole = 8,
+    #[error("role is not granted to the user")]
+    RoleNotGranted = 9,
+    #[error("permission not given")]
+    PermissionMissing = 10,
+    #[error("permission is not granted to the role")]
+    PermissionNotGranted = 11,
+    #[error("revision of auth store is old")]
+    OldRevision = 12,
+    #[error("the name of a user or a role has at most {NAME_BYTES_MAX} bytes")]
+    NameTooLong = 13,
+    #[error("a key of a permission has at most {KEY_BYTES_MAX} bytes")]
+    KeyTooLong = 14,
+    #[error("a cluster has at most {NAMES_MAX} users")]
+    TooManyUsers = 15,
+    #[error("a cluster has at most {NAMES_MAX} roles")]
+    TooManyRoles = 16,
+    #[error("a user has at most {USER_ROLES_MAX} roles")]
+    TooManyRolesOfUser = 17,
+    #[error("a role has at most {PERMISSIONS_MAX} permissions")]
+    TooManyPermissions = 18,
+    #[error("the cluster has no users and roles until `raft-client upgrade` has run")]
+    NotUpgraded = 19,
+}
+
+impl AuthError {
+    /// Fails with the first error whose condition holds.
+    pub(super) fn first_of<const COUNT: usize>(checks: [(bool, Self); COUNT]) -> Result<(), Self> {
+        checks.into_iter().find(|(holds, _)| *holds).map_or(Ok(()), |(_, error)| Err(error))
+    }
+}
+
+impl AuthChange {
+    /// A change of this kind that concerns this user and this role. Either name may be empty.
+    pub fn new(kind: ChangeKind, user: impl Into<String>, role: impl Into<String>) -> Self {
+        Self { kind: kind.into(), user: user.into(), role: role.into(), ..Self::default() }
+    }
+
+    /// Whether a command without an identity has the tag of a change.
+    pub fn has_tag(command: &[u8]) -> bool {
+        command.first() == Some(&CHANGE)
+    }
+
+    pub(super) fn encode(&self) -> Bytes {
+        Writer::new(CHANGE, self.encoded_len()).rest(&self.encode_to_vec()).finish()
+    }
+
+    /// Decodes a command without an identity. The parts are copies, because the store keeps them.
+    pub fn of_command(command: &[u8]) -> Option<Self> {
+        Self::decode(command.strip_prefix(&[CHANGE])?).ok()
+    }
+
+    /// Whether the change makes the table larger. Other changes must also succeed if the quota is full.
+    pub(crate) fn adds_item(&self) -> bool {
+        use ChangeKind::{AddRole, AddUser, GrantPermission, GrantRole};
+        matches!(self.kind(), AddUser | GrantRole | AddRole | GrantPermission)
+    }
+
+    pub(crate) fn encode_result(revision: i64, outcome: Result<(), AuthError>) -> Bytes {
+        let code = outcome.err().map(|error| error as u8);
+        Writer::new(CHANGE, 0).u64(revision.cast_unsigned()).rest(code.as_slice()).finish()
+    }
+
+    /// Decodes the result of a change, which is the revision of the keys. `None` if the bytes are no such result.
+    pub fn decode_result(result: &[u8]) -> Option<Result<i64, AuthError>> {
+        match result.strip_prefix(&[CHANGE])?.split_first_chunk()? {
+            (revision, []) => Some(Ok(i64::from_le_bytes(*revision))),
+            (_, &[code]) => AuthError::try_from(i32::from(code)).ok().map(Err),
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn is_too_long(permission: &Permission) -> bool {
+    permission.key.len().max(permission.range_end.len()) > KEY_BYTES_MAX
+}
+
+impl Auth {
+    /// Applies a change. After an error, the table is unchanged.
+    pub(crate) fn apply(&mut self, change: AuthChange) -> Result<(), AuthError> {
+        let kind = change.kind();
+        let AuthChange { user: name, role, hash, permission, token_key, revision, .. } = change;
+        let (user, serial) = (self.user(&name).cloned(), self.revision + 1);
+        let is_root = |name: &str| self.is_enabled && name == ROOT;
+        match kind {
+            ChangeKind::Unknown => return Err(AuthError::Invalid),
+            // As in etcd, these changes keep the revision.
+            ChangeKind::Enable => return self.enable(),
+            ChangeKind::AddTokenKey => return self.add_token_key(token_key),
+            ChangeKind::Disable if !self.is_enabled => return Ok(()),
+            ChangeKind::GrantRole if user.as_ref().is_some_and(|it| it.roles.contains(&role)) => {
+                return Ok(());
+            }
+            ChangeKind::Disable => self.is_enabled = false,
+            ChangeKind::AddUser if user.is_some() => return Err(AuthError::UserExists),
+            ChangeKind::AddUser => self.put_user(User { name, hash, roles: Vec::new(), serial })?,
+            ChangeKind::DeleteUser if is_root(&name) => return Err(AuthError::Invalid),
+            ChangeKind::DeleteUser => self.remove_user(&name).ok_or(AuthError::UserNotFound)?,
+            ChangeKind::ChangePassword => {
+                let user = user.ok_or(AuthError::UserNotFound)?;
+                self.put_user(User { hash: user.hash.and(hash), serial, ..user })?;
+            }
+            ChangeKind::GrantRole => {
+                let mut user = user.ok_or(AuthError::UserNotFound)?;
+                if role != ROOT && self.role(&role).is_none() {
+                    return Err(AuthError::RoleNotFound);
+                }
+                user.roles.push(role);
+                self.put_user(user)?;
+            }
+            ChangeKind::RevokeRole if is_root(&name) && role == ROOT => {
+                return Err(AuthError::Invalid);
+            }
+            ChangeKind::RevokeRole => {
+                self.revoke_role(user.ok_or(AuthError::UserNotFound)?, &role)?;
+            }
+            ChangeKind::AddRole if self.role(&role).is_some() => return Err(AuthError::RoleExists),
+            ChangeKind::AddRole => self.put_role(&role, Vec::new())?,
+            ChangeKind::DeleteRole if is_root(&role) => return Err(AuthError::Invalid),
+            ChangeKind::DeleteRole => self.delete_role(&role)?,
+            ChangeKind::GrantPermission => self.grant(&role, permission)?,
+            ChangeKind::RevokePermission => self.revoke(&role, &permission.unwrap_or_default())?,
+            ChangeKind::SetUpRoot if revision != self.revision => {
+                return Err(AuthError::OldRevision);
+            }
+            ChangeKind::SetUpRoot => {
+                let mut roles = self.user(ROOT).map(|it| it.roles.clone()).unwrap_or_default();
+                roles.push(ROOT.to_owned());
+                self.put_user(User { name: ROOT.to_owned(), hash, roles, serial })?;
+                self.is_enabled = true;
+            }
+        }
+        self.revision = serial;
+        Ok(())
+    }
+
+    fn enable(&mut self) -> Result<(), AuthError> {
+        let root = self.user(ROOT).ok_or(AuthError::RootMissing)?;
+        root.roles.iter().find(|role| *role == ROOT).ok_or(AuthError::RootLacksRole)?;
+        self.is_enabled = true;
+        Ok(())
+    }
+
+    fn add_token_key(&mut self, key: Option<TokenKey>) -> Result<(), AuthError> {
+        let (key, keys) = (key.ok_or(AuthError::Invalid)?, &mut self.token_keys);
+        keys.retain(|other| *other != key);
+        let of_member: Vec<_> =
+            (0..keys.len()).filter(|&at| keys[at].member == key.member).collect();
+        if of_member.len() >= MEMBER_KEYS_MAX {
+            keys.remove(of_member[0]);
+        } else if keys.len() >= TOKEN_KEYS_MAX {
+            keys.remove(0);
+        }
+        keys.push(key);
+        Ok(())
+    }
+
+    fn revoke_role(&mut self, mut user: User, role: &str) -> Result<(), AuthError> {
+        let at = user.roles.iter().position(|it| it == role).ok_or(AuthError::RoleNotGranted)?;
+        user.roles.remove(at);
+        self.put_user(user)
+    }
+
+    /// A later role with the same name must not reach the users of this role.
+    fn delete_role(&mut self, role: &str) -> Result<(), AuthError> {
+        self.remove_role(role).ok_or(AuthError::RoleNotFound)?;
+        let holders = self.users().filter(|user| user.roles.iter().any(|it| it == role));
+        let holders: Vec<_> = holders.cloned().collect();
+        holders.into_iter().try_for_each(|user| self.revoke_role(user, role))
+    }
+
+    /// Adds a permission, or replaces the permission for the same range.
+    fn grant(&mut self, role: &str, permission: Option<Permission>) -> Result<(), AuthError> {
+        let new = permission.ok_or(AuthError::PermissionMissing)?;
+        let is_empty = new.key.is_empty() || KeyRange::new(&new.key, &new.range_end).is_empty();
+        if is_empty || Type::try_from(new.perm_type).is_err() {
+            return Err(AuthError::Invalid);
+        }
+        let mut permissions = self.permissions_besides(role, &new)?;
+        permissions.insert(permissions.partition_point(|it| it.key <= new.key), new);
+        self.put_role(role, permissions)
+    }
+
+    fn revoke(&mut self, role: &str, range: &Permission) -> Result<(), AuthError> {
+        let others = self.permissions_besides(role, range)?;
+        if self.role(role).is_some_and(|all| all.len() == others.len()) {
+            return Err(AuthError::PermissionNotGranted);
+        }
+        self.put_role(role, others)
+    }
+
+    /// The permissions of a role for other ranges.
+    fn permissions_besides(
+        &self,
+        role: &str,
+        range: &Permission,
+    ) -> Result<Vec<Permission>, AuthError> {
+        let all = self.role(role).ok_or(AuthError::RoleNotFound)?.iter();
+        let is_other = |it: &&Permission| it.key != range.key || it.range_end != range.range_end;
+        Ok(all.filter(is_other).cloned().collect())
+    }
+}

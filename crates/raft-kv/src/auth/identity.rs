@@ -1,0 +1,186 @@
+//! Who has sent a command or a query, and how a node writes this before it.
+//!
+//! ```text
+//! 23 · 0 · command                                a sender with all rights
+//! 23 · 1 · role bytes · command                   a client in the cluster file, with its permissions
+//! 23 · 2 · name bytes · command                   the name in a certificate, if the cluster file has no `access`
+//! 23 · 3 · name bytes · serial u64 · command      a user; the serial number is 0 for a certificate
+//! ```
+//!
+//! A command without this prefix is anonymous.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use prost::Message as _;
+
+use super::{Auth, AuthChange, Rights};
+use crate::codec::{Reader, Writer};
+use crate::messages::Role;
+use crate::messages::permission::Type;
+use crate::request::{Request, Revoke, StoreError};
+
+const IDENTIFIED: u8 = 23;
+
+const ALL: u8 = 0;
+const LISTED: u8 = 1;
+const CERTIFICATE: u8 = 2;
+const USER: u8 = 3;
+
+/// Who a client is, as far as its node has checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Identity {
+    /// A client without credentials. It has all rights while authentication is disabled, and otherwise none.
+    Anonymous,
+    /// The name in a certificate. The client is anonymous while authentication is disabled, and otherwise the
+    /// user with this name.
+    Certificate(Arc<str>),
+    /// A user of the store.
+    User {
+        /// Its name.
+        name: Arc<str>,
+        /// For a token: the serial number of the password.
+        serial: Option<u64>,
+    },
+    /// A client whose rights the cluster file lists, or a member.
+    Listed(Rights),
+}
+
+/// The prefix of a command.
+enum Sender<'a> {
+    Anonymous,
+    All,
+    Listed(&'a [u8]),
+    Certificate(&'a str),
+    User(&'a str, u64),
+}
+
+impl Identity {
+    /// The identity of a node's own commands.
+    pub const NODE: Self = Self::Listed(Rights::All);
+
+    /// The identity of a client whose token is invalid. No user has its name.
+    pub fn invalid() -> Self {
+        Self::User { name: "".into(), serial: Some(1) }
+    }
+
+    /// The name of the user that the client is, or may be.
+    pub fn name(&self) -> Option<&str> {
+        match self {
+            Self::Certificate(name) | Self::User { name, .. } => Some(name),
+            Self::Anonymous | Self::Listed(_) => None,
+        }
+    }
+
+    /// Writes the identity before a command.
+    fn prefix(&self, command: Bytes) -> Bytes {
+        let out = Writer::new(IDENTIFIED, command.len() + self.name().map_or(0, str::len));
+        let out = match self {
+            Self::Anonymous => return command,
+            Self::Listed(Rights::All) => out.rest(&[ALL]),
+            Self::Listed(rights) => {
+                let key_permission = rights.permissions().cloned().collect();
+                let role = Role { name: Bytes::new(), key_permission };
+                out.rest(&[LISTED]).bytes(&role.encode_to_vec())
+            }
+            Self::Certificate(name) => out.rest(&[CERTIFICATE]).bytes(name.as_bytes()),
+            Self::User { name, serial } => {
+                out.rest(&[USER]).bytes(name.as_bytes()).u64(serial.unwrap_or(0))
+            }
+        };
+        out.rest(&command).finish()
+    }
+
+    /// The command for a change of users or roles.
+    pub fn change(&self, change: &AuthChange) -> Bytes {
+        self.prefix(change.encode())
+    }
+
+    /// The query for the store. The node has checked the query of a listed client.
+    pub fn query(&self, query: Bytes) -> Result<Bytes, StoreError> {
+        refuse_internal(&query)?;
+        Ok(if matches!(self, Self::Listed(_)) { &Self::NODE } else { self }.prefix(query))
+    }
+}
+
+/// A client must not choose its own identity, or send a change that no node has prepared.
+fn refuse_internal(command: &[u8]) -> Result<(), StoreError> {
+    let is_internal = command.first() == Some(&IDENTIFIED) || AuthChange::has_tag(command);
+    if is_internal { Err(StoreError::PermissionDenied) } else { Ok(()) }
+}
+
+/// Splits a command into its sender and the rest.
+fn split(command: &[u8]) -> Option<(Sender<'_>, &[u8])> {
+    let [IDENTIFIED, kind, rest @ ..] = command else { return Some((Sender::Anonymous, command)) };
+    let mut reader = Reader::new(rest);
+    let sender = match *kind {
+        ALL => Sender::All,
+        LISTED => Sender::Listed(reader.bytes().ok()?),
+        CERTIFICATE => Sender::Certificate(str::from_utf8(reader.bytes().ok()?).ok()?),
+        USER => Sender::User(str::from_utf8(reader.bytes().ok()?).ok()?, reader.u64().ok()?),
+        _ => return None,
+    };
+    Some((sender, &rest[rest.len() - reader.remaining()..]))
+}
+
+/// A command without its identity, if it has one.
+#[inline]
+pub fn without_identity(command: &[u8]) -> &[u8] {
+    if command.first() != Some(&IDENTIFIED) {
+        return command;
+    }
+    split(command).map_or(command, |(_, rest)| rest)
+}
+
+impl Auth {
+    /// The command that a node appends for a client. This table may be older than the table that decides. The node
+    /// has checked the command of a listed client, except for the keys of its leases.
+    pub fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, StoreError> {
+        refuse_internal(&command)?;
+        if let Identity::Listed(rights @ Rights::Limited(_)) = identity
+            && let Ok(request) = Request::decode(&command)
+            && !request.leases().is_empty()
+        {
+            return Ok(match request {
+                _ if self.is_supported() => identity.prefix(command),
+                // Version 2 of the rules checks only the keys of a revocation.
+                Request::Revoke(revoke) => {
+                    let writable = rights.permissions().filter(|it| it.perm_type() != Type::Read);
+                    let prefixes = writable.map(|it| it.key.clone()).collect();
+                    Request::Revoke(Revoke { prefixes, ..revoke }).encode()
+                }
+                _ => command,
+            });
+        }
+        // Authentication needs the user root, so a cluster without users pays nothing.
+        let has_users = self.is_enabled || !self.users.is_empty();
+        Ok(match identity {
+            Identity::Listed(_) if has_users => Identity::NODE.prefix(command),
+            Identity::Listed(_) | Identity::Certificate(_) if !has_users => command,
+            _ => identity.prefix(command),
+        })
+    }
+
+    /// Whether the store must look at the sender of this command or query.
+    #[inline]
+    pub(crate) fn guards(&self, command: &[u8]) -> bool {
+        self.is_enabled || command.first() == Some(&IDENTIFIED)
+    }
+
+    /// Returns the rights of the sender, and the command or query without its identity.
+    pub(crate) fn open<'a>(&self, command: &'a [u8]) -> Result<(Rights, &'a [u8]), StoreError> {
+        let (sender, rest) = split(command).ok_or(StoreError::Malformed)?;
+        let rights = match sender {
+            Sender::Anonymous => self.rights_of_unknown(None)?,
+            Sender::All => Rights::All,
+            Sender::Listed(role) => {
+                Rights::of(Role::decode(role).or(Err(StoreError::Malformed))?.key_permission)
+            }
+            Sender::Certificate(name) => self.rights_of_unknown(Some(name))?,
+            Sender::User(name, serial) => {
+                self.rights_of_user(name, (serial != 0).then_some(serial))?
+            }
+        };
+        Ok((rights, rest))
+    }
+}

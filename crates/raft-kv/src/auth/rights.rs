@@ -1,0 +1,234 @@
+//! The keys that a client may read and write, and the rights that each command needs.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::messages::Permission;
+use crate::messages::permission::Type;
+use crate::request::{KeyUse, Request, StoreError};
+use crate::{Command, KeyRange, Query, prefix_end};
+
+/// The rights of a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Rights {
+    /// The client may do everything.
+    All,
+    /// The client may use the keys of all these roles. Adjacent ranges add up.
+    Limited(Arc<[Arc<Grants>]>),
+}
+
+/// The permissions of a role, or of a client in the cluster file.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Grants {
+    permissions: Vec<Permission>,
+    /// The same keys as sorted ranges that neither overlap nor touch.
+    read: Vec<(Bytes, End)>,
+    write: Vec<(Bytes, End)>,
+}
+
+/// The end of a range.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum End {
+    Before(Bytes),
+    Open,
+}
+
+/// Whether a client may do something. The error says what it may not do.
+pub type Decision = Result<(), &'static str>;
+
+impl Grants {
+    /// Prepares the permissions for searches. A permission of an unknown type allows nothing.
+    pub(super) fn new(permissions: Vec<Permission>) -> Self {
+        let [read, write] = [Type::Read, Type::Write].map(|kind| {
+            let is_meant =
+                |it: &&Permission| [kind, Type::Readwrite].map(i32::from).contains(&it.perm_type);
+            merged(permissions.iter().filter(is_meant).map(range_of).collect())
+        });
+        Self { permissions, read, write }
+    }
+
+    pub(super) fn permissions(&self) -> &[Permission] {
+        &self.permissions
+    }
+
+    fn ranges(&self, key_use: KeyUse) -> &[(Bytes, End)] {
+        if key_use == KeyUse::Read { &self.read } else { &self.write }
+    }
+
+    /// The end of the range that contains the key.
+    fn end_after(&self, key: &[u8], key_use: KeyUse) -> Option<&End> {
+        let ranges = self.ranges(key_use);
+        let (_, end) = ranges[..ranges.partition_point(|(first, _)| **first <= *key)].last()?;
+        end.is_after(key).then_some(end)
+    }
+}
+
+fn range_of(permission: &Permission) -> (Bytes, End) {
+    let Permission { key, range_end, .. } = permission;
+    match (&**key, &**range_end) {
+        // This is how etcd writes all keys. Proposals and open ranges of `raft.v1` also need the empty key.
+        ([0], [0]) => (Bytes::new(), End::Open),
+        (_, [0]) => (key.clone(), End::Open),
+        (_, []) => (key.clone(), End::Before([key, &[0][..]].concat().into())),
+        _ => (key.clone(), End::Before(range_end.clone())),
+    }
+}
+
+fn merged(mut ranges: Vec<(Bytes, End)>) -> Vec<(Bytes, End)> {
+    ranges.retain(|(first, end)| end.is_after(first));
+    ranges.sort_unstable();
+    ranges.dedup_by(|(first, end), (_, earlier_end)| {
+        let is_joined = End::Before(first.clone()) <= *earlier_end;
+        if is_joined && *earlier_end < *end {
+            std::mem::swap(end, earlier_end);
+        }
+        is_joined
+    });
+    ranges
+}
+
+impl End {
+    fn is_after(&self, key: &[u8]) -> bool {
+        match self {
+            Self::Before(end) => key < &**end,
+            Self::Open => true,
+        }
+    }
+
+    fn as_bound(&self) -> Bound<&[u8]> {
+        match self {
+            Self::Before(end) => Bound::Excluded(end),
+            Self::Open => Bound::Unbounded,
+        }
+    }
+}
+
+impl Rights {
+    /// The rights for the keys with these prefixes.
+    pub fn limited(read: &[impl AsRef<[u8]>], write: &[impl AsRef<[u8]>]) -> Self {
+        let of_prefix = |kind: Type, prefix: &[u8]| Permission {
+            perm_type: kind.into(),
+            key: Bytes::copy_from_slice(prefix),
+            range_end: prefix_end(prefix),
+        };
+        let read = read.iter().map(|it| of_prefix(Type::Read, it.as_ref()));
+        Self::of(read.chain(write.iter().map(|it| of_prefix(Type::Write, it.as_ref()))).collect())
+    }
+
+    pub(super) fn of(permissions: Vec<Permission>) -> Self {
+        Self::Limited(Arc::new([Arc::new(Grants::new(permissions))]))
+    }
+
+    /// The permissions of all roles.
+    pub(super) fn permissions(&self) -> impl Iterator<Item = &Permission> {
+        self.roles().iter().flat_map(|grants| grants.permissions())
+    }
+
+    fn roles(&self) -> &[Arc<Grants>] {
+        match self {
+            Self::All => &[],
+            Self::Limited(roles) => roles,
+        }
+    }
+
+    /// `None` if the client may not use this key. Otherwise it may use all keys from there to the result.
+    pub(crate) fn end_after(&self, key: &[u8], key_use: KeyUse) -> Option<Bound<&[u8]>> {
+        let Self::Limited(roles) = self else { return Some(Bound::Unbounded) };
+        roles.iter().filter_map(|grants| grants.end_after(key, key_use)).max().map(End::as_bound)
+    }
+
+    /// Whether the client may use the first key and all other keys of the range.
+    pub fn allows(&self, range: KeyRange<'_>, key_use: KeyUse) -> bool {
+        self.covers(range.key, range.end(), key_use)
+    }
+
+    fn covers<'a>(&'a self, mut key: &'a [u8], end: Bound<&[u8]>, key_use: KeyUse) -> bool {
+        loop {
+            match (self.end_after(key, key_use), end) {
+                (None, _) => return false,
+                (Some(Bound::Excluded(next)), Bound::Unbounded) => key = next,
+                (Some(Bound::Excluded(next)), Bound::Excluded(end)) if next < end => key = next,
+                (Some(_), _) => return true,
+            }
+        }
+    }
+
+    /// Whether these rights allow all that `other` allows.
+    pub fn includes(&self, other: &Self) -> bool {
+        let covers = |grants: &Arc<Grants>, key_use| {
+            let mut ranges = grants.ranges(key_use).iter();
+            ranges.all(|(first, end)| self.covers(first, end.as_bound(), key_use))
+        };
+        let is_kept = |it: &Arc<Grants>| {
+            self.roles().contains(it) || covers(it, KeyUse::Read) && covers(it, KeyUse::Write)
+        };
+        *self == Self::All || *other != Self::All && other.roles().iter().all(is_kept)
+    }
+
+    /// Whether the client may write any key at all.
+    pub fn allows_some_write(&self) -> bool {
+        *self == Self::All || self.roles().iter().any(|grants| !grants.write.is_empty())
+    }
+
+    /// Fails unless the client may use the whole range.
+    pub fn check(&self, range: KeyRange<'_>, key_use: KeyUse) -> Result<(), StoreError> {
+        self.allows(range, key_use).then_some(()).ok_or(StoreError::PermissionDenied)
+    }
+
+    /// Fails unless the client may do everything.
+    pub fn check_all(&self) -> Result<(), StoreError> {
+        (*self == Self::All).then_some(()).ok_or(StoreError::PermissionDenied)
+    }
+
+    /// Whether the client may make this request, apart from the keys of its [leases](Request::leases).
+    pub fn allows_request(&self, request: &Request) -> bool {
+        match request {
+            _ if *self == Self::All => true,
+            Request::Put(_) | Request::DeleteRange(_) | Request::Txn(_) => {
+                request.keys().into_iter().all(|(range, key_use)| self.allows(range, key_use))
+            }
+            Request::Grant(_) | Request::Renew(_) => true,
+            // Only a leader may let a lease expire.
+            Request::Revoke(revoke) => revoke.serial.is_none(),
+            Request::Compact(_) => false,
+        }
+    }
+
+    /// Decides about a command.
+    pub fn decide_command(&self, command: &Command) -> Decision {
+        match command {
+            Command::Put { key, .. } | Command::Delete { key } | Command::Append { key, .. } => {
+                self.decide_write(key)
+            }
+            Command::Cas { key, .. } => self.decide_swap(key),
+            Command::Propose { .. } => self.decide_write(b""),
+        }
+    }
+
+    /// Decides about a query.
+    pub fn decide_query(&self, query: &Query) -> Decision {
+        let range = match query {
+            Query::Get { key } => KeyRange::new(key, &[]),
+            Query::Range { start, end, .. } => match &**end {
+                [] => KeyRange::new(start, KeyRange::ALL.range_end),
+                // No key lies before this end, which would mean the opposite in a `KeyRange`.
+                [0] => KeyRange::new(start, &[]),
+                end => KeyRange::new(start, end),
+            },
+        };
+        self.check(range, KeyUse::Read).or(Err("may not read these keys"))
+    }
+
+    fn decide_write(&self, key: &[u8]) -> Decision {
+        self.check(KeyRange::new(key, &[]), KeyUse::Write).or(Err("may not write this key"))
+    }
+
+    /// The answer to a compare-and-swap can contain the current value.
+    fn decide_swap(&self, key: &[u8]) -> Decision {
+        self.decide_write(key)?;
+        let read = self.check(KeyRange::new(key, &[]), KeyUse::Read);
+        read.or(Err("may not read this key, which `cas` needs"))
+    }
+}

@@ -1,0 +1,77 @@
+//! What version 3 of the rules adds to the store: it checks the rights of each command's sender, and changes its
+//! users and roles.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::Store;
+use crate::Command;
+use crate::auth::{Auth, AuthChange, AuthError, Identity, Rights, without_identity};
+use crate::request::{KeyUse, Request, StoreError};
+
+#[doc(hidden)]
+impl Store {
+    /// The users and roles. Each change replaces the pointer, as long as the caller keeps a clone.
+    pub fn auth(&self) -> &Arc<Auth> {
+        &self.auth
+    }
+
+    /// The present rights of a client.
+    pub fn rights(&self, identity: &Identity) -> Result<Rights, StoreError> {
+        self.auth.rights(identity)
+    }
+
+    /// Replaces the users and roles of a new store.
+    pub fn import_auth(&mut self, auth: Auth) {
+        assert!(self.auth.is_supported() && auth.is_supported(), "both need the newest rules");
+        self.auth = Arc::new(auth);
+    }
+
+    /// Makes the tokens of a former cluster invalid.
+    pub fn forget_token_keys(&mut self) {
+        Arc::make_mut(&mut self.auth).token_keys.clear();
+    }
+}
+
+impl Store {
+    /// Whether the command must pass [`Store::authorize`]. Older rules must answer as if they knew no identities.
+    #[inline]
+    pub(super) fn is_guarded(&self, command: &[u8]) -> bool {
+        self.auth.guards(command) && self.auth.is_supported()
+    }
+
+    /// The command without its identity, by the rules that the store follows now.
+    #[inline]
+    pub(super) fn bare<'a>(&self, command: &'a [u8]) -> &'a [u8] {
+        if self.is_guarded(command) { without_identity(command) } else { command }
+    }
+
+    /// Returns the command without its identity, if its sender has the rights for it now.
+    pub(super) fn authorize(&self, command: &Bytes) -> Result<Bytes, StoreError> {
+        let (rights, rest) = self.auth.open(command)?;
+        let command = command.slice_ref(rest);
+        let is_allowed = if rights == Rights::All {
+            true
+        } else if let Ok(request) = Request::decode(&command) {
+            // Otherwise a client could keep the keys of others alive, delete them, or prevent their deletion.
+            let is_own = |id| self.allows_lease(&rights, id, KeyUse::Write);
+            rights.allows_request(&request) && request.leases().into_iter().all(is_own)
+        } else {
+            Command::decode(&command).is_ok_and(|it| rights.decide_command(&it).is_ok())
+        };
+        if is_allowed { Ok(command) } else { Err(StoreError::PermissionDenied) }
+    }
+
+    /// Whether a command without an identity changes users or roles.
+    #[inline]
+    pub(super) fn is_auth_change(&self, command: &[u8]) -> bool {
+        AuthChange::has_tag(command) && self.auth.is_supported()
+    }
+
+    pub(super) fn change_auth(&mut self, command: &[u8]) -> Bytes {
+        let change = AuthChange::of_command(command).ok_or(AuthError::Invalid);
+        let outcome = change.and_then(|change| Arc::make_mut(&mut self.auth).apply(change));
+        AuthChange::encode_result(self.revision, outcome)
+    }
+}

@@ -1,0 +1,106 @@
+//! Lets the key-value store check the rights for the requests of `raft.v1`. Other state machines have no users, and
+//! get all commands and queries unchanged.
+
+use bytes::Bytes;
+use raft_api::reason::Reason;
+use raft_api::status_warnings::DENIED;
+use raft_etcd::{Client, count_denial};
+use raft_kv::auth::Identity;
+use raft_kv::request::StoreError;
+use raft_replica::{Consistency, Outcome};
+use tonic::Status;
+
+use super::{ServiceContext, Services};
+use crate::handle::{OperationKind, Rejection, RequestResult, SharedInspection};
+
+/// The client lacks a right or valid credentials, and nothing was done.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Denial(pub(super) StoreError);
+
+/// The client of a call that tonic serves. An unknown client has no rights.
+pub(super) fn identity_of<T>(request: &tonic::Request<T>) -> Identity {
+    request.extensions().get().map_or_else(Identity::invalid, |it: &Client| it.identity.clone())
+}
+
+impl ServiceContext {
+    fn has_users(&self) -> bool {
+        self.node.services == Services::WithKv
+    }
+
+    /// The command that the log gets for this client.
+    pub(super) fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, Denial> {
+        if !self.has_users() {
+            return Ok(command);
+        }
+        self.handle.signals().auth.borrow().command_for(identity, command).map_err(Denial)
+    }
+
+    /// The query that the state machine gets for this client.
+    pub(super) fn query_for(&self, identity: &Identity, query: Bytes) -> Result<Bytes, Denial> {
+        if self.has_users() { identity.query(query).map_err(Denial) } else { Ok(query) }
+    }
+
+    /// Fails if the store has denied a request. The client must not take such a result for a success.
+    pub(super) fn check_result(&self, result: &[u8]) -> Result<(), Denial> {
+        StoreError::denial_in(result).filter(|_| self.has_users()).map(Denial).map_or(Ok(()), Err)
+    }
+
+    /// Like [`ServiceContext::check_result`], for any end of a request.
+    pub(super) fn denial_of(&self, ended: &RequestResult) -> Option<Denial> {
+        let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = ended else {
+            return None;
+        };
+        self.check_result(result).err()
+    }
+
+    /// Fails unless the client has all rights in the state that this node has applied.
+    pub(super) fn check_admin(&self, identity: &Identity) -> Result<(), Denial> {
+        let rights = self.handle.signals().auth.borrow().rights(identity);
+        rights.and_then(|rights| rights.check_all()).map_err(Denial)
+    }
+
+    /// Like [`ServiceContext::check_admin`], after all acknowledged changes. The inner error says why the node cannot
+    /// learn them.
+    pub(super) async fn confirm_admin(
+        &self,
+        identity: Identity,
+    ) -> Result<Result<(), Rejection>, Denial> {
+        if self.has_users() && identity != Identity::NODE {
+            let nothing = SharedInspection::new(Box::new(|_store| ()));
+            let read = self.handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own);
+            if let Err(rejection) = read.await {
+                return Ok(Err(rejection));
+            }
+        }
+        self.check_admin(&identity).map(Ok)
+    }
+}
+
+impl Denial {
+    /// Counts the denial, and returns its reason and its message.
+    fn report(self) -> (Reason, String) {
+        count_denial();
+        match self.0 {
+            StoreError::PermissionDenied => {
+                (Reason::Denied, format!("{DENIED}: the client lacks a right for this request"))
+            }
+            error => (Reason::Credentials, format!("{DENIED}: {error}")),
+        }
+    }
+}
+
+impl From<Denial> for Rejection {
+    fn from(denial: Denial) -> Self {
+        let (reason, message) = denial.report();
+        Self::Denied(reason, message)
+    }
+}
+
+impl From<Denial> for Status {
+    fn from(denial: Denial) -> Self {
+        match denial.report() {
+            (Reason::Denied, message) => Reason::Denied.attach(Self::permission_denied(message)),
+            (reason, message) => reason.attach(Self::unauthenticated(message)),
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! Users and passwords in a cluster: no route bypasses them, and all nodes follow their changes.
+
+mod changes;
+mod routes;
+
+use std::fs;
+
+use futures_util::stream::{self, StreamExt as _};
+use prost::Message;
+use raft_api::etcd::permission::Type;
+use raft_api::etcd::watch_request::RequestUnion;
+use raft_api::etcd::{self, Permission, WatchResponse};
+use tonic::client::Grpc;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Status, Streaming};
+use tonic_prost::ProstCodec;
+
+use crate::support::{Cluster, connect, until};
+
+const ROOT_PASSWORD: &str = "r00t-s3cr3t";
+const PASSWORD: &str = "w3b-s3cr3t";
+
+/// The section `auth` of all these clusters.
+const AUTH: &str = "auth: {root_password_file: root.txt, bcrypt_cost: 4}\n";
+
+/// A client with a token, or without one, at one node.
+#[derive(Clone)]
+struct Caller {
+    channel: Channel,
+    token: Option<String>,
+}
+
+/// Starts a cluster in which root has its password, and `web` may use the keys that begin with `web/`.
+async fn started(size: usize, more: &str) -> (Cluster, Caller) {
+    let mut cluster = Cluster::with(size, &format!("{AUTH}{more}"));
+    fs::write(cluster.dir.path().join("root.txt"), format!("{ROOT_PASSWORD}\n")).unwrap();
+    cluster.start_all();
+    let root = set_up(&cluster).await;
+    (cluster, root)
+}
+
+async fn set_up(cluster: &Cluster) -> Caller {
+    let anonymous = Caller::at(cluster, 1).await;
+    until("a password", async || anonymous.log_in("root", ROOT_PASSWORD).await.is_ok()).await;
+    let root = anonymous.log_in("root", ROOT_PASSWORD).await.unwrap();
+    root.add_user("web").await;
+    root
+}
+
+impl Caller {
+    async fn at(cluster: &Cluster, id: u64) -> Self {
+        Self { channel: connect(&cluster.client_address(id)).await, token: None }
+    }
+
+    /// The same client at another node.
+    async fn moved(&self, cluster: &Cluster, id: u64) -> Self {
+        Self { token: self.token.clone(), ..Self::at(cluster, id).await }
+    }
+
+    async fn log_in(&self, name: &str, password: &str) -> Result<Self, Status> {
+        let request = etcd::AuthenticateRequest { name: name.into(), password: password.into() };
+        let answer: etcd::AuthenticateResponse = self.ask("Auth/Authenticate", request).await?;
+        Ok(Self { token: Some(answer.token), ..self.clone() })
+    }
+
+    /// Adds a user, and a role of the same name for the keys that begin with this name and a slash.
+    async fn add_user(&self, name: &str) {
+        let (key, range_end) = (format!("{name}/").into(), format!("{name}0").into());
+        let perm = Some(Permission { perm_type: Type::Readwrite.into(), key, range_end });
+        let user = etcd::AuthUserAddRequest {
+            name: name.into(),
+            password: PASSWORD.into(),
+            ..Default::default()
+        };
+        self.call("Auth/UserAdd", user).await.unwrap();
+        self.call("Auth/RoleAdd", name.to_owned()).await.unwrap();
+        let permission = etcd::AuthRoleGrantPermissionRequest { name: name.into(), perm };
+        self.call("Auth/RoleGrantPermission", permission).await.unwrap();
+        self.call("Auth/UserGrantRole", role_of(name, name)).await.unwrap();
+    }
+
+    /// Begins a call of etcd's package, or with a whole path. With `stays_open`, its requests do not end.
+    async fn begin<A: Message + Default + 'static>(
+        &self,
+        method: &str,
+        message: impl Message + 'static,
+        stays_open: bool,
+    ) -> Result<Streaming<A>, Status> {
+        let rest = stream::pending().take(usize::from(stays_open));
+        let mut request = Request::new(stream::iter([message]).chain(rest));
+        if let Some(token) = &self.token {
+            request.metadata_mut().insert("token", token.parse().unwrap());
+        }
+        let package = if method.starts_with('/') { "" } else { "/etcdserverpb." };
+        let (mut grpc, path) = (Grpc::new(self.channel.clone()), format!("{package}{method}"));
+        grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
+        Ok(grpc
+            .streaming(request, path.try_into().unwrap(), ProstCodec::default())
+            .await?
+            .into_inner())
+    }
+
+    async fn ask<A: Message + Default + 'static>(
+        &self,
+        method: &str,
+        message: impl Message + 'static,
+    ) -> Result<A, Status> {
+        Ok(self.begin(method, message, false).await?.message().await?.unwrap_or_default())
+    }
+
+    async fn call(&self, method: &str, message: impl Message + 'static) -> Result<(), Code> {
+        self.ask(method, message).await.map_err(|status| status.code())
+    }
+
+    async fn put(&self, key: &str) -> Result<(), Code> {
+        self.call("KV/Put", put(key)).await
+    }
+
+    /// Returns the stream, and the answer to the request for the watcher.
+    async fn watch(&self, key: &str, range_end: &str) -> (Streaming<WatchResponse>, WatchResponse) {
+        let (key, range_end) = (key.to_owned().into(), range_end.to_owned().into());
+        let create = etcd::WatchCreateRequest { key, range_end, ..Default::default() };
+        let request =
+            etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
+        let mut stream = self.begin("Watch/Watch", request, true).await.unwrap();
+        let first = stream.message().await.unwrap().unwrap();
+        (stream, first)
+    }
+}
+
+fn put(key: &str) -> etcd::PutRequest {
+    etcd::PutRequest { key: key.to_owned().into(), ..Default::default() }
+}
+
+/// The request that grants or revokes a role.
+fn role_of(user: &str, role: &str) -> etcd::AuthUserGrantRoleRequest {
+    etcd::AuthUserGrantRoleRequest { user: user.into(), role: role.into() }
+}

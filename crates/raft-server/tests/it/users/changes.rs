@@ -1,0 +1,191 @@
+//! All nodes follow the changes of the users, also across elections, restarts and snapshots.
+
+use futures_util::future::join_all;
+use nix::sys::signal::Signal;
+use raft_api::pb;
+
+use super::*;
+
+/// Repeats a write during an election.
+async fn put_patiently(caller: &Caller, key: &str) -> Result<(), Code> {
+    until("a leader", async || caller.put(key).await != Err(Code::Unavailable)).await;
+    caller.put(key).await
+}
+
+/// The follower is paused during each change, so it has the old users when the call arrives.
+#[tokio::test]
+async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
+    let (cluster, root) = started(3, "raft: {election_timeout: 2-4s}\n").await;
+    let leader = cluster.leader().await;
+    let (follower, root) = (leader % 3 + 1, root.moved(&cluster, leader).await);
+    let channel = Caller::at(&cluster, follower).await.channel;
+    let resumed = async |caller: &Caller, key: &str| {
+        let caller = Caller { channel: channel.clone(), ..caller.clone() };
+        let resume = async {
+            tokio::task::yield_now().await;
+            cluster.signal(follower, Signal::SIGCONT);
+        };
+        tokio::join!(caller.put(key), resume).0
+    };
+    for name in ["a", "b", "c"] {
+        let key = format!("{name}/key");
+        cluster.signal(follower, Signal::SIGSTOP);
+        root.add_user(name).await;
+        let user = root.log_in(name, PASSWORD).await.unwrap();
+        assert_eq!(resumed(&user, &key).await, Ok(()));
+        cluster.signal(follower, Signal::SIGSTOP);
+        root.call("Auth/UserRevokeRole", role_of(name, name)).await.unwrap();
+        assert_eq!(resumed(&user, &key).await, Err(Code::PermissionDenied));
+    }
+    let anonymous = Caller { token: None, ..root.clone() };
+    for (method, expected) in
+        [("Auth/AuthDisable", Ok(())), ("Auth/AuthEnable", Err(Code::InvalidArgument))]
+    {
+        cluster.signal(follower, Signal::SIGSTOP);
+        root.call(method, ()).await.unwrap();
+        assert_eq!(resumed(&anonymous, "key").await, expected, "{method}");
+    }
+}
+
+#[tokio::test]
+async fn stream_ends_when_its_user_loses_the_right() {
+    let (_cluster, root) = started(1, "").await;
+    for (at, method) in
+        ["Auth/UserRevokeRole", "Auth/RoleDelete", "Auth/UserDelete", "Auth/UserChangePassword"]
+            .into_iter()
+            .enumerate()
+    {
+        let name = format!("user{at}");
+        root.add_user(&name).await;
+        let (user, key) = (root.log_in(&name, PASSWORD).await.unwrap(), format!("{name}/key"));
+        let (mut watch, _created) = user.watch(&key, "").await;
+        let mut observer =
+            user.begin::<()>("/v3electionpb.Election/Observe", key.clone(), false).await.unwrap();
+        // A further right ends nothing.
+        root.call("Auth/UserGrantRole", role_of(&name, "web")).await.unwrap();
+        root.put(&key).await.unwrap();
+        assert_eq!(watch.message().await.unwrap().unwrap().events.len(), 1);
+
+        root.call(method, role_of(&name, &name)).await.unwrap();
+        root.put(&key).await.unwrap();
+        assert_eq!(watch.message().await.unwrap_err().code(), Code::Unavailable, "{method}");
+        observer.message().await.unwrap_err();
+        assert!(user.watch(&key, "").await.1.canceled, "{method}");
+    }
+    root.call("Auth/AuthDisable", ()).await.unwrap();
+    let (mut watch, _created) = Caller { token: None, ..root.clone() }.watch("key", "").await;
+    root.call("Auth/AuthEnable", ()).await.unwrap();
+    root.put("key").await.unwrap();
+    watch.message().await.unwrap_err();
+}
+
+#[tokio::test]
+async fn token_and_rights_survive_an_election_a_received_snapshot_and_a_restart_of_all_nodes() {
+    let (mut cluster, root) = started(3, "raft: {snapshot: {entries: 10, trailing: 0}}\n").await;
+    cluster.kill(3);
+    put_patiently(&root, "key").await.unwrap();
+    root.add_user("late").await;
+    let late = root.log_in("late", PASSWORD).await.unwrap();
+    for _ in 0..40 {
+        root.put("key").await.unwrap();
+    }
+    cluster.start(3);
+    let check = async |cluster: &Cluster, id| {
+        let late = late.moved(cluster, id).await;
+        let answers = [put_patiently(&late, "late/a").await, put_patiently(&late, "web/a").await];
+        assert_eq!(answers, [Ok(()), Err(Code::PermissionDenied)], "n{id}");
+    };
+    check(&cluster, 3).await;
+    assert!(cluster.status(3).await.snapshot_bytes_received > 0);
+    // The process that has signed the token is gone.
+    cluster.kill(1);
+    check(&cluster, 2).await;
+    cluster.ids().for_each(|id| cluster.kill(id));
+    cluster.start_all();
+    for id in cluster.ids() {
+        check(&cluster, id).await;
+    }
+}
+
+#[tokio::test]
+async fn restored_cluster_has_the_passwords_but_no_tokens_and_its_leases_expire() {
+    let (mut cluster, root) = started(1, "").await;
+    root.call("Lease/LeaseGrant", etcd::LeaseGrantRequest { ttl: 3, id: 7 }).await.unwrap();
+    root.call("KV/Put", etcd::PutRequest { lease: 7, ..put("web/a") }).await.unwrap();
+    let mut files = Vec::new();
+    for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
+        let parts = root.begin::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
+        files.push(parts.map(|part| part.unwrap().blob.to_vec()).concat().await);
+    }
+    for (at, file) in files.into_iter().enumerate() {
+        cluster.kill(1);
+        fs::remove_dir_all(cluster.data_dir(1)).unwrap();
+        fs::write(cluster.config(), cluster.yaml(&format!("new{at}"), "")).unwrap();
+        fs::write(cluster.dir.path().join("file"), file).unwrap();
+        let mut restore = std::process::Command::new(env!("CARGO_BIN_EXE_raft-server"));
+        let restore = restore
+            .args(["restore", "file", "--id=1", "-f=cluster.yaml"])
+            .current_dir(&cluster.dir);
+        assert!(restore.output().unwrap().status.success());
+        cluster.start(1);
+        let old = root.moved(&cluster, 1).await;
+        assert_eq!(put_patiently(&old, "key").await, Err(Code::Unauthenticated));
+        let web = old.log_in("web", PASSWORD).await.unwrap();
+        let count = async || {
+            web.ask::<etcd::RangeResponse>("KV/Range", "web/a".to_owned()).await.unwrap().count
+        };
+        until("the expiry", async || count().await == 0).await;
+    }
+}
+
+#[tokio::test]
+async fn file_replaces_a_lost_password_of_root() {
+    let (cluster, root) = started(1, "").await;
+    fs::write(cluster.dir.path().join("root.txt"), "\u{feff}new password\r\n").unwrap();
+    until("the password", async || root.log_in("root", "new password").await.is_ok()).await;
+    assert_eq!(root.put("key").await, Err(Code::Unauthenticated));
+    root.log_in("web", PASSWORD).await.unwrap();
+    assert!(cluster.log(1).contains("passwords do not protect the port for peers"));
+
+    let mut without_file = Cluster::with(1, AUTH);
+    without_file.start(1);
+    assert_eq!(without_file.ended(1).await.code(), Some(2));
+    assert!(
+        without_file.log(1).contains("root.txt cannot be read")
+            && !without_file.data_dir(1).exists()
+    );
+}
+
+#[tokio::test]
+async fn follower_passes_a_change_of_the_members_on() {
+    let (cluster, root) = started(3, "").await;
+    let root = root.moved(&cluster, cluster.leader().await % 3 + 1).await;
+    let add =
+        etcd::MemberAddRequest { peer_ur_ls: vec!["http://127.0.0.1:1".into()], is_learner: true };
+    let id = root
+        .ask::<etcd::MemberAddResponse>("Cluster/MemberAdd", add)
+        .await
+        .unwrap()
+        .member
+        .unwrap()
+        .id;
+    let refusal = root.ask::<()>("Cluster/MemberPromote", id).await.unwrap_err();
+    assert!(refusal.message().contains("in sync with leader"), "{refusal}");
+    root.call("Cluster/MemberRemove", id).await.unwrap();
+}
+
+#[tokio::test]
+async fn flood_of_logins_gets_answers_while_writes_go_on() {
+    let (cluster, root) = started(1, "").await;
+    let logins =
+        (0..1000).map(|at| root.log_in("web", if at % 2 == 0 { PASSWORD } else { "guess" }));
+    let (logins, written) = tokio::join!(join_all(logins), root.put("key"));
+    written.unwrap();
+    for (at, login) in logins.iter().enumerate() {
+        let expected = if at % 2 == 0 { Code::Ok } else { Code::InvalidArgument };
+        let code = login.as_ref().err().map_or(Code::Ok, Status::code);
+        assert!([expected, Code::ResourceExhausted].contains(&code), "{at}: {code}");
+    }
+    let status: pb::StatusResponse = cluster.status(1).await;
+    assert_eq!(status.term, 1);
+}

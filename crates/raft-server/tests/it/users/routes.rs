@@ -1,0 +1,224 @@
+//! Each route at the port for clients needs credentials and rights, or is open on purpose.
+
+use std::collections::BTreeSet;
+
+use raft_api::pb;
+use raft_api::reason::{ProposeAnswer, Reason};
+use raft_kv::auth::{Auth, Identity};
+use raft_kv::{Command, Query};
+use serde_json::json;
+
+use super::*;
+use crate::etcd_json::HttpClient;
+
+/// These methods show no more than the pages for monitoring, or serve the login.
+const OPEN: [&str; 9] = [
+    "/etcdserverpb.Auth/AuthStatus",
+    "/etcdserverpb.Auth/Authenticate",
+    "/grpc.health.v1.Health/Check",
+    "/grpc.health.v1.Health/Watch",
+    "/raft.v1.ClusterRpc/GetIdentity",
+    "/raft.v1.ClusterRpc/GetMemory",
+    "/raft.v1.ManagementRpc/GetConfiguration",
+    "/raft.v1.ManagementRpc/GetLeader",
+    "/raft.v1.ManagementRpc/Status",
+];
+
+/// This service refuses each watcher instead of the stream.
+const WATCH: &str = "/etcdserverpb.Watch/Watch";
+
+/// The paths of all methods in the descriptors.
+fn methods() -> Vec<String> {
+    let sets =
+        [pb::FILE_DESCRIPTOR_SET, etcd::FILE_DESCRIPTOR_SET, tonic_health::pb::FILE_DESCRIPTOR_SET];
+    let files =
+        sets.into_iter().flat_map(|set| prost_types::FileDescriptorSet::decode(set).unwrap().file);
+    let mut paths = Vec::new();
+    for file in files {
+        for service in &file.service {
+            let path = |method: &str| format!("/{}.{}/{method}", file.package(), service.name());
+            paths.extend(service.method.iter().map(|method| path(method.name())));
+        }
+    }
+    paths
+}
+
+#[tokio::test]
+async fn every_method_refuses_a_caller_without_credentials_or_is_open_on_purpose() {
+    let (cluster, root) = started(1, "").await;
+    let anonymous = Caller::at(&cluster, 1).await;
+    let forged = Caller { token: root.token.map(|token| token + "A"), ..anonymous.clone() };
+    assert!(methods().len() > 70);
+    for caller in [anonymous, forged] {
+        let mut open = BTreeSet::new();
+        for path in methods().into_iter().filter(|path| path != WATCH) {
+            let status = caller.ask::<()>(&path, ()).await.err();
+            let is_login = path.ends_with("/Authenticate");
+            if is_login || status.is_none_or(|it| Reason::of_status(&it) != Reason::Credentials) {
+                open.insert(path);
+            }
+        }
+        assert_eq!(open, OPEN.map(str::to_owned).into());
+        let (_stream, answer) = caller.watch("a", "").await;
+        assert!(answer.canceled && answer.watch_id == -1, "{answer:?}");
+    }
+}
+
+#[tokio::test]
+async fn every_json_route_refuses_a_caller_without_credentials_or_is_open_on_purpose() {
+    let (cluster, _root) = started(1, "").await;
+    let table = include_str!("../../../../raft-etcd/src/json/paths.rs");
+    let routes =
+        table.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" => \""));
+    let (mut http, mut refused) = (HttpClient::http1(&cluster).await, 0);
+    for (route, path) in routes.map(|(route, path)| (route, path.trim_end_matches(['"', ',']))) {
+        if !OPEN.contains(&path) && path != WATCH {
+            let (code, answer) = http.call(route, &json!({})).await;
+            assert_eq!(
+                (code, &answer["message"]),
+                (400, &json!("etcdserver: user name is empty")),
+                "{route}"
+            );
+            refused += 1;
+        }
+    }
+    assert!(refused > 40);
+    let (code, answer) =
+        http.call("auth/authenticate", &json!({"name": "root", "password": 4_711_815})).await;
+    assert!(code == 400 && !answer.to_string().contains("4711815"), "{answer}");
+}
+
+#[tokio::test]
+async fn user_without_the_role_root_administers_nothing() {
+    let (cluster, _root) = started(1, "").await;
+    let web = Caller::at(&cluster, 1).await.log_in("web", PASSWORD).await.unwrap();
+    let is_for_users = |path: &str| {
+        let services = ["/v3", "/raft.v1.Kv/", "/etcdserverpb.KV/", "/etcdserverpb.Lease/", WATCH];
+        let methods =
+            "Propose ProposeStream Query OpenSession GetDigest GetTrace MemberList Alarm Status";
+        let name = path.rsplit('/').next().unwrap();
+        !["Compact", "LeaseLeases"].contains(&name)
+            && (services.iter().any(|it| path.starts_with(it))
+                || methods.split(' ').any(|it| it == name))
+    };
+    for path in
+        methods().iter().filter(|path| !OPEN.contains(&path.as_str()) && !is_for_users(path))
+    {
+        assert_eq!(web.call(path, ()).await, Err(Code::PermissionDenied), "{path}");
+    }
+    for method in ["Auth/UserGet", "Auth/RoleGet"] {
+        assert_eq!(web.call(method, "web".to_owned()).await, Ok(()));
+    }
+}
+
+#[tokio::test]
+async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
+    let (cluster, root) = started(2, "").await;
+    let leader = cluster.leader().await;
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+    for (name, expected) in [("web/a", Ok(())), ("secret", Err(Code::PermissionDenied))] {
+        let key = || bytes::Bytes::from(name);
+        for id in cluster.ids() {
+            let web = web.moved(&cluster, id).await;
+            let compare = vec![etcd::Compare { key: key(), ..Default::default() }];
+            let range = pb::RangeRequest { start: key(), end: "web0".into(), ..Default::default() };
+            let query =
+                pb::QueryRequest { data: Query::Get { key: key() }.encode(), consistency: 0 };
+            let answers = [
+                web.call("/raft.v1.Kv/Put", key()).await,
+                web.call("/raft.v1.Kv/Get", key()).await,
+                web.call("/raft.v1.Kv/Cas", key()).await,
+                web.call("/raft.v1.Kv/Delete", key()).await,
+                web.call("/raft.v1.Kv/Range", range).await,
+                web.call("/raft.v1.ManagementRpc/Query", query).await,
+                web.call("KV/Put", key()).await,
+                web.call("KV/Range", key()).await,
+                web.call("KV/DeleteRange", key()).await,
+                web.call("KV/Txn", etcd::TxnRequest { compare, ..Default::default() }).await,
+                web.call("/v3lockpb.Lock/Unlock", key()).await,
+                web.call("/v3lockpb.Lock/Lock", bytes::Bytes::from(format!("{name}/{id}"))).await,
+                web.call("/v3electionpb.Election/Leader", key()).await,
+                web.call("/v3electionpb.Election/Observe", key()).await,
+            ];
+            assert_eq!(answers, [expected; 14], "{name} at n{id}");
+        }
+        let web = web.moved(&cluster, leader).await;
+        let write = Command::Put { key: key(), value: "1".into() }.encode();
+        assert_eq!(web.call("/raft.v1.ManagementRpc/Propose", write.clone()).await, expected);
+        let answer: ProposeAnswer =
+            web.ask("/raft.v1.ManagementRpc/ProposeStream", write.clone()).await.unwrap();
+        assert_eq!(answer.response.success, expected.is_ok(), "{answer:?}");
+        let as_node = Auth::at_revision(1, true).command_for(&Identity::NODE, write).unwrap();
+        assert_eq!(
+            web.call("/raft.v1.ManagementRpc/Propose", as_node).await,
+            Err(Code::PermissionDenied)
+        );
+    }
+}
+
+#[tokio::test]
+async fn watcher_and_lease_show_no_key_beyond_the_grants() {
+    let (_cluster, root) = started(1, "").await;
+    let perm = Some(Permission { key: "k".into(), ..Permission::default() });
+    root.call(
+        "Auth/RoleGrantPermission",
+        etcd::AuthRoleGrantPermissionRequest { name: "web".into(), perm },
+    )
+    .await
+    .unwrap();
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+    for (key, range_end, may) in [
+        ("k", "", true),
+        ("k", "\0", false),
+        ("k", "l", false),
+        ("", "\0", false),
+        ("web/", "web0", true),
+    ] {
+        assert_eq!(web.watch(key, range_end).await.1.canceled, !may, "{key} to {range_end}");
+    }
+    root.call("Lease/LeaseGrant", etcd::LeaseGrantRequest { ttl: 600, id: 7 }).await.unwrap();
+    let status =
+        |keys| web.call("Lease/LeaseTimeToLive", etcd::LeaseTimeToLiveRequest { id: 7, keys });
+    for (key, expected) in [("k", Ok(())), ("secret", Err(Code::PermissionDenied))] {
+        root.call("KV/Put", etcd::PutRequest { lease: 7, ..put(key) }).await.unwrap();
+        assert_eq!([status(true).await, status(false).await], [expected, Ok(())]);
+    }
+}
+
+#[tokio::test]
+async fn no_log_backup_recording_or_metric_contains_a_password_or_a_token() {
+    let mut cluster = Cluster::with(1, AUTH);
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    let mut command = crate::support::server(&cluster.config(), 1);
+    command.env("RUST_LOG", "trace").arg("--record").arg(cluster.recordings());
+    cluster.run(1, command);
+    let root = set_up(&cluster).await;
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+    web.put("web/a").await.unwrap();
+    let mut all = root.log_in("web", ROOT_PASSWORD).await.err().unwrap().to_string().into_bytes();
+    for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
+        // The field 3 of both messages has the bytes of the file.
+        let mut parts = root.begin::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
+        while let Some(part) = parts.message().await.unwrap() {
+            all.extend(part.blob);
+        }
+    }
+    let count = |text: &str, all: &[u8]| {
+        all.windows(text.len()).filter(|it| *it == text.as_bytes()).count()
+    };
+    assert_eq!(count("$2a$04$", &all), 4, "both files have the hashes of both users");
+    all.extend(crate::http::get(&cluster, 1, "/metrics").unwrap().1.bytes());
+    cluster.signal(1, nix::sys::signal::Signal::SIGTERM);
+    cluster.ended(1).await;
+    all.extend(cluster.log(1).bytes());
+    let data = cluster.data_dir(1);
+    for dir in [cluster.recordings(), data.join("wal"), data.join("snapshots")] {
+        all.extend(
+            fs::read_dir(dir).unwrap().flat_map(|file| fs::read(file.unwrap().path()).unwrap()),
+        );
+    }
+    let all = String::from_utf8_lossy(&all);
+    for secret in [ROOT_PASSWORD, PASSWORD, &root.token.unwrap(), &web.token.unwrap()] {
+        assert!(!all.contains(secret), "{secret}");
+    }
+}

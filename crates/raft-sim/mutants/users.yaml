@@ -1,0 +1,35 @@
+- name: the store trusts the rights that a node has seen
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/auth/identity.rs
+      find: Identity::Listed(_) if has_users => Identity::NODE.prefix(command),
+      replace: |
+        Identity::Listed(_) if has_users => Identity::NODE.prefix(command),
+        Identity::User { .. } if self.rights(identity).is_ok_and(|it| it.allows_some_write()) => {
+            Identity::NODE.prefix(command)
+        }
+
+- name: a token outlasts a new password
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/auth/change.rs
+      find: 'self.put_user(User { hash: user.hash.and(hash), serial, ..user })?;'
+      replace: 'self.put_user(User { hash: user.hash.clone().and(hash), ..user })?;'
+
+- name: a long command runs without the rights for it
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/long_commands.rs
+      find: store.authorize(command).ok()?;
+      replace: drop(store.authorize(command));
+
+- name: a snapshot disables authentication
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-kv/src/store/image.rs
+      find: write_varints(out, [auth.revision(), auth.is_enabled().into()])?;
+      replace: write_varints(out, [auth.revision(), 0])?;

@@ -1,0 +1,156 @@
+//! An application that gives a new user a right, takes it away again, and writes as this user before and after.
+//!
+//! Its commands go to a second store, so that the other applications need no credentials.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use lin_check::store::Reply;
+use raft_kv::auth::{Auth, AuthChange, ChangeKind, Identity, ROOT};
+use raft_kv::messages::permission::Type;
+use raft_kv::messages::{DeleteRangeRequest, Permission, PutRequest};
+use raft_kv::request::Request;
+
+use super::Common;
+use super::caller::{Ending, Intent, Role};
+use crate::agenda::Env;
+use crate::invariants::Violation;
+use crate::machine::for_guarded_store;
+use crate::rng::Rng;
+use crate::sometimes::StoreMark;
+
+/// The changes after each of which a user may no longer write.
+const REVOCATIONS: [ChangeKind; 5] = [
+    ChangeKind::RevokePermission,
+    ChangeKind::RevokeRole,
+    ChangeKind::DeleteRole,
+    ChangeKind::DeleteUser,
+    ChangeKind::ChangePassword,
+];
+
+/// The only key, and the end of its range.
+const KEY: [Bytes; 2] = [Bytes::from_static(b"a"), Bytes::from_static(b"b")];
+
+/// A call of a round.
+#[derive(Clone, Copy, Debug)]
+enum Step {
+    Change(ChangeKind),
+    /// A write of the user, and whether it has the right.
+    Write(bool),
+    AnonymousWrite,
+}
+
+pub(super) struct Revoker {
+    rng: Rng,
+    /// The name of the user and of its role. Each round has a new name, so a late change does not concern it.
+    name: Arc<str>,
+    rounds: u64,
+    /// The remaining calls of the round, in reverse order.
+    steps: Vec<Step>,
+    is_enabled: bool,
+    /// The identity that some node has found for the user.
+    identity: Option<Identity>,
+}
+
+impl Revoker {
+    pub(super) fn new(rng: Rng) -> Self {
+        Self {
+            rng,
+            name: "".into(),
+            rounds: 0,
+            steps: Vec::new(),
+            is_enabled: false,
+            identity: None,
+        }
+    }
+
+    fn begin_round(&mut self, common: &Common) {
+        use ChangeKind::{AddRole, AddUser, GrantPermission, GrantRole, SetUpRoot};
+        self.rounds += 1;
+        (self.name, self.identity) = (format!("{}{}", common.prefix, self.rounds).into(), None);
+        if !self.is_enabled {
+            self.steps = vec![Step::AnonymousWrite, Step::Change(SetUpRoot)];
+            return;
+        }
+        self.steps = [AddUser, AddRole, GrantRole, GrantPermission].map(Step::Change).into();
+        let revocation = Step::Change(self.rng.pick(&REVOCATIONS));
+        self.steps.extend([
+            Step::Write(true),
+            revocation,
+            Step::Write(false),
+            Step::AnonymousWrite,
+        ]);
+        self.steps.reverse();
+    }
+
+    /// A node that may lag prepares the write. Half of the writes are long commands.
+    fn write(&mut self, identity: &Identity, auth: &Auth) -> Bytes {
+        let [key, range_end] = KEY;
+        let request = if self.rng.chance(500) {
+            Request::Put(PutRequest { key, ..PutRequest::default() })
+        } else {
+            Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false })
+        };
+        auth.command_for(identity, request.encode()).expect("a request is not internal")
+    }
+}
+
+impl Role for Revoker {
+    fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
+        if self.steps.is_empty() {
+            self.begin_round(common);
+        }
+        let auth = Arc::clone(&common.auth);
+        self.identity = self.identity.take().or_else(|| auth.identify(&self.name, auth.revision()));
+        if matches!(self.steps.last(), Some(Step::Write(_))) && self.identity.is_none() {
+            self.steps = vec![Step::AnonymousWrite];
+        }
+        Intent::Command(for_guarded_store(&match self.steps[self.steps.len() - 1] {
+            Step::Change(kind) => {
+                let [key, range_end] = KEY;
+                let name = if kind == ChangeKind::SetUpRoot { ROOT } else { &self.name };
+                Identity::NODE.change(&AuthChange {
+                    hash: Some(Bytes::from_static(b"hash")),
+                    permission: Some(Permission { perm_type: Type::Write.into(), key, range_end }),
+                    revision: auth.revision(),
+                    ..AuthChange::new(kind, name, name)
+                })
+            }
+            Step::Write(_) => {
+                self.write(&self.identity.clone().expect("a node knows the user"), &auth)
+            }
+            Step::AnonymousWrite => self.write(&Identity::Anonymous, &auth),
+        }))
+    }
+
+    fn on_end(&mut self, env: &mut Env, common: &mut Common, _: &Intent, ending: &Ending) -> u64 {
+        let (step, name) = (self.steps.pop().expect("a call has a step"), &self.name);
+        let (rule, what) = match (step, ending) {
+            (Step::Change(_), Reply::Done(Ok(_))) => {
+                self.is_enabled = true;
+                return self.rng.between(1, 30_000);
+            }
+            // The change may still take effect at any time.
+            (Step::Change(_), _) => {
+                self.steps.clear();
+                return self.rng.between(1, 30_000);
+            }
+            (Step::Write(false), Reply::Done(Ok(_))) => (REVOKED, format!("{name} has written")),
+            (Step::AnonymousWrite, Reply::Done(Ok(_))) => {
+                (REVOKED, "a client without credentials has written".to_owned())
+            }
+            (Step::Write(true), Reply::Done(Err(error))) => {
+                ("an acknowledged right holds at all nodes", format!("{name} got: {error}"))
+            }
+            (Step::Write(false), Reply::Done(Err(_))) => {
+                env.note_store(StoreMark::WriteDenied);
+                return self.rng.between(1, 300_000);
+            }
+            _ => return self.rng.between(1, 30_000),
+        };
+        common.violation.get_or_insert(Violation::named(rule)(what));
+        1
+    }
+}
+
+const REVOKED: &str = "no write that begins after a revocation succeeds";
