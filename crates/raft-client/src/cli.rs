@@ -117,6 +117,17 @@ struct Arguments {
     #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
     cert: Option<PathBuf>,
 
+    /// User, for clusters with authentication [env: `RAFT_USER`].
+    ///
+    /// The password follows a colon, where other users of the machine can see it. Or it is in --password-file,
+    /// `RAFT_PASSWORD` or the file `RAFT_PASSWORD_FILE`.
+    #[arg(long, global = true, value_name = "NAME[:PASSWORD]", hide_short_help = true, help_heading = CLUSTER)]
+    user: Option<String>,
+
+    /// File whose only line is the password of the user.
+    #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
+    password_file: Option<PathBuf>,
+
     /// Time limit of a command, with all its attempts [default: 5s, 1m for `set-config` and
     /// `--can-stop`, none for `backup`]. For `watch` and `lock`, it limits each request. `bench` has its own time limits.
     #[arg(
@@ -346,12 +357,14 @@ fn run(arguments: Arguments, format: Format) -> Result<Done, Failure> {
 }
 
 async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure> {
-    let Arguments { config, endpoints, cert, timeout, trace, command, .. } = arguments;
+    let Arguments { config, endpoints, cert, user, password_file, timeout, trace, command, .. } =
+        arguments;
     if let Command::Bench(bench) = &command
         && bench.has_clients()
     {
-        if config.is_some() || !endpoints.is_empty() || cert.is_some() {
-            let error = "--client cannot be used with --config, --endpoints or --cert".to_owned();
+        if config.is_some() || !endpoints.is_empty() || cert.is_some() || user.is_some() {
+            let error =
+                "--client cannot be used with --config, --endpoints, --cert or --user".to_owned();
             return Err(Failure::usage(error, Some("put the node's address into the command")));
         }
         return Box::pin(bench.run(&ClusterTarget::default(), format)).await;
@@ -363,6 +376,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     let connect = || {
         let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
         target.certificate = target.find_certificate(cert.as_deref())?;
+        target.login = target::find_login(user.as_deref(), password_file.as_deref())?;
         target.tracer = trace.then(|| trace::tracer(format));
         Ok(target)
     };

@@ -130,7 +130,19 @@ impl LeaderRequest<'_> {
         meant: Option<(u64, Instant)>,
     ) -> Result<Reply, AttemptError> {
         let span = link.span(self.name());
-        let answer = self.send_on(link, meant).await;
+        let mut is_repeat = false;
+        let answer = loop {
+            let logins = link.logins();
+            let answer = self.send_on(link, meant).await;
+            // Before the first login, the fault is that of this login. A session repeats the denial of a write.
+            let is_final = link.logins() == 0 || is_repeat && matches!(self, Self::Propose { .. });
+            let (Err(error), false) = (&answer, is_final) else { break answer };
+            match Box::pin(link.renew_token(&error.fault, logins)).await {
+                Ok(true) => is_repeat = true,
+                Ok(false) => break answer,
+                Err(fault) => break Err(before_request(fault).into()),
+            }
+        };
         let fault = answer.as_ref().map_err(|error| &error.fault);
         span.end(fault, |reply| {
             let Receipt { index, term, node, .. } = reply.receipt;
@@ -435,7 +447,7 @@ pub(crate) fn fault_at(link: &Link, status: &Status) -> NodeFault {
     link.protocol_fault().filter(|_| !fault.kind.is_answer()).unwrap_or(fault)
 }
 
-fn of_status(status: &Status) -> NodeFault {
+pub(crate) fn of_status(status: &Status) -> NodeFault {
     NodeFault::with_reason(fault_of(status), Reason::of_status(status))
 }
 

@@ -29,6 +29,8 @@ pub enum FaultCause {
     FailedLeader,
     /// The request is for the key-value store, and the node runs another state machine.
     OtherStateMachine,
+    /// The cluster needs a user and a password, and the client has none or wrong ones.
+    Credentials,
 }
 
 /// A fault with its cause. Internal.
@@ -50,6 +52,7 @@ impl NodeFault {
             Reason::Denied => Some(FaultCause::Denied),
             Reason::PeerPort => Some(FaultCause::PeerPort),
             Reason::Certificate => Some(FaultCause::Certificate),
+            Reason::Credentials => Some(FaultCause::Credentials),
             _ => None,
         };
         Self { fault, cause }

@@ -29,9 +29,10 @@ use crate::attempt::{LeaderRequest, Reply};
 use crate::connect::COMMAND_BYTES_MAX;
 use crate::counters::{Counters, Tally};
 use crate::discover::Directory;
+use crate::login::Authenticator;
 use crate::retry::{RequestError, RetryState};
 use crate::session::{Session, SessionState, Ticket};
-use crate::{ClientCertificate, ClientError, FailedKind, Options};
+use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Options};
 
 /// If the leader has not answered a linearizable read for this time, the client asks the other
 /// members too. They may reach a leader that this client cannot reach.
@@ -122,6 +123,16 @@ impl Client {
     pub fn with_certificate(options: Options, certificate: Option<ClientCertificate>) -> Self {
         let directory = Directory::new(options.clone(), certificate);
         Self::with(directory, options)
+    }
+
+    /// Lets the client log in as this user before its first request, and again whenever its token has ended. Call it
+    /// once, on a new client. A cluster without authentication ignores the user.
+    #[must_use]
+    pub fn with_login(self, login: impl Into<Option<Login>>) -> Self {
+        if let Some(login) = login.into() {
+            self.0.directory.authenticator().get_or_init(|| Authenticator::new(login));
+        }
+        self
     }
 
     fn with(directory: Directory, options: Options) -> Self {
@@ -282,6 +293,8 @@ impl Client {
         tries: &mut RetryState,
         mut first: Handover,
     ) -> Result<Applied, ClientError> {
+        let logins = || self.0.directory.authenticator().get().map(Authenticator::logins);
+        let mut denied_after = None;
         loop {
             let (ticket, attempt) = match first.take().map(|first| *first) {
                 Some((ticket, attempt)) => (ticket, Some(attempt)),
@@ -297,6 +310,14 @@ impl Client {
             let ask = LeaderRequest::Propose { command, ticket: &ticket };
             match self.ask_leader_after(attempt, ask, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
+                // The session may have stored this denial, so the write needs another sequence number. Only a new
+                // token can change the result.
+                Err(RequestError::Over(ClientError::Failed(failed)))
+                    if logins() != denied_after
+                        && failed.reasons.have_cause(FaultCause::Credentials) =>
+                {
+                    denied_after = logins();
+                }
                 Err(RequestError::Over(error)) => return Err(error),
                 // No log contains this write, so the client may send it again in a new session.
                 Err(RequestError::SessionGone) => self.forget_session(&ticket),

@@ -9,7 +9,7 @@ mod search;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use raft_api::pb;
@@ -19,6 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::cause::NodeFault;
 use crate::identity::ClusterBinding;
 use crate::link::Link;
+use crate::login::Authenticator;
 use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 
 /// After the first node has answered a search, the client waits this much longer for the other
@@ -117,6 +118,11 @@ impl Directory {
     /// Makes the directory of another client for the same cluster.
     pub(crate) fn sibling(&self, options: Options) -> Self {
         Self::of_cluster(options, Arc::clone(&self.binding))
+    }
+
+    /// What logs the client in, if it has a user.
+    pub(crate) fn authenticator(&self) -> &OnceLock<Authenticator> {
+        &self.binding.authenticator
     }
 
     fn of_cluster(options: Options, binding: Arc<ClusterBinding>) -> Self {

@@ -29,7 +29,7 @@ debug_as_display!(
     crate::UpgradeError,
     crate::TransferError
 );
-debug_as_display!(crate::ChangeError, crate::PlanError, crate::Lagging);
+debug_as_display!(crate::ChangeError, crate::PlanError, crate::Lagging, crate::LoginError);
 #[cfg(feature = "tls")]
 debug_as_display!(crate::CertificateError);
 
@@ -225,6 +225,12 @@ impl Reasons {
         self.by_addr.values().any(|fault| fault.kind == kind)
     }
 
+    /// Whether the fault of at least one node has this cause. Internal.
+    #[doc(hidden)]
+    pub fn have_cause(&self, cause: FaultCause) -> bool {
+        self.by_addr.values().any(|fault| fault.cause == Some(cause))
+    }
+
     /// Whether the reason of this node is known.
     pub(crate) fn knows(&self, addr: &Arc<str>) -> bool {
         self.by_addr.contains_key(addr)
@@ -391,7 +397,9 @@ impl FaultKind {
             Refusal::SessionUnknown => Self::SessionUnknown,
             Refusal::SessionStale => Self::SessionStale,
             Refusal::TooLarge => Self::TooLarge,
-            Refusal::Invalid if reason == Reason::Denied => Self::Rejected,
+            Refusal::Invalid if matches!(reason, Reason::Denied | Reason::Credentials) => {
+                Self::Rejected
+            }
             Refusal::Invalid => Self::Invalid,
             Refusal::Stopping => Self::Stopping,
             // Only deletions make space, so the client does not try again.

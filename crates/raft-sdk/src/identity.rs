@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use raft_api::pb;
 
 use crate::cause::NodeFault;
+use crate::login::Authenticator;
 use crate::{ClientCertificate, Fault, FaultKind, Reasons};
 
 /// The names of the state machines that may understand the requests of the key-value store: the store,
@@ -280,6 +281,8 @@ pub(crate) struct ClusterBinding {
     name: Option<String>,
     /// The certificate of the client, if the cluster uses TLS.
     certificate: Option<ClientCertificate>,
+    /// Logs in, if the client has a user.
+    pub(crate) authenticator: OnceLock<Authenticator>,
     /// The cluster's id. 0 if the client does not know it, or if the cluster has none.
     cluster_id: AtomicU64,
     /// The members, according to the client's last leader. They identify a cluster that has no id.

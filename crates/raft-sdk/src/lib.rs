@@ -20,7 +20,7 @@
 //! [`connect()`] needs some of the cluster's addresses, and returns a [`Client`], which learns the others, finds the
 //! leader and retries operations. [`Kv`] has the operations of the key-value store: reads, writes, transactions,
 //! watches, leases and locks. With the feature `typed`, `Client::typed` is the client of your own state machine. The default
-//! feature `tls` has `ClientCertificate`, and needs a C compiler.
+//! feature `tls` has `ClientCertificate`, and needs a C compiler. A cluster with passwords needs a [`Login`].
 //!
 //! Every request has a time limit, and each operation has one of three outcomes:
 //!
@@ -50,6 +50,7 @@ pub mod health;
 mod identity;
 mod kv;
 mod link;
+mod login;
 mod membership;
 mod observer;
 mod options;
@@ -82,6 +83,7 @@ pub use kv::{
     Listing, Lock, Mirror, Op, OpResult, Page, Pages, Read, Relation, Scan, StoreError, Txn,
     TxnResult, Watch,
 };
+pub use login::{Login, LoginError};
 pub use membership::{
     ChangeError, Changed, Configuration, Difference, Edit, Lagging, Member, MemberRole,
     MembershipChange, PlanError, Refused, Safeguards, differences, edited,

@@ -21,6 +21,7 @@ use crate::cause::NodeFault;
 use crate::choice::ConnectionChoice;
 use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
 use crate::identity::{ClusterBinding, NodeIdentity};
+use crate::login::Authenticator;
 use crate::trace::Span;
 use crate::{FaultCause, FaultKind, Options, Tracer};
 
@@ -227,7 +228,48 @@ impl Link {
             connection = Box::pin(self.trusted(connection)).await?;
         }
         self.binding.check_state_machine(&connection.identity)?;
+        if let Some(authenticator) = self.binding.authenticator.get().filter(|it| it.logins() == 0)
+        {
+            Box::pin(self.log_in(authenticator, &connection, 0)).await?;
+        }
         Ok(connection)
+    }
+
+    /// The number of the client's logins so far.
+    pub(crate) fn logins(&self) -> u64 {
+        self.binding.authenticator.get().map_or(0, Authenticator::logins)
+    }
+
+    /// Logs in again if the node has refused a request for its token, which was that after `seen` logins. Returns
+    /// whether the request should be repeated.
+    pub(crate) async fn renew_token(
+        &self,
+        fault: &NodeFault,
+        seen: u64,
+    ) -> Result<bool, NodeFault> {
+        let authenticator = self.binding.authenticator.get();
+        let Some(authenticator) =
+            authenticator.filter(|_| fault.cause == Some(FaultCause::Credentials))
+        else {
+            return Ok(false);
+        };
+        self.log_in(authenticator, &self.connection(0).await?, seen).await.map(|()| true)
+    }
+
+    async fn log_in(
+        &self,
+        authenticator: &Authenticator,
+        connection: &Connection,
+        seen: u64,
+    ) -> Result<(), NodeFault> {
+        let span = self.span("login");
+        let ended = authenticator.log_in(&connection.channel, seen).await;
+        span.end(ended.as_ref(), |()| "accepted".to_owned());
+        ended.inspect_err(|fault| {
+            if !fault.kind.is_answer() {
+                self.discard(connection);
+            }
+        })
     }
 
     /// A connection to the node at this address, of any cluster. Opens a connection if there is
@@ -394,6 +436,10 @@ impl Link {
             identity = self.identify_again(&connection).await?;
         }
         self.binding.check(&identity)?;
+        // Only a node of the client's cluster gets the token.
+        if let Some(authenticator) = self.binding.authenticator.get() {
+            connection.channel.use_token(&authenticator.token);
+        }
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
             current.trusted_for = Some(cluster_id);

@@ -87,7 +87,8 @@ impl Bench {
         let (cluster, target) = match setup.plan.system {
             System::Raft => {
                 let options = Options { observer: Some(observer), ..options };
-                let raft = Raft { client: Client::with_certificate(options, certificate), reads };
+                let client = Client::with_certificate(options, certificate);
+                let raft = Raft { client: client.with_login(setup.extras.login.clone()), reads };
                 (raft.ready(setup.wait).await?, Target::Raft(raft))
             }
             System::Etcd => {

@@ -49,6 +49,7 @@ impl WrittenKeys {
         system: System,
         options: Options,
         certificate: Option<ClientCertificate>,
+        login: Option<raft_sdk::Login>,
     ) -> Result<usize, String> {
         let mut keys = std::mem::take(&mut *self.0.lock());
         keys.retain(|_, writes| *writes > 0);
@@ -56,7 +57,7 @@ impl WrittenKeys {
         let keys = stream::iter(keys.into_keys()).map(Ok);
         match system {
             System::Raft => {
-                let client = &Client::with_certificate(options, certificate);
+                let client = &Client::with_certificate(options, certificate).with_login(login);
                 let delete = async |key| {
                     client.delete(key).await.map(drop).map_err(|error| error.to_string())
                 };

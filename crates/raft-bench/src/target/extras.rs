@@ -20,6 +20,8 @@ pub struct Extras {
     pub write_once: bool,
     /// Notes the keys that the warm-up and the run write.
     pub written: Option<WrittenKeys>,
+    /// The user of the client.
+    pub login: Option<raft_sdk::Login>,
 }
 
 impl Extras {

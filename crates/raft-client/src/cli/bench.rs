@@ -14,7 +14,7 @@ use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary};
+use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary, System};
 use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
 use raft_sdk::Options;
@@ -58,7 +58,7 @@ impl BenchArguments {
         let within = self.wait();
         let options = Options { operation_timeout: within, attempt_timeout: within / 4, ..options };
         let (why, code) = tokio::select! {
-            deleted = written.delete(system, options, target.certificate.clone()) => match deleted {
+            deleted = written.delete(system, options, target.certificate.clone(), target.login.clone()) => match deleted {
                 Ok(0) => return done,
                 Ok(count) => {
                     say(format, "note", &format!("deleted the keys of this run: {count}"));
@@ -153,6 +153,11 @@ impl BenchArguments {
         if self.has_clients() {
             return Ok(Bench::prepare_clients(plan, extras, wait).await?);
         }
+        if plan.system == System::Etcd && target.login.is_some() {
+            let error = "the load through etcd's API has no user".to_owned();
+            return Err(Failure::usage(error, Some("unset --user and RAFT_USER")));
+        }
+        let extras = Extras { login: target.login.clone(), ..extras };
         let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
         bench.map_err(|error| self.blame(error))
     }

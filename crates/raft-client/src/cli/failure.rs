@@ -251,7 +251,7 @@ impl From<ClientError> for Failure {
                     "start the cluster, for example with `scripts/local-cluster.sh start` or `chaos-ctl up`, or \
                      give its addresses with --endpoints or --config. If all these nodes were replaced by others, name one of those with --endpoints",
                 ),
-                FailedKind::NoLeader if have_cause(reasons, FaultCause::FailedLeader) => (
+                FailedKind::NoLeader if reasons.have_cause(FaultCause::FailedLeader) => (
                     ProgramExit::NotReady,
                     "the nodes name a leader that does not answer this client. Either it has just failed, or this \
                      machine cannot reach it: other nodes forward only reads and writes. `raft-client status` shows the nodes",
@@ -357,11 +357,6 @@ fn of_a_variable(error: &clap::Error) -> Option<String> {
     (!is_typed).then(|| format!("the value comes from the environment variable {variable}"))
 }
 
-/// Whether the fault of at least one node has this cause.
-fn have_cause(reasons: &Reasons, cause: FaultCause) -> bool {
-    reasons.iter().any(|(addr, _)| reasons.cause(addr) == Some(cause))
-}
-
 /// Whether all nodes that answered serve a cluster with another name than the user's cluster.
 fn have_other_name(reasons: &Reasons) -> bool {
     let mut answers = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
@@ -379,16 +374,18 @@ const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
 
 /// The hint if the server refused the request.
 fn hint_for_refusal(reasons: &Reasons) -> &'static str {
-    if have_cause(reasons, FaultCause::OverQuota) {
+    if reasons.have_cause(FaultCause::OverQuota) {
         "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
-    } else if have_cause(reasons, FaultCause::Denied) {
-        "the section `access` of the cluster file lists the rights of each client"
-    } else if have_cause(reasons, FaultCause::PeerPort) {
+    } else if reasons.have_cause(FaultCause::Denied) {
+        "the section `access` of the cluster file lists the rights of each client, and `etcdctl user get` the roles of a user"
+    } else if reasons.have_cause(FaultCause::Credentials) {
+        "name the user with --user, and its password with --password-file or RAFT_PASSWORD"
+    } else if reasons.have_cause(FaultCause::PeerPort) {
         "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
-    } else if have_cause(reasons, FaultCause::UntrustedNode) {
+    } else if reasons.have_cause(FaultCause::UntrustedNode) {
         "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the file of \
          --cert needs the client's certificate, its key and the authority of the node together"
-    } else if have_cause(reasons, FaultCause::Certificate) {
+    } else if reasons.have_cause(FaultCause::Certificate) {
         "`raft-server certs NAME` creates the certificate of a client. If the client has one, copy its \
          newest version. The log of the node has the exact reason"
     } else {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_api::address;
 use raft_api::cluster::{ClusterSpec, TlsMode};
 use raft_api::discovery::{self, Discovered};
-use raft_sdk::{CertificateError, Client, ClientCertificate, Options, Tracer};
+use raft_sdk::{CertificateError, Client, ClientCertificate, Login, Options, Tracer};
 
 use super::failure::Failure;
 
@@ -37,6 +37,8 @@ pub(crate) struct ClusterTarget {
     pub(crate) tracer: Option<Tracer>,
     /// The certificate of this client, if the cluster uses TLS.
     pub(crate) certificate: Option<ClientCertificate>,
+    /// The user of this client, if it has one.
+    pub(crate) login: Option<Login>,
 }
 
 impl ClusterTarget {
@@ -72,6 +74,7 @@ impl ClusterTarget {
             events: None,
             tracer: None,
             certificate: None,
+            login: None,
         };
         if !endpoints.is_empty() {
             return Ok(unnamed(endpoints, config.and_then(|file| ClusterSpec::load(file).ok())));
@@ -105,6 +108,7 @@ impl ClusterTarget {
             events,
             tracer: None,
             certificate: None,
+            login: None,
         })
     }
 
@@ -142,7 +146,7 @@ impl ClusterTarget {
             tracer: self.tracer.clone(),
             ..options
         };
-        Client::with_certificate(options, self.certificate.clone())
+        Client::with_certificate(options, self.certificate.clone()).with_login(self.login.clone())
     }
 
     /// Reads the certificate of this client: the named file, or else `admin.pem` in the directory of
@@ -189,6 +193,15 @@ impl ClusterTarget {
         let endpoints = self.nodes.iter().map(|(_, addr)| addr.clone());
         Options { cluster: self.cluster.clone(), ..Options::new(endpoints) }
     }
+}
+
+/// The user in the options, or else in the environment.
+pub(super) fn find_login(
+    user: Option<&str>,
+    file: Option<&Path>,
+) -> Result<Option<Login>, Failure> {
+    let hint = "name the user with --user, and its password with --password-file or RAFT_PASSWORD";
+    Login::from_options(user, file).map_err(|error| Failure::usage(error.to_string(), Some(hint)))
 }
 
 /// Removes the spaces in a list of addresses.

@@ -39,5 +39,6 @@ mod status;
 mod store;
 mod tls;
 mod transfer;
+mod users;
 
 test_each_file::test_each_path! { in "crates/raft-client/tests/scripts" as scripts => golden::run }

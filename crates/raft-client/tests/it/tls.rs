@@ -11,7 +11,7 @@ use raft_client::ClientCertificate;
 
 use crate::server_cluster::ServerCluster;
 
-fn text(output: &Output) -> String {
+pub(crate) fn text(output: &Output) -> String {
     let [out, err] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     format!("{out}{err}")
 }
@@ -26,7 +26,7 @@ impl ServerCluster {
 
     /// Runs the client until the result is as expected. Nodes need a moment to start or to read new
     /// files.
-    fn until(&self, arguments: &[&str], expected: impl Fn(&Output) -> bool) -> Output {
+    pub(crate) fn until(&self, arguments: &[&str], expected: impl Fn(&Output) -> bool) -> Output {
         let time_limit = std::time::Instant::now() + Duration::from_mins(1);
         loop {
             let output = self.run(arguments);

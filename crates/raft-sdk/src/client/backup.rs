@@ -80,7 +80,13 @@ impl Client {
 /// Asks a node for a backup, and waits until it sends the file.
 async fn begin(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let span = link.span("backup");
-    let answer = begin_at(link).await;
+    let logins = link.logins();
+    let mut answer = begin_at(link).await;
+    if let Err(error) = &answer
+        && link.renew_token(&error.fault, logins).await?
+    {
+        answer = begin_at(link).await;
+    }
     let fault = answer.as_ref().map_err(|error| &error.fault);
     span.end(fault, |stream| format!("n{} at index {}", stream.node, stream.index));
     answer

@@ -8,14 +8,14 @@ use tokio::time::timeout;
 use tonic::{Response, Status};
 
 use super::Client;
-use crate::attempt::fault_of;
+use crate::attempt::of_status;
 use crate::{Fault, FaultKind};
 
 impl Client {
     /// Asks the node at this address to become the only member of a new cluster. Internal.
     #[doc(hidden)]
     pub async fn found(&self, addr: &str, request: pb::FoundRequest) -> Result<(), Fault> {
-        self.call_node(addr, async |mut node| node.found(request).await).await.map(drop)
+        self.call_node(addr, async |mut node| node.found(request.clone()).await).await.map(drop)
     }
 
     /// If a host name leads nowhere, lets the client connect to the IP address from which that member has
@@ -40,18 +40,26 @@ impl Client {
         Ok(answer.await?.is_announced)
     }
 
-    async fn call_node<T>(
+    /// Calls the node at this address, of any cluster. The client logs in if the node asks for it.
+    pub(super) async fn call_node<T>(
         &self,
         addr: &str,
-        call: impl AsyncFnOnce(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
+        call: impl AsyncFn(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
     ) -> Result<T, Fault> {
         let link = self.0.directory.link(addr);
-        let asking = async {
+        let attempt = async || {
             let connection = link.any_connection().await?;
             let answer = call(ClusterRpcClient::new((*connection.channel).clone())).await;
-            answer.map(Response::into_inner).map_err(|status| fault_of(&status))
+            answer.map(Response::into_inner).map_err(|status| of_status(&status))
         };
-        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
-        timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)
+        let asking = async {
+            let logins = link.logins();
+            match attempt().await {
+                Err(fault) if link.renew_token(&fault, logins).await? => attempt().await,
+                answer => answer,
+            }
+        };
+        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, "").into());
+        Ok(timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)?)
     }
 }

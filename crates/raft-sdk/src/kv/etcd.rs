@@ -143,6 +143,9 @@ fn judge(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
         (_, "too many requests") => failed(FaultKind::Overloaded, Reason::Other),
         (_, "mvcc: database space exceeded") => failed(FaultKind::Rejected, Reason::OverQuota),
         (_, "permission denied") => failed(FaultKind::Rejected, Reason::Denied),
+        (_, "invalid auth token" | "user name is empty") => {
+            failed(FaultKind::Rejected, Reason::Credentials)
+        }
         (Code::Unimplemented | Code::FailedPrecondition, _) => refused(Refusal::NotUpgraded),
         // The answer exceeds a limit of the node or of this client.
         (Code::ResourceExhausted | Code::OutOfRange, _) => refused(Refusal::ReadsTooMuch),

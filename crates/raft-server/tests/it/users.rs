@@ -1,6 +1,7 @@
 //! Users and passwords in a cluster: no route bypasses them, and all nodes follow their changes.
 
 mod changes;
+mod clients;
 mod routes;
 
 use std::fs;

@@ -509,6 +509,7 @@ impl BenchArguments {
         let extras = Extras {
             clients: self.client.clone(),
             client_log: self.client_log.clone(),
+            login: None,
             readers: usize::from(self.readers),
             write_once: self.write_once,
             written: self.clean.then(WrittenKeys::default),

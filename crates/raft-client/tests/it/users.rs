@@ -1,0 +1,40 @@
+//! The command line in a cluster with users.
+
+use std::fs;
+
+use crate::server_cluster::ServerCluster;
+use crate::tls::text;
+
+#[test]
+fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
+    let mut real = ServerCluster::prepared();
+    let file = real.dir.path().join("cluster.yaml");
+    let auth = "auth: {root_password_file: root.txt, bcrypt_cost: 4}\n";
+    fs::write(&file, fs::read_to_string(&file).unwrap() + auth).unwrap();
+    fs::write(real.dir.path().join("root.txt"), "s3:cret\r\n").unwrap();
+    (1..=3).for_each(|id| real.start_node(id));
+    real.until(&["put", "a", "1"], |output| text(output).contains("--user"));
+
+    for (script, code, expected) in [
+        ("raft-client --user root:s3:cret put a 2", 0, "index"),
+        ("raft-client --user root --password-file root.txt get a", 0, "2"),
+        ("RAFT_USER=root RAFT_PASSWORD=s3:cret raft-client backup saved", 0, "saved"),
+        (
+            "RAFT_USER=root RAFT_PASSWORD_FILE=root.txt raft-client bench -c 2 -n 20 --verify",
+            0,
+            "20",
+        ),
+        ("raft-client status", 0, "3/3 up"),
+        ("raft-client get a", 4, "--user"),
+        ("raft-client backup other", 4, "--user"),
+        ("raft-client --user root:s3:cret2 get a", 4, "invalid user ID or password"),
+        ("raft-client --user root get a", 2, "the user root has no password"),
+        ("raft-client --user root --password-file missing get a", 2, "missing"),
+        ("RAFT_USER=root:s3:cret RAFT_PASSWORD=s3:cret raft-client get --help", 0, "RAFT_USER"),
+    ] {
+        let output = real.bash(script).env("RAFT_CONFIG", "cluster.yaml").output().unwrap();
+        let shown = text(&output);
+        assert_eq!(output.status.code(), Some(code), "{script}: {shown}");
+        assert!(shown.contains(expected) && !shown.contains("s3:cret"), "{script}: {shown}");
+    }
+}

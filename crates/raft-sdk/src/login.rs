@@ -1,0 +1,163 @@
+//! The user and the password of a client, and the token that it gets for them.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, PoisonError};
+
+use raft_api::etcd::{AuthenticateRequest, AuthenticateResponse};
+use raft_rpc::client::{Channel, SharedToken};
+use tonic::Code;
+use tonic::codegen::http::HeaderValue;
+use tonic::codegen::http::uri::PathAndQuery;
+
+use crate::attempt::of_status;
+use crate::cause::NodeFault;
+use crate::{Fault, FaultCause, FaultKind};
+
+const AUTHENTICATE: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Auth/Authenticate");
+
+/// The limit for the messages of a login.
+const MESSAGE_BYTES_MAX: usize = 16 << 10;
+
+/// A user and its password, for a cluster with authentication. See [`Client::with_login`](crate::Client::with_login).
+///
+/// ```no_run
+/// use raft_sdk::{Client, Login, Options};
+///
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// let client = Client::new(Options::new(["127.0.0.1:7101"])).with_login(Login::from_env()?);
+/// client.kv().put("greeting", "hello").await?;
+/// # Ok(())
+/// # }
+/// ```
+#[derive(Clone)]
+pub struct Login {
+    user: String,
+    password: Password,
+}
+
+#[derive(Clone)]
+enum Password {
+    Text(String),
+    File(PathBuf),
+}
+
+/// The reason why a user or a password cannot be used. It never contains the password.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct LoginError(String);
+
+impl Login {
+    /// A user with this password.
+    pub fn new(user: impl Into<String>, password: impl Into<String>) -> Self {
+        Self { user: user.into(), password: Password::Text(password.into()) }
+    }
+
+    /// A user whose password is the only line of a file. The client reads the file again for each login.
+    pub fn from_file(user: impl Into<String>, path: impl AsRef<Path>) -> Result<Self, LoginError> {
+        raft_api::password::read(path.as_ref()).map_err(LoginError)?;
+        Ok(Self { user: user.into(), password: Password::File(path.as_ref().to_owned()) })
+    }
+
+    /// The user in the variable `RAFT_USER`, or `None` without it. Its password follows a colon there, or is in
+    /// `RAFT_PASSWORD`, or in the file that `RAFT_PASSWORD_FILE` names.
+    pub fn from_env() -> Result<Option<Self>, LoginError> {
+        Self::from_options(None, None)
+    }
+
+    /// Like [`Login::from_env`], if the options of a command line take precedence. Internal.
+    #[doc(hidden)]
+    pub fn from_options(
+        user: Option<&str>,
+        file: Option<&Path>,
+    ) -> Result<Option<Self>, LoginError> {
+        let error = |text: &str| LoginError(text.to_owned());
+        let text = |name: &str| match std::env::var_os(name).filter(|value| !value.is_empty()) {
+            Some(value) => {
+                value.into_string().map(Some).or(Err(error(&format!("{name} is not in UTF-8"))))
+            }
+            None => Ok(None),
+        };
+        let Some(user) =
+            user.map_or_else(|| text("RAFT_USER"), |user| Ok(Some(user.to_owned())))?
+        else {
+            return file.map_or(Ok(None), |_| Err(error("a password file needs a user")));
+        };
+        let (name, inline) =
+            user.split_once(':').map_or((&*user, None), |(name, it)| (name, Some(it)));
+        if name.is_empty() {
+            return Err(error("the name of the user is empty"));
+        }
+        Ok(Some(match (file, inline, text("RAFT_PASSWORD")?, text("RAFT_PASSWORD_FILE")?) {
+            (Some(file), ..) => Self::from_file(name, file)?,
+            (_, Some(password), ..) => Self::new(name, password),
+            (.., Some(password), _) => Self::new(name, password),
+            (.., Some(file)) => Self::from_file(name, file)?,
+            _ => return Err(error(&format!("the user {name} has no password"))),
+        }))
+    }
+}
+
+impl fmt::Debug for Login {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Login").field("user", &self.user).finish_non_exhaustive()
+    }
+}
+
+/// Gets the token that all connections of a client share.
+#[derive(Debug)]
+pub(crate) struct Authenticator {
+    login: Login,
+    pub(crate) token: SharedToken,
+    /// The number of logins so far. A cluster without authentication counts, too.
+    logins: AtomicU64,
+    /// Held by the task that logs in.
+    logging_in: tokio::sync::Mutex<()>,
+}
+
+impl Authenticator {
+    pub(crate) fn new(login: Login) -> Self {
+        let logging_in = tokio::sync::Mutex::new(());
+        Self { login, token: Arc::default(), logins: AtomicU64::new(0), logging_in }
+    }
+
+    pub(crate) fn logins(&self) -> u64 {
+        self.logins.load(Ordering::Acquire)
+    }
+
+    /// Logs in, unless another task has done so since the caller has seen this number of logins.
+    pub(crate) async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), NodeFault> {
+        let _alone = self.logging_in.lock().await;
+        if self.logins() != seen {
+            return Ok(());
+        }
+        let refused =
+            |why: String| NodeFault::new(FaultKind::Rejected, FaultCause::Credentials, why);
+        let password = match &self.login.password {
+            Password::Text(text) => text.clone(),
+            Password::File(path) => raft_api::password::read(path).map_err(refused)?,
+        };
+        let request = AuthenticateRequest { name: self.login.user.clone(), password };
+        let token = match channel.unary(AUTHENTICATE, &request, MESSAGE_BYTES_MAX).await {
+            Ok(AuthenticateResponse { token, .. }) => token.parse().ok().map(sensitive),
+            Err(status) => match status.code() {
+                // The cluster has no authentication, or no key-value store.
+                Code::FailedPrecondition | Code::Unimplemented => None,
+                Code::ResourceExhausted => {
+                    return Err(Fault::new(FaultKind::Overloaded, "too many logins").into());
+                }
+                _ => return Err(of_status(&status)),
+            },
+        };
+        *self.token.lock().unwrap_or_else(PoisonError::into_inner) = token;
+        self.logins.fetch_add(1, Ordering::Release);
+        Ok(())
+    }
+}
+
+/// Keeps a value out of all `Debug` output.
+fn sensitive(mut token: HeaderValue) -> HeaderValue {
+    token.set_sensitive(true);
+    token
+}

@@ -1,0 +1,101 @@
+//! The library's logins, and users that certificates name.
+
+use raft_sdk::{Client, FaultCause, Keys, Login, Options, StoreError};
+
+use super::*;
+use crate::rights::{dial, edit};
+use crate::support::TIME_LIMIT;
+use crate::tls::{certs, channel, logged};
+
+fn client(cluster: &Cluster, login: Option<Login>) -> Client {
+    let options = Options::new(cluster.ids().map(|id| cluster.client_address(id)));
+    Client::new(Options { operation_timeout: TIME_LIMIT, attempt_timeout: TIME_LIMIT, ..options })
+        .with_login(login)
+}
+
+fn cause<T: std::fmt::Debug>(result: Result<T, StoreError>) -> Option<FaultCause> {
+    let Err(StoreError::Failed(failed)) = result else { panic!("{result:?}") };
+    failed.reasons.iter().find_map(|(addr, _)| failed.reasons.cause(addr))
+}
+
+#[tokio::test]
+async fn library_logs_in_and_names_the_cause_of_a_refusal() {
+    let (cluster, _root) = started(1, "").await;
+    let web = client(&cluster, Some(Login::new("web", PASSWORD))).kv();
+    web.put("web/a", "1").await.unwrap();
+    web.lock("web/lock", TIME_LIMIT).await.unwrap().unlock().await.unwrap();
+    assert_eq!(cause(web.put("secret", "1").await), Some(FaultCause::Denied));
+    assert_eq!(cause(web.get("secret").await), Some(FaultCause::Denied));
+    assert_eq!(cause(web.watch(Keys::prefix("web")).await), Some(FaultCause::Denied));
+    for login in [None, Some(Login::new("web", "guess"))] {
+        let other = client(&cluster, login);
+        other.get_leader().await.unwrap();
+        assert_eq!(cause(other.kv().put("web/a", "2").await), Some(FaultCause::Credentials));
+        assert_eq!(cause(other.kv().get("web/a").await), Some(FaultCause::Credentials));
+    }
+    assert!(!format!("{web:?}").contains(PASSWORD));
+}
+
+#[tokio::test]
+async fn library_logs_in_again_without_losing_a_write_or_an_event() {
+    let (cluster, root) = started(1, "").await;
+    let file = cluster.dir.path().join("web.txt");
+    fs::write(&file, PASSWORD).unwrap();
+    root.call("Auth/AuthDisable", ()).await.unwrap();
+    let web = client(&cluster, Some(Login::from_file("web", &file).unwrap()));
+    let mut watch = web.kv().watch(Keys::prefix("web/")).await.unwrap();
+    let changes = async {
+        root.call("Auth/AuthEnable", ()).await.unwrap();
+        // Some tokens end before their first use.
+        for _ in 0..40 {
+            root.call("Auth/UserChangePassword", role_of("web", PASSWORD)).await.unwrap();
+        }
+    };
+    let appends = async {
+        for _ in 0..100 {
+            web.append("web/list".into(), "x".into()).await.unwrap();
+            web.kv().get("web/list").await.unwrap();
+        }
+    };
+    tokio::join!(changes, appends);
+    fs::write(&file, "new").unwrap();
+    root.call("Auth/UserChangePassword", role_of("web", "new")).await.unwrap();
+    assert_eq!(web.append("web/list".into(), "x".into()).await.unwrap().value, 101);
+    let mut appended = 0;
+    while appended < 101 {
+        appended += watch.next().await.unwrap().iter().filter(|it| it.key() == "web/list").count();
+    }
+    assert_eq!(appended, 101);
+}
+
+/// The file precedes the users, and a token precedes the certificate.
+#[tokio::test]
+async fn certificate_names_a_user_unless_the_file_lists_it() {
+    for access in ["", "access: {admin: all, reader: {read: ['']}}\n"] {
+        let mut cluster = Cluster::with(1, AUTH);
+        fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+        certs(&cluster, &["web", "reader"]);
+        edit(&cluster, |text| format!("{text}\n{access}"));
+        cluster.start(1);
+        logged(&cluster, "gave root the password").await;
+        let named =
+            async |name| Caller { channel: channel(dial(&cluster, name).await).await, token: None };
+        let (admin, web, reader) =
+            (named("admin").await, named("web").await, named("reader").await);
+        let (denied, is_listed) = (Err(Code::PermissionDenied), !access.is_empty());
+        assert_eq!(web.put("web/a").await, denied);
+        let root = reader.log_in("root", ROOT_PASSWORD).await.unwrap();
+        root.add_user("web").await;
+        root.add_user("reader").await;
+        assert_eq!([web.put("web/a").await, web.put("secret").await], [Ok(()), denied]);
+        assert_eq!(admin.put("secret").await.is_ok(), is_listed);
+        assert_eq!(reader.put("reader/a").await.is_ok(), !is_listed);
+        assert_eq!(reader.call("KV/Range", "secret".to_owned()).await.is_ok(), is_listed);
+        let (mut watch, _created) = web.watch("web/a", "").await;
+        root.call("Auth/AuthDisable", ()).await.unwrap();
+        assert_eq!(web.put("secret").await.is_ok(), !is_listed);
+        if is_listed {
+            watch.message().await.unwrap_err();
+        }
+    }
+}
