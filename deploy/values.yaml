@@ -18,6 +18,11 @@ tls:
   # An issuer of cert-manager, such as {name: raft-ca, kind: Issuer}. It then writes this secret, and the secret NAME-admin.
   issuer: {}
 
+# A secret with the password of the user root. With it, clients need a user, unless `config.access` lists them.
+rootPassword:
+  secret: ""
+  key: password
+
 # The volume of each node. Kubernetes refuses later changes.
 storage:
   size: 20Gi

@@ -20,7 +20,9 @@ labels: {app: {{ $name }}}
   "cluster" (dict "name" .Release.Name "listen" "0.0.0.0")
   "storage" (dict "dir" "/data/raft")
   "tls" (dict "dir" "/etc/raft-certs" "name" .Release.Name "overlap" "5m") }}
-{{- if hasKey .Values.config "access" }}{{ $_ := set $settings "access" (dict "admin" "all") }}{{ end }}
+{{- $hasPassword := (.Values.rootPassword | default dict).secret }}
+{{- if or $hasPassword (hasKey .Values.config "access") }}{{ $_ := set $settings "access" (dict "admin" "all") }}{{ end }}
+{{- if $hasPassword }}{{ $_ := set $settings "auth" (dict "root_password_file" "/etc/raft-root/password") }}{{ end }}
 {{- mergeOverwrite $settings .Values.config | toYaml }}
 {{- end }}
 

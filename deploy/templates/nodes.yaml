@@ -83,8 +83,15 @@ spec:
             - {name: config, mountPath: /etc/raft, readOnly: true}
             - {name: certs, mountPath: /etc/raft-certs, readOnly: true}
             - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
+            {{- $root := .Values.rootPassword | default dict }}
+            {{- if $root.secret }}
+            - {name: root, mountPath: /etc/raft-root, readOnly: true}
+            {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: certs, secret: {secretName: {{ include "raft.secret" . }}}}
         - {{ include "raft.admin" . }}
+        {{- with $root.secret }}
+        - {name: root, secret: {secretName: {{ quote . }}, items: [{key: {{ $root.key | default "password" | quote }}, path: password}]}}
+        {{- end }}
   {{- include "raft.claims" . | nindent 2 }}
