@@ -54,10 +54,13 @@ impl Login {
         Self { user: user.into(), password: Password::Text(password.into()) }
     }
 
-    /// A user whose password is the only line of a file. The client reads the file again for each login.
+    /// A user whose password is the only line of a file. The client reads the file again for each login, unless it is a pipe.
     pub fn from_file(user: impl Into<String>, path: impl AsRef<Path>) -> Result<Self, LoginError> {
-        raft_api::password::read(path.as_ref()).map_err(LoginError)?;
-        Ok(Self { user: user.into(), password: Password::File(path.as_ref().to_owned()) })
+        let path = path.as_ref();
+        let text = raft_api::password::read(path).map_err(LoginError)?;
+        let password =
+            if path.is_file() { Password::File(path.to_owned()) } else { Password::Text(text) };
+        Ok(Self { user: user.into(), password })
     }
 
     /// The user in the variable `RAFT_USER`, or `None` without it. Its password follows a colon there, or is in

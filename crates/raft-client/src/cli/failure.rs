@@ -377,9 +377,10 @@ fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     if reasons.have_cause(FaultCause::OverQuota) {
         "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
     } else if reasons.have_cause(FaultCause::Denied) {
-        "the section `access` of the cluster file lists the rights of each client, and `etcdctl user get` the roles of a user"
+        "the section `access` of the cluster file lists the rights of each client, and `etcdctl user get` the roles of a user. \
+         With authentication, a certificate that `access` does not list, also `admin`, is the user of its name"
     } else if reasons.have_cause(FaultCause::Credentials) {
-        "name the user with --user, and its password with --password-file or RAFT_PASSWORD"
+        "give the right user with --user, and its password with --password-file or RAFT_PASSWORD"
     } else if reasons.have_cause(FaultCause::PeerPort) {
         "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
     } else if reasons.have_cause(FaultCause::UntrustedNode) {

@@ -24,6 +24,7 @@ fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
             0,
             "20",
         ),
+        ("raft-client --user root --password-file <(cat root.txt) get a", 0, "2"),
         ("raft-client status", 0, "3/3 up"),
         ("raft-client get a", 4, "--user"),
         ("raft-client backup other", 4, "--user"),

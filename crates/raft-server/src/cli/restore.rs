@@ -188,8 +188,15 @@ fn describe(
         }
         None => format!(
             "all writes up to entry {} of the old cluster: {items} items, {} client sessions, \
-             state hash {:016x}",
-            state.last.index, state.sessions, state.state_hash,
+             state hash {:016x}{}",
+            state.last.index,
+            state.sessions,
+            state.state_hash,
+            if drops_auth {
+                ".\nIt keeps any users: --without-auth applies only to a snapshot of etcd"
+            } else {
+                ""
+            },
         ),
     };
     format!(
