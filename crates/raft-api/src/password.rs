@@ -18,7 +18,7 @@ pub fn read(path: &Path) -> Result<String, String> {
     match text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']) {
         "" => Err(error(&"is empty")),
         line if line.contains(['\n', '\0']) || bytes.len() as u64 == FILE_BYTES_MAX => {
-            Err(error(&"contains more than one password"))
+            Err(error(&"is not one short line in UTF-8"))
         }
         line => Ok(line.to_owned()),
     }

@@ -9,7 +9,7 @@ use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
 use raft_rpc::ResponseBudget;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tonic::Status;
 
@@ -42,6 +42,7 @@ struct Shared {
     reads: Worker,
     passwords: Passwords,
     tokens: Tokens,
+    awaited_root: watch::Sender<bool>,
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
     /// The memory for the calls of `KV`.
@@ -61,6 +62,7 @@ impl Backend {
         let reads = Worker::start("reads", READS_WAITING_MAX, || ())?;
         let passwords = Passwords::start(settings.bcrypt_cost, settings.lower_priority)?;
         let tokens = Tokens::start(Arc::clone(&settings.token_key), settings.token_ttl)?;
+        let awaited_root = watch::Sender::new(settings.root_password_file.is_some());
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
@@ -75,6 +77,7 @@ impl Backend {
             reads,
             passwords,
             tokens,
+            awaited_root,
             snapshots: SnapshotSender::new(),
             lease_clock: SharedClock::new(),
             calls,
@@ -108,6 +111,10 @@ impl Backend {
 
     pub(crate) fn passwords(&self) -> &Passwords {
         &self.0.passwords
+    }
+
+    pub(crate) fn awaited_root(&self) -> &watch::Sender<bool> {
+        &self.0.awaited_root
     }
 
     pub(crate) fn tokens(&self) -> &Tokens {

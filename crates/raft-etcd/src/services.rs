@@ -48,6 +48,7 @@ pub fn add_services(
     add!(ClusterServer::new(MemberService(backend.clone())));
     add!(MaintenanceServer::new(AdminService(backend.clone())));
     add!(AuthServer::new(AuthService(backend.clone())), AuthService::REQUEST_BYTES_MAX);
+    tasks.spawn(backend.clone().publish_keys());
     if let Some(file) = backend.settings().root_password_file.clone() {
         tasks.spawn(root::run(backend.clone(), file));
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
+use std::sync::Arc;
 use std::{fmt, io};
 
 use bytes::Bytes;
@@ -24,7 +25,7 @@ pub(crate) struct Passwords {
     cost: u32,
     /// For each stored hash: a keyed hash of the password that has last matched it. etcd's client logs in again for
     /// each stream, and these logins need no bcrypt.
-    matched: Mutex<BTreeMap<Bytes, hmac::Tag>>,
+    matched: Arc<Mutex<BTreeMap<Bytes, hmac::Tag>>>,
     key: hmac::Key,
 }
 
@@ -33,7 +34,7 @@ impl Passwords {
     pub(crate) fn start(cost: u32, lower_priority: fn()) -> io::Result<Self> {
         let worker = Worker::start("passwords", WAITING_MAX, lower_priority)?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
-        Ok(Self { worker, cost, matched: Mutex::default(), key })
+        Ok(Self { worker, cost, matched: Arc::default(), key })
     }
 
     /// Hashes a new password.
@@ -62,20 +63,23 @@ impl Passwords {
         if self.has_matched(&password, &stored) {
             return Ok(true);
         }
-        let (tag, text) = (hmac::sign(&self.key, &password), stored.clone());
+        let (tag, matched) = (hmac::sign(&self.key, &password), Arc::clone(&self.matched));
+        // The job keeps its result even if the client has given up, because the client will try again.
         let check = move || {
-            let verified = bcrypt::verify(&password, str::from_utf8(&text).unwrap_or_default());
-            verified.inspect_err(|_no_hash| drop(black_box(hash(&password, cost)))).unwrap_or(false)
-        };
-        let is_match = self.worker.run(permit, check).await?;
-        if is_match {
-            let mut matched = self.matched.lock();
-            if matched.len() >= NAMES_MAX {
-                matched.pop_first();
+            let verified = bcrypt::verify(&password, str::from_utf8(&stored).unwrap_or_default());
+            let is_match = verified
+                .inspect_err(|_no_hash| drop(black_box(hash(&password, cost))))
+                .unwrap_or(false);
+            if is_match {
+                let mut matched = matched.lock();
+                if matched.len() >= NAMES_MAX {
+                    matched.pop_first();
+                }
+                matched.insert(stored, tag);
             }
-            matched.insert(stored, tag);
-        }
-        Ok(is_match)
+            is_match
+        };
+        self.worker.run(permit, check).await
     }
 
     fn has_matched(&self, password: &[u8], stored: &Bytes) -> bool {
@@ -99,4 +103,22 @@ fn significant(password: &str) -> Vec<u8> {
 fn hash(password: &[u8], cost: u32) -> Bytes {
     let parts = bcrypt::hash_with_salt(password, cost, rand::random());
     parts.expect("the cost is valid").format_for_version(bcrypt::Version::TwoA).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn cancelled_check_serves_the_next_login() {
+        let (passwords, stored) = (Passwords::start(4, || ()).unwrap(), Some(hash(b"pw", 8)));
+        let until = Instant::now() + Duration::from_mins(1);
+        passwords.matches("pw", stored.clone(), until).now_or_never();
+        passwords.hash("the next job", until).await.unwrap();
+        assert_eq!(passwords.matches("pw", stored, until).now_or_never(), Some(Ok(true)));
+    }
 }

@@ -7,12 +7,14 @@ use std::time::Duration;
 use raft_kv::Store;
 use raft_kv::auth::{AuthChange, AuthError, ChangeKind, Identity, ROOT};
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep};
-use tonic::Status;
+use tokio::time::{Instant, sleep, timeout};
+use tonic::{Code, Status};
 
+use super::CATCH_UP_MAX;
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::TIME_LIMIT;
-use crate::errors::CallError;
+use crate::errors::{CallError, known};
+use crate::kv::CALL_BYTES;
 use crate::{Backend, Freshness};
 
 /// The time between two readings of the file.
@@ -40,12 +42,19 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
             Ok(password) => match set_up(&backend, &password).await {
                 Ok(()) => {
                     applied = password;
+                    backend.awaited_root().send_replace(false);
                     None
                 }
                 // Another node was faster.
                 Err(CallError::Auth(AuthError::OldRevision)) => continue,
                 Err(CallError::Node(error)) if error.is_temporary() => None,
-                Err(error) => Some(Status::from(error).message().to_owned()),
+                Err(error) => {
+                    // Until its upgrade, a cluster must go on without users.
+                    if !backend.auth().is_supported() {
+                        backend.awaited_root().send_replace(false);
+                    }
+                    Some(Status::from(error).message().to_owned())
+                }
             },
             Err(why) => Some(why),
         };
@@ -54,6 +63,26 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
             reported = why;
         }
         sleep(INTERVAL).await;
+    }
+}
+
+impl Backend {
+    /// Whether the node has a file with the password of root, and has not applied it since its start.
+    pub fn awaits_root(&self) -> bool {
+        *self.awaited_root().borrow()
+    }
+
+    /// Waits a short time until authentication is enabled, or the node no longer [awaits root](Backend::awaits_root).
+    pub async fn require_root(&self, time_limit: Duration) -> Result<(), Status> {
+        let _memory = self.take_memory(CALL_BYTES)?;
+        let mut awaited = self.awaited_root().subscribe();
+        let waiting = awaited.wait_for(|is_awaited| !is_awaited);
+        if timeout(CATCH_UP_MAX.min(time_limit / 2), waiting).await.is_ok()
+            || self.auth().is_enabled()
+        {
+            return Ok(());
+        }
+        Err(known(Code::Unavailable, "the node has not set the password of root yet"))
     }
 }
 

@@ -1,6 +1,7 @@
 //! The service `Auth`.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -27,7 +28,7 @@ use tonic::{Code, Request, Response, Status};
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::TIME_LIMIT;
 use crate::errors::{CallError, known, status_of, wrong_password};
-use crate::{Backend, Freshness, until_of};
+use crate::{Backend, Freshness, NodeError, until_of};
 
 /// Serves logins, and the calls about users and roles.
 #[derive(Clone, Debug)]
@@ -74,6 +75,15 @@ impl AuthService {
         Ok((Some(self.0.header(revision)), auth))
     }
 
+    /// Returns whether the node has caught up. Otherwise it answers by the users that it knows, unless it may not have
+    /// applied the start of authentication again since its own start.
+    async fn catch_up(&self, time_limit: Duration) -> Result<bool, NodeError> {
+        match self.0.catch_up(time_limit).await {
+            Err(_no_leader) if self.0.has_caught_up() || self.0.auth().is_enabled() => Ok(false),
+            caught_up => caught_up.map(|()| true),
+        }
+    }
+
     /// The hash of a new password. The node computes it, so that no password reaches the log.
     async fn hash<T: Sync>(
         &self,
@@ -114,10 +124,10 @@ impl auth_server::Auth for AuthService {
     async fn auth_status(&self, request: Request<AuthStatusRequest>) -> Reply<AuthStatusResponse> {
         let caller = self.0.admit(&request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
-        // The status of a cluster without a leader is that of this node.
-        let (revision, auth) = match self.0.catch_up(TIME_LIMIT).await {
-            Ok(()) => self.0.run(Freshness::Applied, caller.until, read).await?,
-            Err(_no_leader) => (0, Arc::clone(&self.0.auth())),
+        let (revision, auth) = if self.catch_up(TIME_LIMIT).await? {
+            self.0.run(Freshness::Applied, caller.until, read).await?
+        } else {
+            (0, Arc::clone(&self.0.auth()))
         };
         let (enabled, auth_revision) = (auth.is_enabled(), auth.revision().max(1));
         let header = Some(self.0.header(revision));
@@ -131,7 +141,7 @@ impl auth_server::Auth for AuthService {
         let until = self.0.admit(&request).await?.until;
         let AuthenticateRequest { name, password } = request.into_inner();
         // An old state does no harm, because the token for an old password is invalid in every newer state.
-        self.0.catch_up(until.saturating_duration_since(Instant::now())).await.unwrap_or_default();
+        self.catch_up(until.saturating_duration_since(Instant::now())).await?;
         let auth = Arc::clone(&self.0.auth());
         if !auth.is_enabled() {
             // After this error, etcd's clients continue without their password.

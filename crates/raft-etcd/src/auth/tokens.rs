@@ -10,16 +10,19 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
+use futures_util::future::OptionFuture;
 use parking_lot::Mutex;
 use raft_kv::auth::{AuthChange, ChangeKind, Identity, TokenKey};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
-use tokio::time::Instant;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, timeout_at};
 use tonic::codegen::http::HeaderValue;
 
 use super::CATCH_UP_MAX;
 use super::key::{SigningKey, verify_drawn};
 use crate::caller::TIME_LIMIT;
+use crate::errors::CallError;
 use crate::worker::Worker;
 use crate::{Backend, NodeError};
 
@@ -28,6 +31,9 @@ const REMEMBERED_MAX: usize = 16_384;
 
 /// The maximum number of signatures that wait for the thread.
 const WAITING_MAX: usize = 4096;
+
+/// How long a login waits for another attempt to append the node's key.
+const RETRY_WAIT: Duration = Duration::from_millis(100);
 
 /// A token for the longest name, with the longest signature, is shorter.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
@@ -40,8 +46,10 @@ pub(crate) struct Tokens {
     worker: Worker,
     /// The tokens with a correct signature, by their hashes.
     verified: Mutex<BTreeMap<TokenHash, Verified>>,
-    /// Locked while the node appends its key.
-    publishing: tokio::sync::Mutex<()>,
+    /// Asks [`Backend::publish_keys`] to append the node's key.
+    needs_key: Notify,
+    /// Whether its last attempt has failed, for example without a majority or with full disks.
+    is_unpublished: watch::Sender<bool>,
 }
 
 type TokenHash = [u8; 32];
@@ -83,8 +91,8 @@ struct Unverified {
 impl Tokens {
     pub(crate) fn start(key: Arc<SigningKey>, ttl: Duration) -> io::Result<Self> {
         let worker = Worker::start("tokens", WAITING_MAX, || ())?;
-        let (verified, publishing) = Default::default();
-        Ok(Self { key, ttl, worker, verified, publishing })
+        let (verified, needs_key, is_unpublished) = Default::default();
+        Ok(Self { key, ttl, worker, verified, needs_key, is_unpublished })
     }
 
     fn remember(&self, token: TokenHash, Claims { username, revision, exp }: Claims) {
@@ -167,10 +175,7 @@ impl Backend {
         until: Instant,
     ) -> Result<Option<String>, NodeError> {
         let tokens = self.tokens();
-        // Without a majority, the token is still valid at this node.
-        if let Err(error) = self.publish_key(until.min(Instant::now() + CATCH_UP_MAX)).await {
-            tracing::debug!(?error, "could not append the key for tokens");
-        }
+        self.await_key(until).await;
         let kid = BASE64.encode(tokens.key.own_public_key().unwrap_or_default());
         let header = Header { alg: tokens.key.method().to_owned(), typ: "JWT".to_owned(), kid };
         let claims = Claims { username, revision, exp: (unix_time() + tokens.ttl).as_secs() + 1 };
@@ -182,14 +187,36 @@ impl Backend {
         Ok(token.inspect(|token| tokens.remember(hash_of(token.as_bytes()), claims)))
     }
 
-    /// Appends the public half of this process's key, unless the store has it.
-    async fn publish_key(&self, until: Instant) -> Result<(), crate::errors::CallError> {
-        let Some(public_key) = self.tokens().key.own_public_key() else { return Ok(()) };
+    /// The public half of this process's key, unless the store has it.
+    fn missing_key(&self) -> Option<TokenKey> {
+        let public_key = self.tokens().key.own_public_key()?;
         let key = TokenKey { member: self.settings().member_id, public_key };
-        let _alone = self.tokens().publishing.lock().await;
-        if self.auth().token_keys().contains(&key) {
-            return Ok(());
+        (!self.auth().token_keys().contains(&key)).then_some(key)
+    }
+
+    /// Until the store has the node's key, a token is valid only at this node. A login must also work in a cluster that
+    /// takes no writes, so it hardly waits after a failure.
+    async fn await_key(&self, until: Instant) {
+        let mut attempts = self.tokens().is_unpublished.subscribe();
+        if self.missing_key().is_some() {
+            let wait = if *attempts.borrow() { RETRY_WAIT } else { CATCH_UP_MAX };
+            self.tokens().needs_key.notify_one();
+            drop(timeout_at(until.min(Instant::now() + wait), attempts.changed()).await);
         }
+    }
+
+    /// Appends the node's key whenever a login needs it, even if its client gives up. Runs until the node stops.
+    pub(crate) async fn publish_keys(self) {
+        loop {
+            self.tokens().needs_key.notified().await;
+            let until = Instant::now() + CATCH_UP_MAX;
+            let appended =
+                OptionFuture::from(self.missing_key().map(|key| self.append_key(key, until))).await;
+            self.tokens().is_unpublished.send_replace(appended.is_some_and(|it| it.is_err()));
+        }
+    }
+
+    async fn append_key(&self, key: TokenKey, until: Instant) -> Result<(), CallError> {
         self.require_leader(until).await?;
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
         self.change_auth(&Identity::NODE, &AuthChange { token_key: Some(key), ..change }, until)

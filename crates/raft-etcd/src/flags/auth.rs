@@ -9,6 +9,7 @@ use super::tls::absolute;
 use super::{Flags, invalid};
 
 const TOKEN: &str = "auth-token";
+const TTL: &str = "auth-token-ttl";
 const COST: &str = "bcrypt-cost";
 
 impl Flags {
@@ -26,15 +27,22 @@ impl Flags {
         Ok(serde_yaml::to_string(&section).expect("all keys are texts"))
     }
 
-    /// Like etcd, the member uses the default instead of an impossible cost.
+    /// Like etcd, the member uses the default instead of an impossible number.
     pub(super) fn warn_of_auth(&mut self) {
         if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
             self.warn(&format!("--{COST}"), "the cost is a number from 4 to 31");
+        }
+        if self.value(TTL).is_some() && self.token_seconds().is_none() {
+            self.warn(&format!("--{TTL}"), "the time is a number of seconds, from 1 to 3000000000");
         }
     }
 
     fn bcrypt_cost(&self) -> Option<i64> {
         integer(self.value(COST)?).filter(|cost| (4..=31).contains(cost))
+    }
+
+    fn token_seconds(&self) -> Option<i64> {
+        integer(self.value(TTL)?).filter(|seconds| (1..=3_000_000_000).contains(seconds))
     }
 
     fn token_keys(&self) -> Result<Mapping, Failure> {
@@ -43,8 +51,9 @@ impl Flags {
         match options.next().unwrap_or_default() {
             "jwt" => (),
             "simple" => {
-                let seconds = self.value("auth-token-ttl").and_then(integer).filter(|&it| it > 0);
-                keys.extend(seconds.map(|it| ("token_ttl".into(), format!("{it}s").into())));
+                keys.extend(
+                    self.token_seconds().map(|it| ("token_ttl".into(), format!("{it}s").into())),
+                );
                 return Ok(keys);
             }
             other => return Err(invalid(TOKEN, other, "simple or jwt")),

@@ -183,7 +183,13 @@ fn one_error_has_all_refusals() {
 
 #[test]
 fn missing_feature_that_protects_nothing_is_a_warning() {
-    for line in ["--enable-v2", "--bcrypt-cost 99", "--cors http://h", "--wal-dir wal"] {
+    for line in [
+        "--enable-v2",
+        "--bcrypt-cost 99",
+        "--auth-token-ttl 5m",
+        "--cors http://h",
+        "--wal-dir wal",
+    ] {
         let given = flags(line, "").unwrap();
         let flag = line.split(' ').next().unwrap();
         assert!(given.warnings()[0].starts_with(&format!("{flag} has no effect: ")), "{line}");

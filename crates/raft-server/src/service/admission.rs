@@ -21,7 +21,13 @@ impl Calls {
         let (token, is_enabled) = (token_of(headers), etcd.auth().is_enabled());
         // After its start, a node must learn whether it has to write identities into the log.
         let is_early = self.identity != Identity::Anonymous && !etcd.has_caught_up();
-        if !is_enabled && !is_early && !token.is_some_and(|token| etcd.may_be_newer(token)) {
+        let awaits_root =
+            !is_enabled && !matches!(self.identity, Identity::Listed(_)) && etcd.awaits_root();
+        if !is_enabled
+            && !is_early
+            && !awaits_root
+            && !token.is_some_and(|token| etcd.may_be_newer(token))
+        {
             return Admission::Usual;
         }
         let need = need_of(path);
@@ -32,13 +38,18 @@ impl Calls {
         let is_settled = if is_enabled {
             calls.check_rights(etcd, &need).is_ok()
         } else {
-            token.is_none() && !need.may_write()
+            token.is_none() && !need.may_write() && !awaits_root
         };
         if is_settled {
             return Admission::With(calls);
         }
-        let later =
-            self.clone().admit_later(etcd.clone(), need, token.cloned(), time_limit(headers));
+        let later = self.clone().admit_later(
+            etcd.clone(),
+            need,
+            token.cloned(),
+            time_limit(headers),
+            awaits_root,
+        );
         Admission::Later(Box::pin(later))
     }
 
@@ -48,7 +59,11 @@ impl Calls {
         need: Need,
         token: Option<HeaderValue>,
         time_limit: Duration,
+        awaits_root: bool,
     ) -> Result<Self, Status> {
+        if awaits_root {
+            etcd.require_root(time_limit).await?;
+        }
         let Some(token) = &token else {
             // Without a leader, the node decides with the users that it knows.
             etcd.catch_up(time_limit).await.unwrap_or_default();

@@ -156,6 +156,29 @@ async fn file_replaces_a_lost_password_of_root() {
     );
 }
 
+/// The hash of this cost takes days.
+#[tokio::test]
+async fn new_cluster_serves_no_client_before_root_has_its_password() {
+    let mut cluster = Cluster::with(1, "auth: {root_password_file: root.txt, bcrypt_cost: 31}\n");
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    cluster.start(1);
+    cluster.leader().await;
+    assert_eq!(Caller::at(&cluster, 1).await.put("key").await, Err(Code::Unavailable));
+}
+
+#[tokio::test]
+async fn restarted_node_without_a_majority_does_not_call_authentication_disabled() {
+    let (mut cluster, _root) = started(3, "").await;
+    (1..=3).for_each(|id| cluster.kill(id));
+    cluster.start(1);
+    let anonymous = Caller::at(&cluster, 1).await;
+    let (status, login) = tokio::join!(
+        anonymous.call("Auth/AuthStatus", ()),
+        anonymous.log_in("root", ROOT_PASSWORD)
+    );
+    assert_eq!([status, login.map(drop).map_err(|it| it.code())], [Err(Code::Unavailable); 2]);
+}
+
 #[tokio::test]
 async fn follower_passes_a_change_of_the_members_on() {
     let (cluster, root) = started(3, "").await;
