@@ -141,7 +141,7 @@ pub(crate) enum CommandRef<'a> {
 }
 
 impl<'a> CommandRef<'a> {
-    fn parse(bytes: &'a [u8]) -> Result<Self, DecodeError> {
+    pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let command = match reader.u8()? {
             PUT => Self::Put { key: reader.bytes()?, value: reader.bytes()? },

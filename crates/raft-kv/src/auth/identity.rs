@@ -51,8 +51,8 @@ enum Sender<'a> {
     Anonymous,
     All,
     Listed(&'a [u8]),
-    Certificate(&'a str),
-    User(&'a str, u64),
+    Certificate(&'a [u8]),
+    User(&'a [u8], u64),
 }
 
 impl Identity {
@@ -110,14 +110,15 @@ fn refuse_internal(command: &[u8]) -> Result<(), StoreError> {
 }
 
 /// Splits a command into its sender and the rest.
+#[inline]
 fn split(command: &[u8]) -> Option<(Sender<'_>, &[u8])> {
     let [IDENTIFIED, kind, rest @ ..] = command else { return Some((Sender::Anonymous, command)) };
     let mut reader = Reader::new(rest);
     let sender = match *kind {
         ALL => Sender::All,
         LISTED => Sender::Listed(reader.bytes().ok()?),
-        CERTIFICATE => Sender::Certificate(str::from_utf8(reader.bytes().ok()?).ok()?),
-        USER => Sender::User(str::from_utf8(reader.bytes().ok()?).ok()?, reader.u64().ok()?),
+        CERTIFICATE => Sender::Certificate(reader.bytes().ok()?),
+        USER => Sender::User(reader.bytes().ok()?, reader.u64().ok()?),
         _ => return None,
     };
     Some((sender, &rest[rest.len() - reader.remaining()..]))
@@ -170,15 +171,16 @@ impl Auth {
     /// Returns the rights of the sender, and the command or query without its identity.
     pub(crate) fn open<'a>(&self, command: &'a [u8]) -> Result<(Rights, &'a [u8]), StoreError> {
         let (sender, rest) = split(command).ok_or(StoreError::Malformed)?;
+        let text = |name| str::from_utf8(name).or(Err(StoreError::Malformed));
         let rights = match sender {
             Sender::Anonymous => self.rights_of_unknown(None)?,
             Sender::All => Rights::All,
             Sender::Listed(role) => {
                 Rights::of(Role::decode(role).or(Err(StoreError::Malformed))?.key_permission)
             }
-            Sender::Certificate(name) => self.rights_of_unknown(Some(name))?,
+            Sender::Certificate(name) => self.rights_of_unknown(Some(text(name)?))?,
             Sender::User(name, serial) => {
-                self.rights_of_user(name, (serial != 0).then_some(serial))?
+                self.rights_of_user(text(name)?, (serial != 0).then_some(serial))?
             }
         };
         Ok((rights, rest))

@@ -4,7 +4,9 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use smallvec::{SmallVec, smallvec};
 
+use crate::command::CommandRef;
 use crate::messages::Permission;
 use crate::messages::permission::Type;
 use crate::request::{KeyUse, Request, StoreError};
@@ -16,7 +18,7 @@ pub enum Rights {
     /// The client may do everything.
     All,
     /// The client may use the keys of all these roles. Adjacent ranges add up.
-    Limited(Arc<[Arc<Grants>]>),
+    Limited(SmallVec<[Arc<Grants>; 2]>),
 }
 
 /// The permissions of a role, or of a client in the cluster file.
@@ -118,7 +120,7 @@ impl Rights {
     }
 
     pub(super) fn of(permissions: Vec<Permission>) -> Self {
-        Self::Limited(Arc::new([Arc::new(Grants::new(permissions))]))
+        Self::Limited(smallvec![Arc::new(Grants::new(permissions))])
     }
 
     /// The permissions of all roles.
@@ -198,12 +200,16 @@ impl Rights {
 
     /// Decides about a command.
     pub fn decide_command(&self, command: &Command) -> Decision {
+        self.decide(command.view())
+    }
+
+    pub(crate) fn decide(&self, command: CommandRef<'_>) -> Decision {
         match command {
-            Command::Put { key, .. } | Command::Delete { key } | Command::Append { key, .. } => {
-                self.decide_write(key)
-            }
-            Command::Cas { key, .. } => self.decide_swap(key),
-            Command::Propose { .. } => self.decide_write(b""),
+            CommandRef::Put { key, .. }
+            | CommandRef::Delete { key }
+            | CommandRef::Append { key, .. } => self.decide_write(key),
+            CommandRef::Cas { key, .. } => self.decide_swap(key),
+            CommandRef::Propose { .. } => self.decide_write(b""),
         }
     }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::Store;
-use crate::Command;
 use crate::auth::{Auth, AuthChange, AuthError, Identity, Rights, without_identity};
+use crate::command::CommandRef;
 use crate::request::{KeyUse, Request, StoreError};
 
 #[doc(hidden)]
@@ -53,12 +53,14 @@ impl Store {
         let command = command.slice_ref(rest);
         let is_allowed = if rights == Rights::All {
             true
+        } else if let Ok(command) = CommandRef::parse(rest) {
+            rights.decide(command).is_ok()
         } else if let Ok(request) = Request::decode(&command) {
             // Otherwise a client could keep the keys of others alive, delete them, or prevent their deletion.
             let is_own = |id| self.allows_lease(&rights, id, KeyUse::Write);
             rights.allows_request(&request) && request.leases().into_iter().all(is_own)
         } else {
-            Command::decode(&command).is_ok_and(|it| rights.decide_command(&it).is_ok())
+            false
         };
         if is_allowed { Ok(command) } else { Err(StoreError::PermissionDenied) }
     }
