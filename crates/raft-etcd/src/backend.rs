@@ -283,7 +283,7 @@ impl Backend {
         // A response exists twice while it is encoded.
         let (max, free) = (self.settings().response_bytes_max, self.node().free_memory() / 2);
         let bytes = max.min(free.max(ReadBudget::SHORT.bytes));
-        let budget = ReadBudget { steps: u64::MAX, bytes };
+        let budget = ReadBudget::new(u64::MAX, bytes);
         match self.0.reads.run(permit, move || read(&store, budget)).await? {
             Err(StoreError::ReadsTooMuch) if bytes < max => Err(NodeError::ShortOfMemory.into()),
             result => Ok(result?),

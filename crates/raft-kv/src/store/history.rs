@@ -14,12 +14,16 @@
 //!
 //! If a length has the bit `SHARED`, the key or value is the next one in a list beside the bytes.
 
+mod sections;
+
 use std::cmp::Ordering::{Greater, Less};
 use std::sync::Arc;
 
 use bytes::{Buf as _, Bytes};
 use imbl::Vector;
 
+pub(crate) use self::sections::SECTION_CHANGES;
+use self::sections::Sections;
 use super::version::{Change, Entry, KeyInfo, Value, Version};
 use crate::key::Key;
 
@@ -47,6 +51,7 @@ const ABSENT: u32 = u32::MAX;
 pub(crate) struct History {
     closed: Vector<Arc<Block>>,
     open: Block,
+    sections: Sections,
     /// The position of the first change that is still there.
     start: u64,
     /// All changes from this revision on are there.
@@ -80,6 +85,7 @@ struct Block {
     start: u64,
     end: u64,
     last_revision: i64,
+    count: usize,
     data: Vec<u8>,
     shared_keys: Vec<Arc<[u8]>>,
     shared_values: Vec<Bytes>,
@@ -94,8 +100,15 @@ impl Default for History {
 impl History {
     /// An empty history, which will get all changes from this revision on.
     pub(super) fn from_revision(complete_from: i64) -> Self {
-        let (closed, open) = (Vector::new(), Block::default());
-        Self { closed, open, start: 0, complete_from, limits: HistoryLimits::of(LIMIT_DEFAULT) }
+        let (closed, open, sections) = Default::default();
+        Self {
+            closed,
+            open,
+            sections,
+            start: 0,
+            complete_from,
+            limits: HistoryLimits::of(LIMIT_DEFAULT),
+        }
     }
 
     /// Whether the history refers to this value instead of copying it.
@@ -134,6 +147,7 @@ impl History {
         open.put_version(change.new, copied_max);
         open.last_revision = change.revision;
         open.end += change.size();
+        open.count += 1;
         if open.end - open.start >= BLOCK_BYTES {
             // The copy has the exact size, and the open block stays in the processor's cache.
             self.closed.push_back(Arc::new(Block {
@@ -143,7 +157,8 @@ impl History {
                 ..*open
             }));
             open.data.clear();
-            open.start = open.end;
+            (open.start, open.count) = (open.end, 0);
+            self.sections.add_last(&self.closed);
         }
     }
 
@@ -163,6 +178,7 @@ impl History {
                 return;
             }
             (self.start, self.complete_from) = (first.end, first.last_revision + 1);
+            self.sections.remove_first(first);
             self.closed.pop_front();
         }
     }
@@ -212,7 +228,8 @@ impl History {
         let first = self.partition_point(|block| block.last_revision < revision);
         let closed = (first..self.closed.len()).map(|at| Arc::clone(&self.closed[at])).collect();
         let start = self.closed.get(first).map_or(self.open.start, |block| block.start);
-        Self { closed, open: self.open.clone(), start, complete_from: revision, ..*self }
+        let (open, sections) = (self.open.clone(), Sections::from_position(self.open.start));
+        Self { closed, open, sections, start, complete_from: revision, ..*self }
     }
 
     /// The blocks after those that are too old. The last is always the open block.

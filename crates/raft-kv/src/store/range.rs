@@ -4,8 +4,9 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
+use super::history::SECTION_CHANGES;
 use super::range_view::{Found, RangeView};
-use super::version::Entry;
+use super::version::{Entry, Version};
 use super::{Store, mix};
 use crate::KeyRange;
 use crate::key::Key;
@@ -21,6 +22,8 @@ pub struct ReadBudget {
     pub steps: u64,
     /// The size of the response, with an overhead for each key.
     pub bytes: u64,
+    /// A command must take the same steps on all nodes, so it skips no part of the history.
+    is_of_command: bool,
 }
 
 /// The memory that a key in a response needs besides its data, until the response is encoded. The rules
@@ -35,13 +38,18 @@ const UNSORTED_MIN: usize = 64;
 
 impl ReadBudget {
     /// No limit.
-    pub const UNLIMITED: Self = Self { steps: u64::MAX, bytes: u64::MAX };
+    pub const UNLIMITED: Self = Self::new(u64::MAX, u64::MAX);
 
     /// For a read on the thread that also sends heartbeats.
-    pub const SHORT: Self = Self { steps: 1000, bytes: 256 << 10 };
+    pub const SHORT: Self = Self::new(1000, 256 << 10);
 
     /// For the reads and the response of a command. The rules depend on these numbers.
-    pub(super) const COMMAND: Self = Self { steps: 250_000, bytes: 15 << 20 };
+    pub(super) const COMMAND: Self = Self { is_of_command: true, ..Self::new(250_000, 15 << 20) };
+
+    /// The budget for a read outside the log.
+    pub const fn new(steps: u64, bytes: u64) -> Self {
+        Self { steps, bytes, is_of_command: false }
+    }
 
     pub(super) fn take_steps(&mut self, steps: u64) -> Result<(), StoreError> {
         self.steps = self.steps.checked_sub(steps).ok_or(StoreError::ReadsTooMuch)?;
@@ -164,6 +172,43 @@ impl Store {
         single.into_iter().chain(many.into_iter().flatten())
     }
 
+    /// The versions at this revision of the keys in the range that have changed since.
+    fn former(
+        &self,
+        range: KeyRange<'_>,
+        revision: i64,
+        budget: &mut ReadBudget,
+    ) -> Result<BTreeMap<&[u8], Option<Version<'_>>>, StoreError> {
+        let (mut former, may_skip) = (BTreeMap::new(), !budget.is_of_command);
+        let needs_one = may_skip && range.is_single();
+        let is_unchanged =
+            || self.pairs.get(range.key).is_some_and(|it| it.info.mod_revision <= revision);
+        if revision <= 0 || self.revision <= revision || needs_one && is_unchanged() {
+            return Ok(former);
+        }
+        budget.take_steps(SEARCH_STEPS)?;
+        let mut from = revision + 1;
+        'sections: loop {
+            let pay = |work| may_skip && budget.take_steps(work as u64).is_ok();
+            from = self.history.skip(from, &[range], pay);
+            for (count, change) in self.history.changes(from).enumerate() {
+                let begins_revision = from < change.revision;
+                from = change.revision;
+                if begins_revision && count >= SECTION_CHANGES {
+                    continue 'sections;
+                }
+                budget.take_steps(1)?;
+                if range.contains(change.key) {
+                    former.entry(change.key).or_insert(change.old);
+                    if needs_one {
+                        break;
+                    }
+                }
+            }
+            return Ok(former);
+        }
+    }
+
     /// Visits the keys of a range in ascending order. For an old revision, the old versions of all later
     /// changes take the place of the current keys.
     pub(super) fn visit<'a>(
@@ -173,17 +218,7 @@ impl Store {
         budget: &mut ReadBudget,
         mut visit: impl FnMut(Found<'a>, &mut ReadBudget) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        let mut former = BTreeMap::new();
-        if 0 < revision && revision < self.revision {
-            budget.take_steps(SEARCH_STEPS)?;
-            for change in self.history.changes(revision + 1) {
-                budget.take_steps(1)?;
-                if range.contains(change.key) {
-                    former.entry(change.key).or_insert(change.old);
-                }
-            }
-        }
-        let mut former = former.into_iter().peekable();
+        let mut former = self.former(range, revision, budget)?.into_iter().peekable();
         let current = self.entries(range).map(|(key, it)| (key.as_slice(), Some(it.version())));
         let mut current = current.peekable();
         loop {

@@ -7,6 +7,7 @@ use super::execution::Execution;
 use super::history::{History, HistoryLimits, WINDOW_BYTES};
 use super::version::{CHANGE_OVERHEAD, Change, KeyInfo};
 use super::{RULES_MAX, Store, mix};
+use crate::KeyRange;
 use crate::auth::{Auth, AuthChange, AuthError, without_identity};
 use crate::messages::request_op::Request as Op;
 use crate::messages::{CompactionResponse, PutRequest, ResponseHeader, TxnRequest};
@@ -151,6 +152,16 @@ impl Store {
     /// whose size is `skipped`.
     pub(crate) fn kept_changes(&self, from: i64, skipped: u64) -> impl Iterator<Item = Change<'_>> {
         self.history.changes_after(from, skipped)
+    }
+
+    /// See [`History::skip`].
+    pub(crate) fn skip_changes(
+        &self,
+        from: i64,
+        ranges: &[KeyRange<'_>],
+        pay: impl FnMut(usize) -> bool,
+    ) -> i64 {
+        self.history.skip(from, ranges, pay)
     }
 
     /// The history from a revision on that the store keeps. It shares its memory with the store.

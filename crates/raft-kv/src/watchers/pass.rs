@@ -1,7 +1,7 @@
 //! Passes over the history, which turn changes into responses.
 //!
 //! The shared pass serves the watchers that are up to date. Any other pass serves the watchers of one
-//! stream that are behind. A pass collects the events of each watcher in a batch, and a batch becomes a
+//! stream that are behind, and first skips the history that has none of their keys. A pass collects the events of each watcher in a batch, and a batch becomes a
 //! response only with whole revisions.
 
 use std::collections::VecDeque;
@@ -13,10 +13,13 @@ use super::response::{
 };
 use super::{Memory, Stream, StreamId, WatchOptions, Watcher, WatcherId, WatcherState, Watchers};
 use crate::messages::WatchResponse;
-use crate::{Change, Store};
+use crate::{Change, KeyRange, Store};
 
 /// A stream that catches up reads about this many changes, and then lets the others continue.
 const CATCH_UP_CHANGES: usize = 4_096;
+
+/// With more watchers of a stream behind, reading a section of the history is faster than searching it.
+const SKIPPING_WATCHERS_MAX: usize = 256;
 
 /// etcd sends this many past events to a new watcher in one response, and its tests expect that even of
 /// large events. So the first response may exceed the limit of a stream by [`FIRST_RESPONSE_FACTOR`].
@@ -91,17 +94,32 @@ impl Watchers {
         let stream = self.streams.get_mut(&id)?;
         (stream.is_queued, stream.needed) = (false, 0);
         let (mut first, mut compacted) = (self.position, Vec::new());
+        let mut ranges = Vec::new();
         for (&watch_id, watcher) in &stream.watchers {
             if watcher.state == WatcherState::Behind && !store.keeps(watcher.next) {
                 compacted.push(watch_id);
             } else if watcher.state == WatcherState::Behind {
                 first = first.min(watcher.next);
+                ranges.push(KeyRange::new(&watcher.key, &watcher.range_end));
             }
         }
         let work = stream.watchers.len() / 16;
         if compacted.is_empty() {
-            self.spend(work);
-            return Some(Pass { stream: Some(id), ..Pass::shared(first, self.position - 1) });
+            let mut left = self.work.saturating_sub(work);
+            let pay = |cost| {
+                let has_work = left > 0 && ranges.len() <= SKIPPING_WATCHERS_MAX;
+                left = left.saturating_sub(if has_work { cost } else { 0 });
+                has_work
+            };
+            let next = store.skip_changes(first, &ranges, pay).min(self.position);
+            // A later pass may skip further.
+            let is_read = left == 0 && first < next;
+            self.work = left;
+            return Some(Pass {
+                stream: Some(id),
+                is_read,
+                ..Pass::shared(next, self.position - 1)
+            });
         }
         for watch_id in compacted.into_iter().take(self.work.max(work).max(1)) {
             self.cancel((id, watch_id), WatchResponse::compacted(store.oldest_revision()));

@@ -1,5 +1,6 @@
-//! Single cases of watches. `model` has the random test.
+//! Single cases of watches. `model` and `long_history` have the random tests.
 
+mod long_history;
 mod model;
 
 use super::*;
