@@ -1,13 +1,18 @@
 //! Finds the watchers of a key.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 use bytes::Bytes;
+use interavl::IntervalTree;
 
 use super::{StreamId, Watcher, WatcherId};
+use crate::key::Key;
 use crate::{KeyRange, prefix_end};
 
 type Ids = BTreeSet<WatcherId>;
+
+const ONCE: &str = "a watcher is inserted once and removed once";
 
 /// The watchers, by what they watch.
 #[derive(Debug, Default)]
@@ -15,9 +20,17 @@ pub(super) struct WatcherIndex {
     keys: BTreeMap<Bytes, Ids>,
     /// The prefixes, by their length.
     prefixes: BTreeMap<usize, BTreeMap<Bytes, Ids>>,
-    /// All other ranges, by their first key and their end.
-    ranges: BTreeMap<(Bytes, Bytes), Ids>,
+    /// All other ranges.
+    ranges: IntervalTree<Point, Ids>,
     len: usize,
+}
+
+/// An end of a range.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Point {
+    /// Directly before this key, or with `true` directly after it.
+    At(Key, bool),
+    AfterAllKeys,
 }
 
 impl WatcherIndex {
@@ -46,7 +59,16 @@ impl WatcherIndex {
                 self.prefixes.remove(&key.len());
             }
         } else {
-            update_entry(&mut self.ranges, &(key.clone(), range_end.clone()), change);
+            let end = match KeyRange::new(key, range_end).end() {
+                Bound::Excluded(end) => Point::At(Key::from_slice(end), false),
+                _ => Point::AfterAllKeys,
+            };
+            let range = Point::At(Key::from_slice(key), false)..end;
+            let mut ids = self.ranges.remove(&range).unwrap_or_default();
+            assert!(change(&mut ids), "{ONCE}");
+            if !ids.is_empty() {
+                self.ranges.insert(range, ids);
+            }
         }
     }
 
@@ -64,24 +86,24 @@ impl WatcherIndex {
         self.keys.get(key).into_iter().for_each(&mut add);
         let prefixes = self.prefixes.range(..=key.len());
         prefixes.filter_map(|(&len, prefixes)| prefixes.get(&key[..len])).for_each(&mut add);
-        for ((first, end), ids) in self.ranges.iter().take_while(|((first, _), _)| **first <= *key)
-        {
-            if KeyRange::new(first, end).contains(key) {
-                add(ids);
-            }
+        let mut searched = self.prefixes.len();
+        if self.ranges.max_interval_end().is_some() {
+            let key = Key::from_slice(key);
+            let place = Point::At(key.clone(), false)..Point::At(key, true);
+            searched += 8 + self.ranges.iter_overlaps(&place).inspect(|(_, ids)| add(ids)).count();
         }
-        1 + (self.prefixes.len() + self.ranges.len()) / 8
+        1 + searched / 8
     }
 }
 
 /// Changes the watchers of an entry. The map keeps no empty entries.
-fn update_entry<K: Ord + Clone>(
-    map: &mut BTreeMap<K, Ids>,
-    key: &K,
+fn update_entry(
+    map: &mut BTreeMap<Bytes, Ids>,
+    key: &Bytes,
     change: impl FnOnce(&mut Ids) -> bool,
 ) {
     let ids = map.entry(key.clone()).or_default();
-    assert!(change(ids), "a watcher is inserted once and removed once");
+    assert!(change(ids), "{ONCE}");
     if ids.is_empty() {
         map.remove(key);
     }

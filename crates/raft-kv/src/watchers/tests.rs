@@ -312,6 +312,19 @@ fn progress_answer_waits_for_the_events_of_a_full_stream() {
 }
 
 #[test]
+fn watchers_of_other_ranges_add_no_work_to_a_change() {
+    let mut member = member();
+    for number in 1000..3000 {
+        let (key, range_end) = (format!("{number}a").into(), format!("{number}m").into());
+        member.ask(create(WatchCreateRequest { key, range_end, ..Default::default() }));
+    }
+    member.put(&["2000m"; 100], 1);
+    member.put(&["2000a"], 1);
+    assert_eq!(member.advance(), 1);
+    assert_eq!(member.receive(), ["1000@102 +2000a102"]);
+}
+
+#[test]
 fn progress_notification_follows_an_interval_without_events() {
     let mut member = member();
     member.ask(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 0) }));
