@@ -103,6 +103,8 @@ pub struct Watchers {
     /// The streams that have watchers that are behind, and space for their events.
     catching_up: VecDeque<StreamId>,
     ready: BTreeSet<StreamId>,
+    /// Before this time a tick has nothing to do, because no stream has unsent responses or is behind.
+    idle_until: Duration,
     /// The work that the running call may still do.
     work: usize,
 }
@@ -126,6 +128,7 @@ struct Round {
 }
 
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 struct Stream {
     watchers: BTreeMap<i64, Watcher>,
     next_id: i64,
@@ -143,6 +146,8 @@ struct Stream {
     is_queued: bool,
     /// Whether a progress request waits for the watchers that are behind.
     owes_progress: bool,
+    /// Whether a watcher has ever asked for progress notifications.
+    notifies: bool,
     notify_at: Option<Duration>,
     stalled_since: Option<Duration>,
     behind_since: Option<Duration>,
@@ -201,6 +206,7 @@ impl Watchers {
             jobs: VecDeque::new(),
             catching_up: VecDeque::new(),
             ready: BTreeSet::new(),
+            idle_until: Duration::ZERO,
             work: 0,
         }
     }
@@ -253,15 +259,21 @@ impl Watchers {
     /// continue that have waited for the memory of others. If more than half of the memory for responses
     /// is in use, streams end whose clients read nothing.
     pub fn tick(&mut self, now: Duration) {
+        if now < self.idle_until {
+            return;
+        }
         let (mut stalled, mut quiet) = (Vec::new(), Vec::new());
         let next = now.saturating_add(self.memory.limits.progress_interval);
-        self.oldest_behind = i64::MAX;
+        (self.oldest_behind, self.idle_until) = (i64::MAX, Duration::MAX);
         for (&id, stream) in &mut self.streams {
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
-            if *stream.notify_at.get_or_insert(next) <= now {
+            if stream.notifies && *stream.notify_at.get_or_insert(next) <= now {
                 stream.notify_at = Some(next);
                 quiet.extend(stream.has_space(&self.memory).then_some(id));
             }
+            let due =
+                if stream.unsent > 0 || stream.is_behind { Some(now) } else { stream.notify_at };
+            self.idle_until = self.idle_until.min(due.unwrap_or(Duration::MAX));
             if stream.taken == 0 && stream.responses.is_empty() {
                 stream.stalled_since = None;
             } else if *stream.stalled_since.get_or_insert(now) + STALL_MAX <= now {
@@ -315,6 +327,7 @@ impl Watchers {
             } else if !self.step(store) {
                 return false;
             }
+            self.idle_until = Duration::ZERO;
         }
         true
     }

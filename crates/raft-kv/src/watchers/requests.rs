@@ -156,6 +156,7 @@ impl Watchers {
             (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
             self.oldest_behind = self.oldest_behind.min(watcher.next);
         }
+        stream.notifies |= watcher.options.progress_notify;
         self.index.insert((id, watch_id), &watcher);
         stream.watchers.insert(watch_id, watcher);
         self.respond(id, WatchResponse { watch_id, created: true, ..head });

@@ -325,6 +325,18 @@ fn watchers_of_other_ranges_add_no_work_to_a_change() {
 }
 
 #[test]
+fn idle_streams_cause_no_work() {
+    let mut member = member();
+    member.ask(create(prefix("a", 0)));
+    for seconds in [0, 60] {
+        member.watchers.tick(Duration::from_secs(seconds));
+        assert!(!member.watchers.has_work());
+        member.advance();
+        assert_eq!(member.watchers.idle_until, Duration::MAX);
+    }
+}
+
+#[test]
 fn progress_notification_follows_an_interval_without_events() {
     let mut member = member();
     member.ask(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 0) }));
