@@ -11,7 +11,7 @@ KEY_BYTES_MIN = 9
 KEY_BYTES_MAX = 4096
 VALUE_BYTES_MAX = 1 << 20
 # The quota counts this many bytes for each key, besides the key and the value.
-ITEM_BYTES = 264
+ITEM_BYTES = 160
 OPERATIONS_MAX = 128
 TXN_BYTES = 512 << 10
 

@@ -8,10 +8,10 @@
 //! A client cannot renew its lease while there is no leader. So a node that sees a new leader extends
 //! its timers, but each timer only once: otherwise frequent elections could keep a lease for ever.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::request::Revoke;
+use crate::tree::Tree;
 use crate::{Lease, Store};
 
 /// The time between two calls of [`LeaseClock::tick`].
@@ -37,9 +37,9 @@ const SWEEPS_MAX: usize = 2 * STARTS_MAX;
 /// its full TTL. A received snapshot needs none, because serial numbers are the same on all nodes.
 #[derive(Clone, Debug, Default)]
 pub struct LeaseClock {
-    timers: BTreeMap<i64, Timer>,
+    timers: Tree<i64, Timer>,
     /// The ids of all timers, after their [`Timer::due`].
-    queue: BTreeSet<(Duration, i64)>,
+    queue: Tree<(Nanos, i64), ()>,
     /// The highest serial number that has got a timer.
     serial: u64,
     /// The id at which the search for revoked leases continues.
@@ -52,10 +52,17 @@ pub struct LeaseClock {
 #[derive(Clone, Copy, Debug)]
 struct Timer {
     serial: u64,
-    deadline: Duration,
+    deadline: Nanos,
     /// When the clock looks at the timer again: at the deadline, and repeatedly after it.
-    due: Duration,
+    due: Nanos,
     is_extended: bool,
+}
+
+/// A time in half the memory of a `Duration`. The longest TTL needs half of its range.
+type Nanos = u64;
+
+fn nanos(time: Duration) -> Nanos {
+    time.as_nanos().try_into().unwrap_or(Nanos::MAX)
 }
 
 impl LeaseClock {
@@ -78,7 +85,7 @@ impl LeaseClock {
         }
         self.start_timers(now, store);
         self.sweep(store);
-        self.expire(now, store, room)
+        self.expire(nanos(now), store, room)
     }
 
     /// Whether the last tick has left new serial numbers unread, so that the next one should not wait.
@@ -88,13 +95,15 @@ impl LeaseClock {
 
     /// Whether the clock has no timer.
     pub fn is_empty(&self) -> bool {
-        self.timers.is_empty()
+        self.timers.len() == 0
     }
 
     /// The time that a lease has left on this node.
     pub fn remaining(&self, now: Duration, lease: Lease) -> Duration {
-        match self.timers.get(&lease.id).filter(|timer| timer.serial == lease.serial) {
-            Some(timer) => self.extended_deadline(timer, lease).saturating_sub(now),
+        match self.timers.get(&lease.id).filter(|(_, timer)| timer.serial == lease.serial) {
+            Some((_, timer)) => {
+                Duration::from_nanos(self.extended_deadline(timer, lease)).saturating_sub(now)
+            }
             None => ttl(lease),
         }
     }
@@ -102,7 +111,7 @@ impl LeaseClock {
     fn start_timers(&mut self, now: Duration, store: &Store) {
         let mut leases = store.leases_after(self.serial);
         for lease in leases.by_ref().take(STARTS_MAX) {
-            let (serial, deadline) = (lease.serial, now + ttl(lease));
+            let (serial, deadline) = (lease.serial, nanos(now + ttl(lease)));
             self.set(lease.id, Timer { serial, deadline, due: deadline, is_extended: false });
             self.serial = serial;
         }
@@ -116,8 +125,8 @@ impl LeaseClock {
             if !self.is_behind && self.timers.len() == store.lease_count() {
                 return;
             }
-            let next = self.timers.range(self.swept..).next();
-            let Some((&id, _)) = next.or_else(|| self.timers.first_key_value()) else { return };
+            let next = self.timers.iter_from(&self.swept).next();
+            let Some(&(id, _)) = next.or_else(|| self.timers.iter().next()) else { return };
             self.swept = id.wrapping_add(1);
             if store.lease(id).is_none() {
                 self.remove(id);
@@ -125,11 +134,15 @@ impl LeaseClock {
         }
     }
 
-    fn expire(&mut self, now: Duration, store: &Store, room: usize) -> Vec<Revoke> {
+    fn expire(&mut self, now: Nanos, store: &Store, room: usize) -> Vec<Revoke> {
         let mut expiries = Vec::new();
         for _ in 0..EXPIRIES_MAX {
-            let Some(&(_, id)) = self.queue.first().filter(|(due, _)| *due <= now) else { break };
-            let mut timer = self.timers[&id];
+            let Some(&((_, id), ())) =
+                self.queue.iter().next().filter(|((due, _), ())| *due <= now)
+            else {
+                break;
+            };
+            let (_, mut timer) = *self.timers.get(&id).expect("the queue has only timers");
             // If the lease has a newer serial number, `start_timers` has yet to reach it.
             let Some(lease) = store.lease(id).filter(|lease| lease.serial == timer.serial) else {
                 self.remove(id);
@@ -140,10 +153,10 @@ impl LeaseClock {
                 timer = Timer { deadline, due: deadline, is_extended: true, ..timer };
             } else if room == 0 {
                 // The node may lead at the next tick, and perhaps only briefly.
-                timer.due = now + Duration::from_nanos(1);
+                timer.due = now + 1;
             } else if expiries.len() < room {
                 expiries.push(Revoke::expiry(id, timer.serial));
-                timer.due = now + RETRY;
+                timer.due = now + nanos(RETRY);
             } else {
                 break;
             }
@@ -153,9 +166,9 @@ impl LeaseClock {
     }
 
     /// An election changes no timer, because there may be millions. It counts when a timer is due.
-    fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Duration {
+    fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Nanos {
         match self.election.filter(|_| !timer.is_extended) {
-            Some((_, elected)) => timer.deadline.max(elected + ttl(lease).min(GRACE_MAX)),
+            Some((_, elected)) => timer.deadline.max(nanos(elected + ttl(lease).min(GRACE_MAX))),
             None => timer.deadline,
         }
     }
@@ -164,11 +177,11 @@ impl LeaseClock {
         if let Some(old) = self.timers.insert(id, timer) {
             self.queue.remove(&(old.due, id));
         }
-        self.queue.insert((timer.due, id));
+        self.queue.insert((timer.due, id), ());
     }
 
     fn remove(&mut self, id: i64) {
-        if let Some(old) = self.timers.remove(&id) {
+        if let Some((_, old)) = self.timers.remove(&id) {
             self.queue.remove(&(old.due, id));
         }
     }

@@ -32,6 +32,8 @@ pub mod request;
 #[cfg(feature = "store")]
 mod store;
 #[cfg(feature = "store")]
+mod tree;
+#[cfg(feature = "store")]
 #[doc(hidden)]
 pub mod watchers;
 

@@ -26,7 +26,6 @@ mod version;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use imbl::OrdMap;
 
 pub(crate) use self::history::History;
 pub use self::history::{HistoryLimits, WINDOW_BYTES};
@@ -43,12 +42,13 @@ use crate::command::{Command, CommandRef, InvalidCommand, Reply};
 use crate::key::Key;
 use crate::query::{Answer, Query};
 use crate::request::{Request, Response, StoreError};
+use crate::tree::Tree;
 use crate::{KeyRange, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
 
 /// An ordered map of keys to values. Cloning takes constant time.
 #[derive(Clone, Debug)]
 pub struct Store {
-    pairs: OrdMap<Key, Entry>,
+    pairs: Tree<Key, Entry>,
     /// Total length of all keys and values.
     bytes: u64,
     /// Number of proposals applied so far.
@@ -74,7 +74,7 @@ pub const RULES_MAX: u32 = 3;
 impl Default for Store {
     fn default() -> Self {
         Self {
-            pairs: OrdMap::new(),
+            pairs: Tree::default(),
             bytes: 0,
             proposals: 0,
             proposals_hash: 0,
@@ -226,7 +226,7 @@ impl Store {
 
     /// The value of a key, if it is set.
     pub fn get(&self, key: &[u8]) -> Option<&Bytes> {
-        self.pairs.get(key).map(|entry| &entry.value)
+        self.entry(key).map(|entry| &entry.value)
     }
 
     /// Number of keys that are set.
@@ -236,7 +236,7 @@ impl Store {
 
     /// Whether no key is set.
     pub fn is_empty(&self) -> bool {
-        self.pairs.is_empty()
+        self.len() == 0
     }
 
     /// Total length of all keys and values.
@@ -252,6 +252,10 @@ impl Store {
     /// All keys with their values, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (&[u8], &Bytes)> {
         self.pairs.iter().map(|(key, entry)| (key.as_slice(), &entry.value))
+    }
+
+    fn entry(&self, key: &[u8]) -> Option<&Entry> {
+        self.pairs.get(key).map(|(_, entry)| entry)
     }
 
     /// Applies a valid command. If `memory` contains the command, a large value can keep it.
@@ -293,14 +297,15 @@ impl Store {
         };
         let mut info = KeyInfo::FIRST;
         if self.rules > 1 {
-            let (revision, old) = (self.base_revision + 1, place.as_deref().map(Entry::version));
+            let (revision, old) =
+                (self.base_revision + 1, place.as_ref().map(|(_, it)| it.version()));
             info = KeyInfo::after_put(old.map(|old| old.info), revision, lease);
             let value = kept.as_ref().map_or(Value::Copied(value), Value::Shared);
             self.history.push(&Change { revision, key, old, new: Some(Version { info, value }) });
             self.revision = revision;
         }
         self.bytes += (key.len() + value.len()) as u64;
-        let Some(place) = place else {
+        let Some((stored, place)) = place else {
             let value = kept.unwrap_or_else(|| Bytes::copy_from_slice(value));
             self.insert(Key::from_slice(key), Entry { value, info });
             return false;
@@ -308,10 +313,7 @@ impl Store {
         self.bytes -= (key.len() + place.value.len()) as u64;
         let value = kept.unwrap_or_else(|| copied_over(std::mem::take(&mut place.value), value));
         let former = std::mem::replace(place, Entry { value, info }).info.lease;
-        if former != info.lease {
-            let (key, _) = self.pairs.get_key_value(key).expect("the key is set");
-            self.leases.reattach(key, former, info.lease);
-        }
+        self.leases.reattach(stored, former, info.lease);
         true
     }
 
@@ -323,7 +325,7 @@ impl Store {
 
     /// Removes a key. Returns whether it had a value.
     fn remove(&mut self, key: &[u8]) -> bool {
-        let Some((key, old)) = self.pairs.remove_with_key(key) else { return false };
+        let Some((key, old)) = self.pairs.remove(key) else { return false };
         self.bytes -= (key.as_slice().len() + old.value.len()) as u64;
         if self.rules > 1 {
             self.revision = self.base_revision + 1;

@@ -23,10 +23,10 @@ pub struct KvStore {
     is_short_of_memory: bool,
 }
 
-/// The memory that a key needs besides its data. A leaf of the tree takes 1792 bytes, and has 8 keys
-/// after a start. The branches add 14 bytes for each key, and a shared value has a counter of 32 bytes.
-/// A lease with its deadline, and the link from a lease to a key, need no more.
-const KEY_OVERHEAD: u64 = 264;
+/// The memory that a key needs besides its data. Its place in a leaf takes 96 bytes, its share of spare places and
+/// of branches up to 32, and a shared value has a counter of 32 bytes. A lease with its timer, and the link from a
+/// lease to a key, need no more.
+const KEY_OVERHEAD: u64 = 160;
 
 /// A deletion runs in parts of this many keys.
 const DELETED_AT_ONCE: usize = 256;

@@ -27,8 +27,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/range.rs
-      find: former.entry(change.key).or_insert(change.old);
-      replace: former.insert(change.key, change.old);
+      find: former.versions.entry(change.key).or_insert(change.old);
+      replace: former.versions.insert(change.key, change.old);
 
 - name: the history in a snapshot lacks the old versions
   found_by:
@@ -104,26 +104,26 @@
     - simulation
   places:
     - file: crates/raft-kv/src/lease_clock.rs
-      find: let (serial, deadline) = (lease.serial, now + ttl(lease));
+      find: let (serial, deadline) = (lease.serial, nanos(now + ttl(lease)));
       replace: |
-        let old = self.timers.get(&lease.id).map(|timer| timer.deadline);
-        let (serial, deadline) = (lease.serial, old.unwrap_or(now + ttl(lease)));
+        let old = self.timers.get(&lease.id).map(|(_, timer)| timer.deadline);
+        let (serial, deadline) = (lease.serial, old.unwrap_or(nanos(now + ttl(lease))));
 
 - name: a new leader never ends a lease that was overdue before
   found_by:
     - simulation
   places:
     - file: crates/raft-kv/src/lease_clock.rs
-      find: timer.due = now + Duration::from_nanos(1);
-      replace: timer.due = Duration::MAX;
+      find: timer.due = now + 1;
+      replace: timer.due = Nanos::MAX;
 
 - name: a leader does not repeat the lost expiry of a lease
   found_by:
     - simulation
   places:
     - file: crates/raft-kv/src/lease_clock.rs
-      find: timer.due = now + RETRY;
-      replace: timer.due = Duration::MAX;
+      find: timer.due = now + nanos(RETRY);
+      replace: timer.due = Nanos::MAX;
 
 - name: a key stays with its lease after a put without one
   found_by:

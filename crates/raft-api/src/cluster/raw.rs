@@ -136,7 +136,7 @@ pub(super) struct Storage {
     /// The memory that a node should not exceed for its state, its log and its snapshots. Near this limit, the leader
     /// delays writes. By default, half of the memory that the process may use.
     pub(super) memory: Option<ByteSize>,
-    /// The maximum size of all keys and values, with 264 bytes for each key. The leader refuses writes that would exceed it, and accepts writes that
+    /// The maximum size of all keys and values, with 160 bytes for each key. The leader refuses writes that would exceed it, and accepts writes that
     /// free space. By default, two thirds of `memory`.
     pub(super) quota: Option<ByteSize>,
     /// The maximum size of the history of changes in memory, for watches and for reads at old revisions.

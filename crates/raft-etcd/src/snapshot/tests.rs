@@ -28,7 +28,7 @@ const REAL: &[u8] = include_bytes!("etcd-3.5.30.db");
 const PAGE: usize = 4096;
 
 const IMPORTER: Importer =
-    Importer { skips_checksum: false, drops_auth: false, bytes_max: 64 << 20, item_overhead: 264 };
+    Importer { skips_checksum: false, drops_auth: false, bytes_max: 64 << 20, item_overhead: 160 };
 
 type Pair = (Vec<u8>, Vec<u8>);
 
@@ -230,9 +230,9 @@ fn limits_of_the_store_apply_only_to_present_keys() {
     let refused = read(u64::MAX, vec![long_value.clone()]);
     assert!(matches!(refused, Err(SnapshotError::ValueTooLong(key, _)) if key == "`a`"));
     let changes = vec![long_key, long_value, deletion(4, &key), put(5, b"a", b"v", 0)];
-    assert_eq!(read(266, changes).unwrap().len(), 1);
-    let refused = read(265, vec![put(5, b"a", b"v", 0)]);
-    assert!(matches!(refused, Err(SnapshotError::TooMuchData(265))));
+    assert_eq!(read(162, changes).unwrap().len(), 1);
+    let refused = read(161, vec![put(5, b"a", b"v", 0)]);
+    assert!(matches!(refused, Err(SnapshotError::TooMuchData(161))));
 }
 
 #[test]

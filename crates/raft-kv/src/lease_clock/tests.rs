@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 
+use std::collections::BTreeMap;
+
 use super::*;
 use crate::messages::{LeaseGrantRequest, LeaseKeepAliveRequest};
 use crate::request::{Request, Response};

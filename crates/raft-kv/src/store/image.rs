@@ -165,7 +165,7 @@ impl StoreImage {
             write_numbers(out, [id, ttl])?;
             write_varints(out, [serial])?;
         }
-        for (key, entry) in &store.pairs {
+        for (key, entry) in store.pairs.iter() {
             write_bytes(out, key.as_slice())?;
             write_version(out, entry.version())?;
         }

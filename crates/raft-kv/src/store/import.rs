@@ -34,7 +34,7 @@ impl Store {
             (KEY_BYTES_MAX < key.len(), StoreError::KeyTooLong),
             (VALUE_BYTES_MAX < value.len(), StoreError::ValueTooLong),
             (info.lease != 0 && self.lease(info.lease).is_none(), StoreError::LeaseNotFound),
-            (self.pairs.contains_key(key), StoreError::DuplicateKey),
+            (self.entry(key).is_some(), StoreError::DuplicateKey),
         ];
         if let Some((_, error)) = refusals.into_iter().find(|(applies, _)| *applies) {
             return Err(error);

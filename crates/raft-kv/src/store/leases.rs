@@ -3,7 +3,6 @@
 use std::ops::Bound;
 
 use bytes::Bytes;
-use imbl::{OrdMap, OrdSet};
 
 use super::Store;
 use crate::auth::Rights;
@@ -13,6 +12,7 @@ use crate::messages::{
     ResponseHeader,
 };
 use crate::request::{KeyUse, Revoke, StoreError};
+use crate::tree::Tree;
 
 /// A lease in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,10 +27,11 @@ pub struct Lease {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Leases {
-    by_id: OrdMap<i64, Lease>,
-    by_serial: OrdMap<u64, Lease>,
+    by_id: Tree<i64, Lease>,
+    /// The ids, after the serial numbers.
+    by_serial: Tree<u64, i64>,
     /// The keys that have a lease, after the id of that lease.
-    keys: OrdSet<(i64, Key)>,
+    keys: Tree<(i64, Key), ()>,
     /// The highest serial number so far.
     pub(super) serial: u64,
 }
@@ -41,7 +42,7 @@ impl Leases {
         if let Some(old) = self.by_id.insert(lease.id, lease) {
             self.by_serial.remove(&old.serial);
         }
-        self.by_serial.insert(lease.serial, lease);
+        self.by_serial.insert(lease.serial, lease.id);
     }
 
     fn renew(&mut self, id: i64, ttl: i64) {
@@ -56,13 +57,13 @@ impl Leases {
             self.keys.remove(&(from, key.clone()));
         }
         if from != to && to != 0 {
-            self.keys.insert((to, key.clone()));
+            self.keys.insert((to, key.clone()), ());
         }
     }
 
     /// The keys of a lease from `first` on, in ascending order.
     fn keys_from(&self, id: i64, first: &[u8]) -> impl Iterator<Item = &Key> + use<'_> {
-        let keys = self.keys.range((id, Key::from_slice(first))..);
+        let keys = self.keys.iter_from(&(id, Key::from_slice(first))).map(|(link, ())| link);
         keys.take_while(move |(lease, _)| *lease == id).map(|(_, key)| key)
     }
 
@@ -76,7 +77,7 @@ impl Leases {
 impl Store {
     /// The lease with this id.
     pub fn lease(&self, id: i64) -> Option<Lease> {
-        self.leases.by_id.get(&id).copied()
+        self.leases.by_id.get(&id).map(|&(_, lease)| lease)
     }
 
     /// The number of leases.
@@ -86,8 +87,8 @@ impl Store {
 
     /// The leases that were granted or renewed after this serial number, in that order. 0 gives all.
     pub fn leases_after(&self, serial: u64) -> impl Iterator<Item = Lease> {
-        let newer = self.leases.by_serial.range((Bound::Excluded(serial), Bound::Unbounded));
-        newer.map(|(_, lease)| *lease)
+        let ids = self.leases.by_serial.iter_from(&serial).skip_while(move |it| it.0 == serial);
+        ids.map(|&(_, id)| self.lease(id).expect("both trees have the same leases"))
     }
 
     /// The keys of a lease, in ascending order.

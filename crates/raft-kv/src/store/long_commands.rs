@@ -6,7 +6,6 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use imbl::OrdMap;
 
 use super::Store;
 use super::execution::Execution;
@@ -17,6 +16,7 @@ use crate::key::Key;
 use crate::messages::TxnRequest;
 use crate::messages::request_op::Request as Op;
 use crate::request::{Request, Response, StoreError};
+use crate::tree::Tree;
 
 /// The cost of a part and of the deletion of a key, in the steps of a [`ReadBudget`].
 const PART_STEPS: u64 = 128;
@@ -45,7 +45,7 @@ struct LongCommand {
     maps: Vec<Maps>,
 }
 
-type Maps = (OrdMap<Key, Entry>, Leases);
+type Maps = (Tree<Key, Entry>, Leases);
 
 #[derive(Debug)]
 enum Progress {

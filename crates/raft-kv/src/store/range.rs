@@ -22,7 +22,7 @@ pub struct ReadBudget {
     pub steps: u64,
     /// The size of the response, with an overhead for each key.
     pub bytes: u64,
-    /// A command must take the same steps on all nodes, so it skips no part of the history.
+    /// A command must take the same steps on all nodes, so it skips no change and no key.
     is_of_command: bool,
 }
 
@@ -89,12 +89,13 @@ impl Store {
     pub fn hash(&self, revision: i64, mut budget: ReadBudget) -> Result<u32, StoreError> {
         self.check_readable(revision)?;
         let mut hash = 0;
-        self.visit(KeyRange::ALL, revision, &mut budget, |(key, found), budget| {
+        let former = self.former(KeyRange::ALL, revision, &mut budget)?;
+        self.visit(KeyRange::ALL, &former, &mut budget, |(key, found), budget| {
             let info = found.info;
             let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
             let numbers = numbers.map(i64::to_le_bytes);
             hash = [key, found.value(), numbers.as_flattened()].into_iter().fold(hash, mix);
-            budget.take_bytes(key, found.value())
+            budget.take_bytes(key, found.value()).map(|()| true)
         })?;
         Ok(u32::try_from(hash >> 32).expect("half of the bits are left"))
     }
@@ -141,7 +142,8 @@ impl Store {
         let range = KeyRange::new(&request.key, &request.range_end);
         let (mut count, mut planned) = (0, *budget);
         let keys_max = budget.bytes / KEY_VALUE_OVERHEAD as u64 + UNSORTED_MIN as u64 + 2;
-        self.visit(range, request.revision, budget, |found, _| {
+        let former = self.former(range, request.revision, budget)?;
+        let is_whole = self.visit(range, &former, budget, |found, budget| {
             count += 1;
             if selection.offer(found) && request.limit <= 0 {
                 // A response that will be too large fails before its keys are collected.
@@ -151,8 +153,12 @@ impl Store {
             if selection.found.len() as u64 / 2 > keys_max {
                 return Err(StoreError::ReadsTooMuch);
             }
-            Ok(())
+            Ok(budget.is_of_command || range.is_single() || !selection.is_complete())
         })?;
+        if !is_whole {
+            count =
+                i64::try_from(self.count(range)).expect("all keys are in memory") - former.added;
+        }
         let (found, more) = selection.finish();
         for (key, version) in &found {
             budget.take_bytes(key, if request.keys_only { &[] } else { version.value() })?;
@@ -162,27 +168,34 @@ impl Store {
     }
 
     /// The current keys of a range, in ascending order.
-    pub(super) fn entries(&self, range: KeyRange<'_>) -> impl Iterator<Item = (&Key, &Entry)> {
-        let single = range.is_single().then(|| self.pairs.get_key_value(range.key)).flatten();
-        // `OrdMap::range` panics if the start lies after the end.
-        let many = (!range.is_single() && !range.is_empty()).then(|| {
-            let start = Bound::Included(Key::from_slice(range.key));
-            self.pairs.range::<_, Key>((start, range.end().map(Key::from_slice)))
-        });
+    pub(super) fn entries(&self, range: KeyRange<'_>) -> impl Iterator<Item = &(Key, Entry)> {
+        let single = range.is_single().then(|| self.pairs.get(range.key)).flatten();
+        let many =
+            (!range.is_single()).then(|| self.pairs.iter_from(range.key).take(self.count(range)));
         single.into_iter().chain(many.into_iter().flatten())
     }
 
-    /// The versions at this revision of the keys in the range that have changed since.
+    /// The number of current keys in a range.
+    fn count(&self, range: KeyRange<'_>) -> usize {
+        let end = match range.end() {
+            Bound::Included(only) => return self.entry(only).into_iter().len(),
+            Bound::Excluded(end) => self.pairs.rank(end),
+            Bound::Unbounded => self.len(),
+        };
+        end.saturating_sub(self.pairs.rank(range.key))
+    }
+
+    /// Collects the changes of a range after this revision.
     fn former(
         &self,
         range: KeyRange<'_>,
         revision: i64,
         budget: &mut ReadBudget,
-    ) -> Result<BTreeMap<&[u8], Option<Version<'_>>>, StoreError> {
-        let (mut former, may_skip) = (BTreeMap::new(), !budget.is_of_command);
+    ) -> Result<Former<'_>, StoreError> {
+        let (mut former, may_skip) = (Former::default(), !budget.is_of_command);
         let needs_one = may_skip && range.is_single();
         let is_unchanged =
-            || self.pairs.get(range.key).is_some_and(|it| it.info.mod_revision <= revision);
+            || self.entry(range.key).is_some_and(|it| it.info.mod_revision <= revision);
         if revision <= 0 || self.revision <= revision || needs_one && is_unchanged() {
             return Ok(former);
         }
@@ -198,27 +211,29 @@ impl Store {
                     continue 'sections;
                 }
                 budget.take_steps(1)?;
-                if range.contains(change.key) {
-                    former.entry(change.key).or_insert(change.old);
-                    if needs_one {
-                        break;
-                    }
+                if !range.contains(change.key) {
+                    continue;
+                }
+                former.versions.entry(change.key).or_insert(change.old);
+                former.added += i64::from(change.new.is_some()) - i64::from(change.old.is_some());
+                if needs_one {
+                    break;
                 }
             }
             return Ok(former);
         }
     }
 
-    /// Visits the keys of a range in ascending order. For an old revision, the old versions of all later
-    /// changes take the place of the current keys.
-    pub(super) fn visit<'a>(
+    /// Visits the keys of a range in ascending order, while `visit` wants more. The former versions take the place of
+    /// the current keys. Returns whether it has visited all keys.
+    fn visit<'a>(
         &'a self,
         range: KeyRange<'_>,
-        revision: i64,
+        former: &Former<'a>,
         budget: &mut ReadBudget,
-        mut visit: impl FnMut(Found<'a>, &mut ReadBudget) -> Result<(), StoreError>,
-    ) -> Result<(), StoreError> {
-        let mut former = self.former(range, revision, budget)?.into_iter().peekable();
+        mut visit: impl FnMut(Found<'a>, &mut ReadBudget) -> Result<bool, StoreError>,
+    ) -> Result<bool, StoreError> {
+        let mut former = former.versions.iter().map(|(&key, &old)| (key, old)).peekable();
         let current = self.entries(range).map(|(key, it)| (key.as_slice(), Some(it.version())));
         let mut current = current.peekable();
         loop {
@@ -231,13 +246,24 @@ impl Store {
                 }
                 None => current.next(),
             };
-            let Some((key, version)) = next else { return Ok(()) };
+            let Some((key, version)) = next else { return Ok(true) };
             budget.take_steps(1)?;
-            if let Some(version) = version {
-                visit((key, version), budget)?;
+            if let Some(version) = version
+                && !visit((key, version), budget)?
+            {
+                return Ok(false);
             }
         }
     }
+}
+
+/// What distinguishes a range at an old revision from its current keys.
+#[derive(Default)]
+struct Former<'a> {
+    /// The old versions of the keys that have changed since.
+    versions: BTreeMap<&'a [u8], Option<Version<'a>>>,
+    /// The number of keys that the range has gained since. It may be wrong for a single key.
+    added: i64,
 }
 
 /// Filters, sorts and limits the keys of a range.
@@ -269,13 +295,18 @@ impl<'a, 'r> Selection<'a, 'r> {
         Self { request, found: Vec::new(), wanted, takes_first }
     }
 
+    /// Whether no later key can be in the result.
+    fn is_complete(&self) -> bool {
+        self.request.count_only || self.takes_first && self.found.len() == self.wanted
+    }
+
     /// Returns whether the key may be in the result.
     fn offer(&mut self, found: Found<'a>) -> bool {
         let (request, info) = (self.request, found.1.info);
         let within = |revision: i64, min: i64, max: i64| {
             (min == 0 || min <= revision) && (max == 0 || revision <= max)
         };
-        let is_taken = !(request.count_only || self.takes_first && self.found.len() == self.wanted)
+        let is_taken = !self.is_complete()
             && within(info.mod_revision, request.min_mod_revision, request.max_mod_revision)
             && within(
                 info.create_revision,

@@ -75,7 +75,7 @@ impl Store {
 
     /// The revisions and the lease of a key, if it is set.
     pub fn key_info(&self, key: &[u8]) -> Option<KeyInfo> {
-        self.pairs.get(key).map(|entry| entry.info)
+        self.entry(key).map(|entry| entry.info)
     }
 
     /// The memory of the history, which [`Store::bytes`] does not count.
@@ -246,7 +246,7 @@ impl Store {
     }
 
     fn growth_of_put(&self, put: &PutRequest, overhead: u64) -> u64 {
-        let old = self.pairs.get(&*put.key);
+        let old = self.entry(&put.key);
         let is_attached = put.lease != 0 && old.is_none_or(|old| old.info.lease == 0);
         let data = match old {
             Some(old) => put.value.len().saturating_sub(old.value.len()) as u64,

@@ -61,7 +61,7 @@ impl Store {
         let (mut value, mut lease, mut prev_kv) = (None, put.lease, None);
         if put.prev_kv || put.ignore_value || put.ignore_lease {
             self.check_key_exists(put)?;
-            if let Some(old) = self.pairs.get(&*put.key) {
+            if let Some(old) = self.entry(&put.key) {
                 if put.prev_kv {
                     budget.take_bytes(&put.key, &old.value)?;
                     prev_kv = Some(old.version().to_message(&put.key));

@@ -256,7 +256,9 @@ fn short_read_gives_up_at_its_budget() {
     assert!(is_short(range("0000", "0100")));
     assert!(!is_short(range("0000", "0500")));
     assert!(is_short(RangeRequest { keys_only: true, ..range("0000", "0500") }));
-    assert!(!is_short(RangeRequest { count_only: true, ..range("0", "\0") }));
+    assert!(is_short(RangeRequest { count_only: true, ..range("0", "\0") }));
+    assert!(is_short(RangeRequest { limit: 100, ..range("0", "\0") }));
+    assert!(!is_short(RangeRequest { limit: 1, min_mod_revision: 1900, ..range("0", "\0") }));
     assert!(is_short(RangeRequest { revision: 1900, ..range("0000", "") }));
     assert!(!is_short(RangeRequest { revision: 2, ..range("0000", "0001") }));
 }

@@ -104,7 +104,7 @@ const ENTRY_OVERHEAD: u64 = 64;
 
 /// A command that changes a frozen state copies a part of its structure, such as a node of a tree.
 /// This part has the overhead of about this many items.
-const COPIED_ITEMS: u64 = 10;
+const COPIED_ITEMS: u64 = 16;
 
 /// The spare memory is at least one part in this many of the budget, however large the state is.
 /// Otherwise no client could delete anything.

@@ -105,7 +105,7 @@ async fn every_node_serves_and_describes_the_cluster() {
         assert_eq!((header.cluster_id, header.member_id, header.revision), expected);
         let mut maintenance = MaintenanceClient::new(channel(&cluster, id).await);
         let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
-        assert_eq!((&*status.version, status.db_size), ("3.5.30", 8 + 264));
+        assert_eq!((&*status.version, status.db_size), ("3.5.30", 8 + 160));
         let hash = maintenance.hash_kv(HashKvRequest { revision: 15 }).await.unwrap().into_inner();
         hashes.insert((hash.hash, hash.hash_revision));
         let scrape = Scrape::of(&cluster, id).await;

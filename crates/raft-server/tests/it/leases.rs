@@ -192,7 +192,7 @@ async fn restricted_client_reaches_only_its_own_keys_through_leases() {
 
 #[tokio::test]
 async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
-    let more = "  quota: 330k\nraft: {election_timeout: 1-2s}\n";
+    let more = "  quota: 200k\nraft: {election_timeout: 1-2s}\n";
     let (cluster, [leader, ..], [node, ..]) = started(more).await;
     let flood = |ttl, count| {
         let node = &node;

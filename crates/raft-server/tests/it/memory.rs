@@ -63,8 +63,8 @@ async fn tiny_keys_use_up_the_quota() {
     while refusal(&cluster, put(accepted)).await == pb::Refusal::None {
         accepted += 1;
     }
-    assert_eq!(accepted, 30);
-    assert_eq!(cluster.memory(1).await.state_bytes, 30 * 266);
+    assert_eq!(accepted, 50);
+    assert_eq!(cluster.memory(1).await.state_bytes, 50 * 162);
 
     cluster.kill(1);
     let file = std::fs::read_to_string(cluster.config()).unwrap();
@@ -72,14 +72,14 @@ async fn tiny_keys_use_up_the_quota() {
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
     assert_eq!(refusal(&cluster, put(0)).await, pb::Refusal::None);
-    for number in 0..15 {
+    for number in 0..25 {
         assert_eq!(
             refusal(&cluster, Command::Delete { key: key(number) }).await,
             pb::Refusal::None
         );
         assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::DiskFull);
     }
-    assert_eq!(refusal(&cluster, Command::Delete { key: key(15) }).await, pb::Refusal::None);
+    assert_eq!(refusal(&cluster, Command::Delete { key: key(25) }).await, pb::Refusal::None);
     assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::None);
 }
 
@@ -96,7 +96,7 @@ async fn history_is_limited_and_reported() {
     let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES).unwrap();
     let history: u64 = history.to_str().unwrap().parse().unwrap();
     assert!((3 << 19..=2 << 20).contains(&history), "{history}");
-    assert_eq!(answer.into_inner().state_bytes, 100_003 + 264);
+    assert_eq!(answer.into_inner().state_bytes, 100_003 + 160);
 }
 
 async fn refusal(cluster: &Cluster, command: Command) -> pb::Refusal {

@@ -142,7 +142,7 @@ async fn gauges_show_the_state() {
         assert_eq!((value("raft_is_leader"), value("raft_has_leader")), (leads, 1));
         assert_eq!((value("raft_is_voter"), value("raft_keys")), (1, 1));
         assert_eq!(value("raft_data_bytes"), 8, "`key` and `other`");
-        assert_eq!(value("raft_state_bytes"), 272, "the overhead of a key");
+        assert_eq!(value("raft_state_bytes"), 168, "the overhead of a key");
         assert_eq!(value("raft_term"), status.term);
         assert_eq!(value("raft_applied_index"), status.applied_index);
         assert_eq!(value("raft_disk_short"), 0);

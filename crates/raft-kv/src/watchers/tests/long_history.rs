@@ -62,6 +62,12 @@ fn skipping_changes_no_read_and_no_event() {
                 store.range(&read(key, end, from), ReadBudget::UNLIMITED).unwrap().kvs
             };
             assert!(keys(&store) == keys(old), "seed {seed}: {key} at {from}");
+            let all = keys(old);
+            let page = store
+                .range(&RangeRequest { limit: 2, ..read(key, end, from) }, ReadBudget::UNLIMITED)
+                .unwrap();
+            assert_eq!((usize::try_from(page.count), page.more), (Ok(all.len()), all.len() > 2));
+            assert_eq!(page.kvs, all[..all.len().min(2)]);
         }
         for from in states.iter().step_by(4).map(Store::revision) {
             let mut watchers = Watchers::new(WatchLimits::default());
@@ -120,16 +126,22 @@ fn read_at_an_old_revision_takes_steps_for_its_own_keys() {
 
 /// Only some nodes have sorted their sections, and older programs have none.
 #[test]
-fn command_takes_a_step_for_each_later_change() {
+fn command_takes_a_step_for_each_later_change_and_each_counted_key() {
     let mut store = upgraded();
     put(&mut store, "quiet", 1);
     put_others(&mut store, 4744);
     store.range(&read("a", "b", 2), ReadBudget::UNLIMITED).unwrap();
+    let all = RangeRequest { count_only: true, ..read("m/", "m0", 0) };
     // Each read takes 256 steps for the search, and one for a key that it finds. A command has 250 000.
-    for (key, fits) in [("never", true), ("quiet", false)] {
-        let op = RequestOp { request: Some(Op::RequestRange(read(key, "", 2))) };
-        let txn = Request::Txn(TxnRequest { success: vec![op; 50], ..Default::default() });
+    for (read, count, fits) in [
+        (read("never", "", 2), 50, true),
+        (read("quiet", "", 2), 50, false),
+        (all.clone(), 83, true),
+        (all, 84, false),
+    ] {
+        let op = RequestOp { request: Some(Op::RequestRange(read)) };
+        let txn = Request::Txn(TxnRequest { success: vec![op; count], ..Default::default() });
         let result = Response::decode(&store.apply_bytes(&txn.encode()));
-        assert_eq!(result.unwrap().err(), (!fits).then_some(StoreError::ReadsTooMuch), "{key}");
+        assert_eq!(result.unwrap().err(), (!fits).then_some(StoreError::ReadsTooMuch), "{count}");
     }
 }

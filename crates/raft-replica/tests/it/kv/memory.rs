@@ -21,14 +21,14 @@ fn refusals(node: &KvNode) -> usize {
     node.answers.iter().filter(|answer| answer.outcome == FULL).count()
 }
 
-/// Each transaction has less than 2 KB, and needs 53 KB for its keys and their links to a lease.
+/// Each transaction has less than 2 KB, and needs 32 KB for its keys and their links to a lease.
 #[test]
 fn short_transactions_cannot_exceed_the_quota_together() {
     let requests: Vec<_> = (0..10).map(|prefix| txn(prefix, 100, 1)).collect();
     for is_one_batch in [true, false] {
         let mut node = new_leader();
         node.run(&grant(1));
-        node.replica.set_quota(200_000);
+        node.replica.set_quota(120_000);
         if is_one_batch {
             node.request_all(requests.iter().map(command).collect(), Vec::new());
         } else {
@@ -38,7 +38,7 @@ fn short_transactions_cannot_exceed_the_quota_together() {
             node.settle();
         }
         assert_eq!((refusals(&node), node.store().len()), (7, 300));
-        assert!((150_000..=200_000).contains(&node.replica.memory_use().state));
+        assert!((90_000..=120_000).contains(&node.replica.memory_use().state));
     }
 }
 
@@ -51,7 +51,7 @@ fn inherited_transactions_count_in_the_quota() {
     node.run(&txn(0, 700, 0));
     drop(node);
     let mut node = start_at(&disk, LEVEL_MAX);
-    node.replica.set_quota(200_000);
+    node.replica.set_quota(120_000);
     node.lead_without_applying();
     assert_eq!(node.store().len(), 0);
     propose(&mut node, &txn(1, 100, 0));
@@ -62,7 +62,7 @@ fn inherited_transactions_count_in_the_quota() {
 #[test]
 fn full_quota_refuses_leases_and_accepts_what_needs_no_space() {
     let mut node = new_leader();
-    node.replica.set_quota(10_000);
+    node.replica.set_quota(6_050);
     node.run(&grant(1));
     node.run(&txn(0, 2, 1));
     node.run(&put("key", 1));

@@ -1,0 +1,373 @@
+//! An ordered map that can be cloned in constant time, and that counts the keys of any range in logarithmic time.
+//!
+//! It is a B+ tree whose clones share their nodes. A write copies the shared nodes on its path.
+//!
+//! * All leaves have the same depth. Only the last node of each level can be less than about half full.
+//! * A branch has the number of keys below each child, and a lower bound for them. The bound of a first child is that of
+//!   its branch; at the left edge of the tree, it means nothing.
+//! * A node has memory for few more items than it contains, so the memory of a key hardly depends on the order of the writes.
+
+#[cfg(test)]
+mod tests;
+
+use std::borrow::Borrow;
+use std::cmp::Ordering;
+use std::{fmt, slice};
+
+use triomphe::Arc;
+
+/// The most items of a leaf, and of a branch. While a clone exists, most writes copy a leaf, and few copy a branch.
+const LEAF_MAX: usize = 16;
+const BRANCH_MAX: usize = 32;
+
+/// A node has memory for at most this many further items.
+const SPARE_MAX: usize = 2;
+
+#[derive(Clone)]
+pub(crate) struct Tree<K, V>(Subtree<K, V>);
+
+#[derive(Clone)]
+struct Subtree<K, V> {
+    /// The number of keys in its leaves.
+    count: usize,
+    node: Node<K, V>,
+}
+
+#[derive(Clone)]
+enum Node<K, V> {
+    Leaf(Arc<Vec<(K, V)>>),
+    Branch(Arc<Vec<Child<K, V>>>),
+}
+
+/// A lower bound, and a subtree.
+type Child<K, V> = (K, Subtree<K, V>);
+
+/// Visits items in ascending order.
+pub(crate) struct Iter<'a, K, V> {
+    /// For each level: the children after the current one.
+    branches: Vec<slice::Iter<'a, Child<K, V>>>,
+    leaf: slice::Iter<'a, (K, V)>,
+}
+
+impl<K, V> Default for Tree<K, V> {
+    fn default() -> Self {
+        Self(Subtree { count: 0, node: Node::Leaf(Arc::default()) })
+    }
+}
+
+impl<K, V> Tree<K, V> {
+    pub(crate) fn len(&self) -> usize {
+        self.0.count
+    }
+
+    pub(crate) fn iter(&self) -> Iter<'_, K, V> {
+        let mut iter = Iter { branches: Vec::new(), leaf: [].iter() };
+        iter.descend(&self.0.node);
+        iter
+    }
+
+    /// The items from this key on.
+    pub(crate) fn iter_from<Q: Ord + ?Sized>(&self, first: &Q) -> Iter<'_, K, V>
+    where
+        K: Borrow<Q>,
+    {
+        let mut branches = Vec::new();
+        let leaf = self.leaf_of(first, |children, at| branches.push(children[at + 1..].iter()));
+        Iter { branches, leaf: leaf[place_in(leaf, first)..].iter() }
+    }
+
+    /// The number of keys before this key.
+    pub(crate) fn rank<Q: Ord + ?Sized>(&self, key: &Q) -> usize
+    where
+        K: Borrow<Q>,
+    {
+        let mut before = 0;
+        let leaf = self.leaf_of(key, |children, at| before += count_of(&children[..at]));
+        before + place_in(leaf, key)
+    }
+
+    /// The key in the tree, and its value.
+    #[inline]
+    pub(crate) fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&(K, V)>
+    where
+        K: Borrow<Q>,
+    {
+        let leaf = self.leaf_of(key, |_, _| ());
+        leaf.get(search(leaf, key).ok()?)
+    }
+
+    /// The leaf in which a key belongs. `visit` gets each branch on the way, and the position of the chosen child.
+    #[inline]
+    fn leaf_of<'a, Q: Ord + ?Sized>(
+        &'a self,
+        key: &Q,
+        mut visit: impl FnMut(&'a [Child<K, V>], usize),
+    ) -> &'a [(K, V)]
+    where
+        K: Borrow<Q>,
+    {
+        let mut node = &self.0.node;
+        loop {
+            match node {
+                Node::Leaf(items) => return items,
+                Node::Branch(children) => {
+                    let at = child_for(children, key);
+                    visit(children, at);
+                    node = &children[at].1.node;
+                }
+            }
+        }
+    }
+}
+
+impl<K: Ord + Clone, V: Clone> Tree<K, V> {
+    #[inline]
+    pub(crate) fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(&K, &mut V)>
+    where
+        K: Borrow<Q>,
+    {
+        let mut node = &mut self.0.node;
+        loop {
+            match node {
+                Node::Leaf(items) => {
+                    let at = search(items, key).ok()?;
+                    let (key, value) = &mut Arc::make_mut(items)[at];
+                    return Some((key, value));
+                }
+                Node::Branch(children) => {
+                    let at = child_for(children, key);
+                    node = &mut Arc::make_mut(children)[at].1.node;
+                }
+            }
+        }
+    }
+
+    /// Returns the former value.
+    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
+        let (former, right) = self.0.insert(key, value, true);
+        if let Some(right) = right {
+            let Self(left) = std::mem::take(self);
+            self.0 = Subtree::of_children(vec![(right.0.clone(), left), right]);
+        }
+        former
+    }
+
+    pub(crate) fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
+    where
+        K: Borrow<Q>,
+    {
+        let removed = self.0.remove(key)?;
+        while let Node::Branch(children) = &self.0.node
+            && let [(_, only)] = &children[..]
+        {
+            self.0 = only.clone();
+        }
+        Some(removed)
+    }
+}
+
+impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
+    fn of_items(items: Vec<(K, V)>) -> Self {
+        Self { count: items.len(), node: Node::Leaf(Arc::new(items)) }
+    }
+
+    fn of_children(children: Vec<Child<K, V>>) -> Self {
+        Self { count: count_of(&children), node: Node::Branch(Arc::new(children)) }
+    }
+
+    /// The number of items or children in the top node, and its limit.
+    fn fill(&self) -> (usize, usize) {
+        match &self.node {
+            Node::Leaf(items) => (items.len(), LEAF_MAX),
+            Node::Branch(children) => (children.len(), BRANCH_MAX),
+        }
+    }
+
+    /// Returns the former value, and the new right neighbour if the node has become too large.
+    fn insert(&mut self, key: K, value: V, is_last: bool) -> (Option<V>, Option<Child<K, V>>) {
+        let is_appended = match &mut self.node {
+            Node::Leaf(items) => {
+                let items = Arc::make_mut(items);
+                match search(items, &key) {
+                    Ok(at) => return (Some(std::mem::replace(&mut items[at].1, value)), None),
+                    Err(at) => insert_at(items, at, (key, value)),
+                }
+            }
+            Node::Branch(children) => {
+                let children = Arc::make_mut(children);
+                let at = child_for(children, &key);
+                let is_last = is_last && at + 1 == children.len();
+                match children[at].1.insert(key, value, is_last) {
+                    (Some(former), _) => return (Some(former), None),
+                    (None, right) => right.is_some_and(|it| insert_at(children, at + 1, it)),
+                }
+            }
+        };
+        self.count += 1;
+        // Ascending keys, as in an image, leave almost full nodes.
+        (None, self.split_if_too_large(is_last && is_appended))
+    }
+
+    fn split_if_too_large(&mut self, keeps_most: bool) -> Option<Child<K, V>> {
+        let (len, max) = self.fill();
+        if len <= max {
+            return None;
+        }
+        // Each branch needs two children, so that a small child has a neighbour.
+        let at = if keeps_most { len - 2 } else { len / 2 };
+        let right = match &mut self.node {
+            Node::Leaf(items) => split(Arc::make_mut(items), at, Self::of_items),
+            Node::Branch(children) => split(Arc::make_mut(children), at, Self::of_children),
+        };
+        self.count -= right.1.count;
+        Some(right)
+    }
+
+    fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
+    where
+        K: Borrow<Q>,
+    {
+        let removed = match &mut self.node {
+            Node::Leaf(items) => {
+                let at = search(items, key).ok()?;
+                remove_at(Arc::make_mut(items), at)
+            }
+            Node::Branch(children) => {
+                let children = Arc::make_mut(children);
+                let at = child_for(children, key);
+                let removed = children[at].1.remove(key)?;
+                let (len, max) = children[at].1.fill();
+                if len + 1 < max / 2 {
+                    Self::merge(children, at.max(1));
+                }
+                removed
+            }
+        };
+        self.count -= 1;
+        Some(removed)
+    }
+
+    /// Merges a child into its left neighbour. If the result is too large, each gets half of it.
+    fn merge(children: &mut Vec<Child<K, V>>, at: usize) {
+        let (_, right) = remove_at(children, at);
+        let left = &mut children[at - 1].1;
+        left.count += right.count;
+        match (&mut left.node, right.node) {
+            (Node::Leaf(left), Node::Leaf(right)) => append(Arc::make_mut(left), right),
+            (Node::Branch(left), Node::Branch(right)) => append(Arc::make_mut(left), right),
+            _ => unreachable!("all leaves have the same depth"),
+        }
+        if let Some(right) = left.split_if_too_large(false) {
+            insert_at(children, at, right);
+        }
+    }
+}
+
+/// The search of the standard library has no branches, so the processor could not load the next key early.
+#[inline]
+fn search<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
+    let (mut low, mut high) = (0, items.len());
+    while low < high {
+        let middle = low.midpoint(high);
+        match items[middle].0.borrow().cmp(key) {
+            Ordering::Less => low = middle + 1,
+            Ordering::Greater => high = middle,
+            Ordering::Equal => return Ok(middle),
+        }
+    }
+    Err(low)
+}
+
+/// The number of items before this key.
+fn place_in<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> usize {
+    search(items, key).unwrap_or_else(|at| at)
+}
+
+#[inline]
+fn child_for<K: Borrow<Q>, Q: Ord + ?Sized, T>(children: &[(K, T)], key: &Q) -> usize {
+    search(&children[1..], key).map_or_else(|at| at, |at| at + 1)
+}
+
+fn count_of<K, V>(children: &[Child<K, V>]) -> usize {
+    children.iter().map(|(_, child)| child.count).sum()
+}
+
+/// Returns whether the item is now the last.
+fn insert_at<T>(items: &mut Vec<T>, at: usize, item: T) -> bool {
+    if items.len() == items.capacity() {
+        items.reserve_exact(SPARE_MAX + 1);
+    }
+    items.insert(at, item);
+    at + 1 == items.len()
+}
+
+fn remove_at<T>(items: &mut Vec<T>, at: usize) -> T {
+    let item = items.remove(at);
+    if items.len() + SPARE_MAX < items.capacity() {
+        fit(items);
+    }
+    item
+}
+
+fn append<T: Clone>(items: &mut Vec<T>, more: Arc<Vec<T>>) {
+    items.reserve_exact(more.len());
+    items.append(&mut Arc::unwrap_or_clone(more));
+}
+
+/// Moves the items from this position on into a new node.
+fn split<K: Clone, T, N>(items: &mut Vec<(K, T)>, at: usize, node: fn(Vec<(K, T)>) -> N) -> (K, N) {
+    let right = items.split_off(at);
+    fit(items);
+    (right[0].0.clone(), node(right))
+}
+
+/// Frees the spare memory. After `shrink_to_fit`, the allocator would keep up to half of it.
+fn fit<T>(items: &mut Vec<T>) {
+    let mut fitting = Vec::with_capacity(items.len());
+    fitting.append(items);
+    *items = fitting;
+}
+
+impl<'a, K, V> Iter<'a, K, V> {
+    /// Goes to the first item below a node.
+    fn descend(&mut self, mut node: &'a Node<K, V>) {
+        loop {
+            match node {
+                Node::Leaf(items) => return self.leaf = items.iter(),
+                Node::Branch(children) => {
+                    self.branches.push(children[1..].iter());
+                    node = &children[0].1.node;
+                }
+            }
+        }
+    }
+}
+
+impl<'a, K, V> Iterator for Iter<'a, K, V> {
+    type Item = &'a (K, V);
+
+    #[inline]
+    fn next(&mut self) -> Option<Self::Item> {
+        while self.leaf.len() == 0 {
+            match self.branches.last_mut()?.next() {
+                Some((_, child)) => self.descend(&child.node),
+                None => drop(self.branches.pop()),
+            }
+        }
+        self.leaf.next()
+    }
+}
+
+impl<K: PartialEq, V: PartialEq> PartialEq for Tree<K, V> {
+    fn eq(&self, other: &Self) -> bool {
+        self.len() == other.len() && self.iter().eq(other.iter())
+    }
+}
+
+impl<K: Eq, V: Eq> Eq for Tree<K, V> {}
+
+impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for Tree<K, V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self.iter().map(|(key, value)| (key, value))).finish()
+    }
+}
