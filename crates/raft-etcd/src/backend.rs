@@ -28,8 +28,14 @@ use crate::{Freshness, Node, NodeError, Settings, View};
 /// short election ends no call.
 const LEADERLESS_TIMEOUTS: u32 = 3;
 
-/// The maximum number of long reads that wait for their thread.
+/// The maximum number of medium reads that wait for a thread, and of long reads.
 const READS_WAITING_MAX: usize = 1024;
+
+/// A medium read takes a few milliseconds at most, and never waits for a long read.
+const MEDIUM: ReadBudget = ReadBudget::new(10_000, 4 << 20);
+
+/// Medium reads get a thread for every second core, up to this number.
+const MEDIUM_THREADS_MAX: usize = 4;
 
 /// A node with the state that its services share. It is cheap to clone.
 #[derive(Clone, Debug)]
@@ -39,7 +45,9 @@ pub struct Backend(Arc<Shared>);
 struct Shared {
     node: Arc<dyn Node>,
     settings: Settings,
-    reads: Worker,
+    medium_reads: Worker,
+    /// Has one thread, because a response may need much of the free memory.
+    long_reads: Worker,
     passwords: Passwords,
     tokens: Tokens,
     awaited_root: watch::Sender<bool>,
@@ -59,7 +67,10 @@ struct Shared {
 impl Backend {
     /// Creates the backend, and starts its threads.
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
-        let reads = Worker::start("reads", READS_WAITING_MAX, || ())?;
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let threads = (cores / 2).clamp(1, MEDIUM_THREADS_MAX);
+        let medium_reads = Worker::start("reads", threads, READS_WAITING_MAX, || ())?;
+        let long_reads = Worker::start("long-reads", 1, READS_WAITING_MAX, || ())?;
         let passwords = Passwords::start(settings.bcrypt_cost, settings.lower_priority)?;
         let tokens = Tokens::start(Arc::clone(&settings.token_key), settings.token_ttl)?;
         let awaited_root = watch::Sender::new(settings.root_password_file.is_some());
@@ -74,7 +85,8 @@ impl Backend {
         let shared = Shared {
             node,
             settings,
-            reads,
+            medium_reads,
+            long_reads,
             passwords,
             tokens,
             awaited_root,
@@ -262,7 +274,7 @@ impl Backend {
     }
 
     /// Runs a read of any length. If it fails with [`StoreError::ReadsTooMuch`] for a short budget, it
-    /// runs again on another thread, with a clone of the store and the budget for a response.
+    /// runs again on another thread with a medium budget, and then on a third with the budget for a response.
     pub(crate) async fn read<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -277,17 +289,45 @@ impl Backend {
             Ok(result) => return Ok(result?),
             Err(read) => read,
         };
-        let permit = self.0.reads.permit(until).await?;
-        // This state is at least as new as the state that the short read saw.
-        let store = self.run(Freshness::Applied, until, Store::clone).await?;
-        // A response exists twice while it is encoded.
-        let (max, free) = (self.settings().response_bytes_max, self.node().free_memory() / 2);
-        let bytes = max.min(free.max(ReadBudget::SHORT.bytes));
-        let budget = ReadBudget::new(u64::MAX, bytes);
-        match self.0.reads.run(permit, move || read(&store, budget)).await? {
+        // The large responses of other threads need most of the memory.
+        let bytes_max = MEDIUM.bytes.min(self.settings().response_bytes_max);
+        let medium = |free: u64| ReadBudget::new(MEDIUM.steps, bytes_max.min(free / 16));
+        let (read, _, result) = self.read_on(&self.0.medium_reads, until, read, medium).await?;
+        if !matches!(result, Err(StoreError::ReadsTooMuch)) {
+            return Ok(result?);
+        }
+        let max = self.settings().response_bytes_max;
+        let long =
+            |free: u64| ReadBudget::new(u64::MAX, max.min(free.max(ReadBudget::SHORT.bytes)));
+        let (_, ReadBudget { bytes, .. }, result) =
+            self.read_on(&self.0.long_reads, until, read, long).await?;
+        match result {
             Err(StoreError::ReadsTooMuch) if bytes < max => Err(NodeError::ShortOfMemory.into()),
             result => Ok(result?),
         }
+    }
+
+    /// Runs a read on a clone of the store. `budget` gets the size of the largest response that fits into the free memory.
+    async fn read_on<R: Send + 'static, F>(
+        &self,
+        worker: &Worker,
+        until: Instant,
+        read: F,
+        budget: impl FnOnce(u64) -> ReadBudget,
+    ) -> Result<(F, ReadBudget, Result<R, StoreError>), NodeError>
+    where
+        F: Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
+    {
+        let permit = worker.permit(until).await?;
+        // This state is at least as new as the state that the short read saw.
+        let store = self.run(Freshness::Applied, until, Store::clone).await?;
+        // A response exists twice while it is encoded.
+        let budget = budget(self.node().free_memory() / 2);
+        let job = move || {
+            let result = read(&store, budget);
+            (read, budget, result)
+        };
+        worker.run(permit, job).await
     }
 
     /// Like [`Backend::inspect`], under any version of the rules.

@@ -32,7 +32,7 @@ pub(crate) struct Passwords {
 impl Passwords {
     /// `lower_priority` runs on the new thread.
     pub(crate) fn start(cost: u32, lower_priority: fn()) -> io::Result<Self> {
-        let worker = Worker::start("passwords", WAITING_MAX, lower_priority)?;
+        let worker = Worker::start("passwords", 1, WAITING_MAX, lower_priority)?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
         Ok(Self { worker, cost, matched: Arc::default(), key })
     }

@@ -90,7 +90,7 @@ struct Unverified {
 
 impl Tokens {
     pub(crate) fn start(key: Arc<SigningKey>, ttl: Duration) -> io::Result<Self> {
-        let worker = Worker::start("tokens", WAITING_MAX, || ())?;
+        let worker = Worker::start("tokens", 1, WAITING_MAX, || ())?;
         let (verified, needs_key, is_unpublished) = Default::default();
         Ok(Self { key, ttl, worker, verified, needs_key, is_unpublished })
     }

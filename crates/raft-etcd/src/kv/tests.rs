@@ -157,6 +157,29 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
     }
 }
 
+#[tokio::test]
+async fn medium_read_does_not_wait_for_a_long_read() {
+    let fixture = Fixture::start();
+    fixture.node.put("large", &"1".repeat(300_000));
+    let (call, (release, released)) = (call(&fixture), std::sync::mpsc::channel());
+    let (start, mut has_started) = tokio::sync::mpsc::channel(1);
+    let long = move |_: &Store, budget: ReadBudget| {
+        if budget.steps < u64::MAX {
+            return Err(StoreError::ReadsTooMuch);
+        }
+        start.try_send(()).unwrap();
+        Ok(released.recv())
+    };
+    let medium = async {
+        has_started.recv().await;
+        call.send(KvMethod::Range, &prefix("large")).await.unwrap();
+        release.send(()).unwrap();
+    };
+    let (long, ()) =
+        tokio::join!(fixture.backend.read(Freshness::Applied, call.until, long), medium);
+    long.unwrap().unwrap();
+}
+
 /// Unread responses delay a read, and also the response to a write, but the write runs only once.
 #[tokio::test]
 async fn response_waits_for_memory() {

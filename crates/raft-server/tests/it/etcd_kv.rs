@@ -304,7 +304,7 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
     until("the thread for long reads to work", async || {
         let found = range(&kv, largest.clone()).await;
         assert_eq!((found.count, &*found.kvs[0].value), (40_000, &b"999"[..]));
-        ticks_of(&cluster, "reads") >= 30
+        ticks_of(&cluster, "long-reads") >= 30
     })
     .await;
     let main = ticks_of(&cluster, "raft-server") - before;
