@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use bytes::Bytes;
-use interavl::IntervalTree;
+use rb_interval_map::{Interval, IntervalMap};
 
 use super::{StreamId, Watcher, WatcherId};
 use crate::key::Key;
@@ -21,7 +21,7 @@ pub(super) struct WatcherIndex {
     /// The prefixes, by their length.
     prefixes: BTreeMap<usize, BTreeMap<Bytes, Ids>>,
     /// All other ranges.
-    ranges: IntervalTree<Point, Ids>,
+    ranges: IntervalMap<Point, Ids>,
     len: usize,
 }
 
@@ -63,7 +63,7 @@ impl WatcherIndex {
                 Bound::Excluded(end) => Point::At(Key::from_slice(end), false),
                 _ => Point::AfterAllKeys,
             };
-            let range = Point::At(Key::from_slice(key), false)..end;
+            let range = Interval::new(Point::At(Key::from_slice(key), false), end);
             let mut ids = self.ranges.remove(&range).unwrap_or_default();
             assert!(change(&mut ids), "{ONCE}");
             if !ids.is_empty() {
@@ -87,10 +87,14 @@ impl WatcherIndex {
         let prefixes = self.prefixes.range(..=key.len());
         prefixes.filter_map(|(&len, prefixes)| prefixes.get(&key[..len])).for_each(&mut add);
         let mut searched = self.prefixes.len();
-        if self.ranges.max_interval_end().is_some() {
+        if !self.ranges.is_empty() {
             let key = Key::from_slice(key);
-            let place = Point::At(key.clone(), false)..Point::At(key, true);
-            searched += 8 + self.ranges.iter_overlaps(&place).inspect(|(_, ids)| add(ids)).count();
+            let place = Interval::new(Point::At(key.clone(), false), Point::At(key, true));
+            let ranges = self.ranges.find_all_overlap(&place);
+            searched += 8 + ranges.len();
+            for (_, ids) in ranges {
+                add(ids);
+            }
         }
         1 + searched / 8
     }

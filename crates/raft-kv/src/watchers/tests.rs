@@ -3,6 +3,9 @@
 mod long_history;
 mod model;
 
+use proptest::prelude::RngExt as _;
+use proptest::test_runner::{RngAlgorithm, TestRng};
+
 use super::*;
 use crate::messages::event::EventType;
 use crate::messages::watch_create_request::FilterType;
@@ -312,16 +315,32 @@ fn progress_answer_waits_for_the_events_of_a_full_stream() {
 }
 
 #[test]
-fn watchers_of_other_ranges_add_no_work_to_a_change() {
-    let mut member = member();
-    for number in 1000..3000 {
-        let (key, range_end) = (format!("{number}a").into(), format!("{number}m").into());
-        member.ask(create(WatchCreateRequest { key, range_end, ..Default::default() }));
+fn change_reaches_exactly_the_watchers_whose_ranges_contain_its_key() {
+    let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[1; 32]);
+    let (mut member, mut ranges) = (member(), BTreeMap::new());
+    for _ in 0..2000 {
+        let (watch_id, first) = (random.random_range(1..300), random.random_range(1000..1900));
+        if ranges.remove(&watch_id).is_some() {
+            member.ask(cancel(watch_id));
+        } else {
+            let end = first + random.random_range(1..100);
+            let (key, range_end) = (first.to_string().into(), end.to_string().into());
+            member.ask(create(WatchCreateRequest {
+                key,
+                range_end,
+                watch_id,
+                ..Default::default()
+            }));
+            ranges.insert(watch_id, first..end);
+        }
+        let key: u32 = random.random_range(1000..2000);
+        member.put(&[&key.to_string()], 1);
+        let reached: BTreeSet<_> =
+            member.receive_from(member.stream).iter().map(|it| it.watch_id).collect();
+        assert!(
+            ranges.iter().filter(|(_, range)| range.contains(&key)).map(|(id, _)| id).eq(&reached)
+        );
     }
-    member.put(&["2000m"; 100], 1);
-    member.put(&["2000a"], 1);
-    assert_eq!(member.advance(), 1);
-    assert_eq!(member.receive(), ["1000@102 +2000a102"]);
 }
 
 #[test]

@@ -1,8 +1,5 @@
 //! Histories with many sections: reads and watchers that skip sections miss nothing, and need little work.
 
-use proptest::prelude::RngExt as _;
-use proptest::test_runner::{RngAlgorithm, TestRng};
-
 use super::*;
 use crate::messages::request_op::Request as Op;
 use crate::messages::{RangeRequest, RequestOp, TxnRequest};
