@@ -74,10 +74,10 @@ impl AdminService {
         revision: i64,
     ) -> Result<HashKvResponse, Status> {
         let Caller { identity, until, .. } = self.0.admit(request).await?;
-        let hash = move |store: &Store, budget| {
+        let hash = move |store: &Store, budget: ReadBudget| {
             check_admin(store, &identity)?;
             // The limit for the size of a response does not concern a hash.
-            let budget = if budget == ReadBudget::SHORT { budget } else { ReadBudget::UNLIMITED };
+            let budget = if budget.steps < u64::MAX { budget } else { ReadBudget::UNLIMITED };
             Ok(HashKvResponse {
                 header: ResponseHeader::at(store.revision()),
                 // Clients take 0 for a missing hash, and it is the hash of an empty store.

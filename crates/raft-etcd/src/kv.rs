@@ -193,8 +193,8 @@ impl KvCall {
         self.read(is_serializable, read).await
     }
 
-    /// Runs a read that checks the rights in the state that it reads, and encodes its response. If there is no memory for the response, the read waits
-    /// for memory and runs again.
+    /// Runs a read that checks the rights in the state that it reads, and encodes its response. If there is no memory
+    /// for the response, the read waits for memory and runs again.
     async fn read<R>(&self, is_serializable: bool, read: R) -> Result<Bytes, CallError>
     where
         R: Fn(&Store, &Rights, ReadBudget, &Encoder) -> Result<Encoded, StoreError>
