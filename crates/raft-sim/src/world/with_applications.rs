@@ -52,6 +52,8 @@ impl World {
         if let Some(what) = late(self) {
             return Err(Violation::named("watchers catch up after the faults")(what));
         }
+        // A delayed request of the operator may have added a member meanwhile.
+        self.demand_agreement()?;
         self.record_keys();
         self.applications.take().map_or(Ok(()), |applications| applications.audit(&mut self.env))
     }
