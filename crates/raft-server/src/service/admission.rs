@@ -87,11 +87,12 @@ impl Calls {
     /// only while authentication is enabled.
     fn identified(&self, etcd: &Backend, token: Option<&HeaderValue>) -> Self {
         let is_enabled = etcd.auth().is_enabled();
+        let config = &self.connection.context.node.config.auth;
         let identity = match (token, &self.connection.access) {
             (Some(token), _) if is_enabled => {
                 etcd.identify(token).unwrap_or_else(Identity::invalid)
             }
-            (_, Access::Unlisted(name)) if is_enabled => {
+            (_, Access::Unlisted(name)) if is_enabled && config.trusts_certificates => {
                 Identity::User { name: Arc::clone(name), serial: None }
             }
             _ => self.identity.clone(),

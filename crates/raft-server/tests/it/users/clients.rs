@@ -68,6 +68,24 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
     assert_eq!(appended, 101);
 }
 
+#[tokio::test]
+async fn certificate_names_no_user_if_the_file_says_so() {
+    for (access, refusal) in
+        [("", Code::InvalidArgument), ("access: {admin: all}\n", Code::Unauthenticated)]
+    {
+        let auth = "auth: {root_password_file: root.txt, bcrypt_cost: 4, certificates: false}\n";
+        let mut cluster = Cluster::with(1, auth);
+        fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+        certs(&cluster, &["root"]);
+        edit(&cluster, |text| format!("{text}\n{access}"));
+        cluster.start(1);
+        logged(&cluster, "gave root the password").await;
+        let named = Caller { channel: channel(dial(&cluster, "root").await).await, token: None };
+        assert_eq!(named.put("key").await, Err(refusal), "{access}");
+        named.log_in("root", ROOT_PASSWORD).await.unwrap().put("key").await.unwrap();
+    }
+}
+
 /// The file precedes the users, and a token precedes the certificate.
 #[tokio::test]
 async fn certificate_names_a_user_unless_the_file_lists_it() {
