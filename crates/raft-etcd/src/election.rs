@@ -182,7 +182,12 @@ impl Holder {
         if name.len() > KEY_BYTES_MAX {
             return Err(StoreError::KeyTooLong.into());
         }
-        Ok(Self { identity: caller.identity.clone(), range: locks::holder(name) })
+        let range = locks::holder(name);
+        // These rights need no store, so the call itself fails instead of its stream.
+        if let Identity::Listed(rights) = &caller.identity {
+            rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
+        }
+        Ok(Self { identity: caller.identity.clone(), range })
     }
 
     /// The client needs the right to read all keys of the election.

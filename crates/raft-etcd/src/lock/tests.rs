@@ -179,16 +179,14 @@ async fn restricted_client_reaches_no_foreign_lock_or_election() {
     let mut locks = LockClient::new(fixture.routes.clone());
     let mut elections = ElectionClient::new(fixture.routes.clone());
     let campaign = CampaignRequest { name: name.clone(), lease: 2, value: value.clone() };
-    let observe = web(fixture, LeaderRequest { name: name.clone() });
-    let mut observed = elections.observe(observe).await.unwrap().into_inner();
     let errors = [
         locks.lock(web(fixture, job(0))).await.unwrap_err(),
         locks.unlock(web(fixture, UnlockRequest { key })).await.unwrap_err(),
         elections.campaign(web(fixture, campaign)).await.unwrap_err(),
         elections.resign(web(fixture, ResignRequest { leader: leader.clone() })).await.unwrap_err(),
         elections.proclaim(web(fixture, ProclaimRequest { leader, value })).await.unwrap_err(),
-        elections.leader(web(fixture, LeaderRequest { name })).await.unwrap_err(),
-        observed.message().await.unwrap_err(),
+        elections.leader(web(fixture, LeaderRequest { name: name.clone() })).await.unwrap_err(),
+        elections.observe(web(fixture, LeaderRequest { name })).await.unwrap_err(),
     ];
     assert_eq!(errors.map(|it| it.code()), [Code::PermissionDenied; 7]);
     assert_eq!(fixture.node.store(), before);
