@@ -5,6 +5,7 @@ mod key;
 mod passwords;
 pub(crate) mod root;
 mod service;
+mod stream_rights;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -22,6 +23,7 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 pub use self::key::SigningKey;
 pub(crate) use self::passwords::Passwords;
 pub(crate) use self::service::AuthService;
+pub(crate) use self::stream_rights::StreamRights;
 pub(crate) use self::tokens::Tokens;
 use crate::caller::Caller;
 use crate::errors::CallError;
@@ -55,27 +57,6 @@ impl Backend {
         let until = Instant::now() + CATCH_UP_MAX.min(time_limit / 2);
         self.require_leader(until).await?;
         self.run(Freshness::Linearizable, until, |_| ()).await
-    }
-
-    /// Waits until a client has lost any of the rights that it has now, or gets later.
-    pub fn rights_lost(&self, identity: &Identity) -> impl Future<Output = ()> + Send + use<> {
-        let (mut auth, identity) = (self.node().auth().clone(), identity.clone());
-        let now = move |auth: &Auth| {
-            // A user must connect again when authentication ends, because its certificate then decides.
-            let has_ended = matches!(identity, Identity::User { .. }) && !auth.is_enabled();
-            auth.rights(&identity).ok().filter(|_| !has_ended)
-        };
-        let mut held = now(&auth.borrow_and_update());
-        async move {
-            while auth.changed().await.is_ok() {
-                let rights = now(&auth.borrow_and_update());
-                if held.is_some_and(|held| !rights.as_ref().is_some_and(|it| it.includes(&held))) {
-                    return;
-                }
-                held = rights;
-            }
-            std::future::pending::<()>().await;
-        }
     }
 
     /// Fails unless the client has all rights after all acknowledged changes.

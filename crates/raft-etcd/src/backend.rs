@@ -13,7 +13,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot, wat
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tonic::Status;
 
-use crate::auth::{Passwords, Tokens};
+use crate::auth::{Passwords, StreamRights, Tokens};
 use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::{CallError, no_memory_for_stream};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
@@ -215,13 +215,21 @@ impl Backend {
 
     /// Waits until a stream or a waiting call of this caller must end, and returns its error.
     pub(crate) fn interrupted(&self, caller: &Caller) -> impl Future<Output = NodeError> + use<> {
-        let (backend, rights_lost) = (self.clone(), self.rights_lost(&caller.identity));
-        let Caller { stop, requires_leader, .. } = caller.clone();
+        self.interrupted_with(caller, StreamRights::new(self, &caller.identity))
+    }
+
+    /// Like [`Backend::interrupted`], for a stream that also checks its requests against these rights.
+    pub(crate) fn interrupted_with(
+        &self,
+        caller: &Caller,
+        rights: StreamRights,
+    ) -> impl Future<Output = NodeError> + use<> {
+        let (backend, Caller { stop, requires_leader, .. }) = (self.clone(), caller.clone());
         async move {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => NodeError::Stopped,
-                () = rights_lost => NodeError::RightsLost,
+                () = rights.loss() => NodeError::RightsLost,
                 error = backend.leader_lost(), if requires_leader => error,
             }
         }

@@ -9,7 +9,7 @@ use raft_api::etcd::{
     LockRequest, ProclaimRequest, ProclaimResponse, RangeRequest, RangeResponse, ResignRequest,
     ResignResponse, WatchCreateRequest,
 };
-use raft_kv::auth::Identity;
+use raft_kv::auth::{Identity, Rights};
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{KeyUse, StoreError};
 use raft_kv::{KEY_BYTES_MAX, KeyRange, ReadBudget, Store};
@@ -157,6 +157,9 @@ impl Observer {
     }
 
     async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), Status> {
+        // The event may follow a revocation that has not ended the stream yet.
+        let rights = self.backend.auth().rights(&self.holder.identity);
+        rights.and_then(|rights| self.holder.check(&rights)).or(Err(NodeError::RightsLost))?;
         let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
         if std::mem::replace(&mut self.last, version) == self.last {
             return Ok(());
@@ -182,18 +185,21 @@ impl Holder {
         if name.len() > KEY_BYTES_MAX {
             return Err(StoreError::KeyTooLong.into());
         }
-        let range = locks::holder(name);
+        let holder = Self { identity: caller.identity.clone(), range: locks::holder(name) };
         // These rights need no store, so the call itself fails instead of its stream.
         if let Identity::Listed(rights) = &caller.identity {
-            rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
+            holder.check(rights)?;
         }
-        Ok(Self { identity: caller.identity.clone(), range })
+        Ok(holder)
     }
 
     /// The client needs the right to read all keys of the election.
+    fn check(&self, rights: &Rights) -> Result<(), StoreError> {
+        rights.check(KeyRange::new(&self.range.key, &self.range.range_end), KeyUse::Read)
+    }
+
     fn read(&self, store: &Store, budget: ReadBudget) -> Result<RangeResponse, StoreError> {
-        let keys = KeyRange::new(&self.range.key, &self.range.range_end);
-        store.rights(&self.identity)?.check(keys, KeyUse::Read)?;
+        self.check(&store.rights(&self.identity)?)?;
         store.range(&self.range, budget)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -36,10 +36,39 @@ pub(crate) struct MemoryNode {
     auth: (watch::Sender<Arc<Auth>>, watch::Receiver<Arc<Auth>>),
     has_caught_up: AtomicBool,
     pub(crate) free_memory: AtomicU64,
+    pub(crate) unread_from: AtomicI64,
+    /// Whether a read ends before its task waits, as it can if the store is on another thread.
+    pub(crate) answers_at_once: AtomicBool,
     /// The errors of the next writes, which have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
     /// The errors of the next reads of clients.
     pub(crate) read_errors: Mutex<VecDeque<NodeError>>,
+    /// What another thread does before the next read of a client, and before the next header of a response.
+    pub(crate) before_read: Interleaving,
+    pub(crate) before_header: Interleaving,
+}
+
+/// A function that runs once, in the middle of a task's work.
+#[derive(Default)]
+pub(crate) struct Interleaving(Mutex<Option<Box<dyn FnOnce() + Send>>>);
+
+impl Interleaving {
+    pub(crate) fn set(&self, function: impl FnOnce() + Send + 'static) {
+        *self.0.lock() = Some(Box::new(function));
+    }
+
+    fn run(&self) {
+        let function = self.0.lock().take();
+        if let Some(function) = function {
+            function();
+        }
+    }
+}
+
+impl std::fmt::Debug for Interleaving {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Interleaving")
+    }
 }
 
 /// The services on a [`MemoryNode`]. A generated client works directly on `routes`.
@@ -117,14 +146,16 @@ impl Node for MemoryNode {
         inspection: Inspection,
     ) -> Result<(), NodeError> {
         if freshness != Freshness::Applied {
+            self.before_read.run();
             self.read_errors.lock().pop_front().map_or(Ok(()), Err)?;
         }
         let is_behind = freshness == Freshness::Serializable && !self.has_caught_up();
         if freshness == Freshness::Linearizable || is_behind {
             self.leader(until).await?;
         }
-        // A real node also lets other tasks run.
-        tokio::task::yield_now().await;
+        if freshness == Freshness::Applied || !self.answers_at_once.load(Ordering::Relaxed) {
+            tokio::task::yield_now().await;
+        }
         inspection(&self.store.lock());
         Ok(())
     }
@@ -141,7 +172,9 @@ impl Node for MemoryNode {
         self.has_caught_up.load(Ordering::Relaxed)
     }
 
-    fn keep_history_from(&self, _revision: i64) {}
+    fn keep_history_from(&self, revision: i64) {
+        self.unread_from.store(revision, Ordering::Release);
+    }
 
     fn applied(&self) -> watch::Receiver<u64> {
         self.applied.subscribe()
@@ -172,6 +205,7 @@ impl Node for MemoryNode {
     }
 
     fn cluster_id(&self) -> u64 {
+        self.before_header.run();
         CLUSTER_ID
     }
 
@@ -237,8 +271,12 @@ impl Fixture {
             auth: watch::channel(Arc::default()),
             has_caught_up: AtomicBool::new(true),
             free_memory: AtomicU64::new(u64::MAX),
+            unread_from: AtomicI64::new(i64::MAX),
+            answers_at_once: AtomicBool::new(false),
             refusals: Mutex::default(),
             read_errors: Mutex::default(),
+            before_read: Interleaving::default(),
+            before_header: Interleaving::default(),
         });
         let backend = Backend::start(Arc::<MemoryNode>::clone(&node), settings).unwrap();
         let (mut routes, mut tasks) = (Routes::builder(), JoinSet::new());

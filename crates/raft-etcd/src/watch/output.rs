@@ -12,6 +12,8 @@ use raft_kv::watchers::{EncodedResponse, StreamId};
 use tonic::Status;
 
 use super::{OpenStream, WatchState, Watches};
+use crate::NodeError;
+use crate::auth::StreamRights;
 
 /// The size at which a chunk is full.
 const CHUNK_BYTES: usize = 32 << 10;
@@ -25,10 +27,18 @@ struct Chunk {
 }
 
 impl OpenStream {
-    /// Returns the next part of the body. Fails if the stream was ended as stalled.
-    pub(super) fn poll_chunk(&self, context: &Context<'_>) -> Poll<Result<Bytes, Status>> {
+    /// Returns the next part of the body. Fails if the stream was ended as stalled, or its client has lost a right.
+    pub(super) fn poll_chunk(
+        &self,
+        rights: &StreamRights,
+        context: &Context<'_>,
+    ) -> Poll<Result<Bytes, Status>> {
         let header = self.watches.0.backend.header(0);
         let mut state = self.watches.state();
+        // The lock keeps later events out of the chunk.
+        if rights.has_lost_any() && !state.is_inside_response(self.id) {
+            return Poll::Ready(Err(NodeError::RightsLost.into()));
+        }
         let (data, cost) = state.fill_chunk(self.id, header);
         if data.is_empty() {
             state.register(self.id, context)?;
@@ -41,11 +51,15 @@ impl OpenStream {
 
     /// Whether the last chunk ended inside a response.
     pub(super) fn is_inside_response(&self) -> bool {
-        self.watches.state().readers.get(&self.id).is_some_and(|it| it.sending.is_some())
+        self.watches.state().is_inside_response(self.id)
     }
 }
 
 impl WatchState {
+    fn is_inside_response(&self, id: StreamId) -> bool {
+        self.readers.get(&id).is_some_and(|it| it.sending.is_some())
+    }
+
     /// Returns the data and the cost of a chunk. The rest of a large response gets chunks of its own, so
     /// that the stream can end after it.
     fn fill_chunk(&mut self, id: StreamId, header: ResponseHeader) -> (Vec<u8>, usize) {

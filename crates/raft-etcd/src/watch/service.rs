@@ -16,8 +16,7 @@ use prost::Message as _;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{WatchRequest, WatchResponse, watch_server};
 use raft_kv::KeyRange;
-use raft_kv::auth::Identity;
-use raft_kv::request::{KeyUse, StoreError};
+use raft_kv::request::StoreError;
 use raft_rpc::ResponseBudget;
 use tokio::time::{Instant, sleep};
 use tonic::codec::{BufferSettings, CompressionEncoding};
@@ -30,6 +29,7 @@ use tonic::{Status, Streaming};
 use tonic_prost::ProstCodec;
 
 use super::{OpenStream, PAUSE, Watches};
+use crate::auth::StreamRights;
 use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::no_memory_for_stream;
 use crate::{Freshness, NodeError, count_denial};
@@ -52,6 +52,7 @@ pub(crate) struct WatchService(pub(crate) Watches);
 /// The responses of a stream, and its status.
 struct WatchBody {
     stream: Arc<OpenStream>,
+    rights: StreamRights,
     state: BodyState,
 }
 
@@ -108,8 +109,10 @@ async fn begin(
     let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);
     let decoder = ProstCodec::<WatchResponse, WatchRequest>::raw_decoder(buffer);
     let requests = Streaming::new_request(decoder, body, encoding, Some(REQUEST_BYTES_MAX));
-    let state = BodyState::Open(Box::pin(Arc::clone(&stream).serve(caller, requests)));
-    let mut response = Response::new(tonic::body::Body::new(WatchBody { stream, state }));
+    let rights = StreamRights::new(&watches.0.backend, &caller.identity);
+    let serving = Arc::clone(&stream).serve(caller, rights.clone(), requests);
+    let state = BodyState::Open(Box::pin(serving));
+    let mut response = Response::new(tonic::body::Body::new(WatchBody { stream, rights, state }));
     response.headers_mut().insert(CONTENT_TYPE, GRPC_CONTENT_TYPE);
     if let Some(reservation) = reservation {
         response.extensions_mut().insert(reservation);
@@ -119,52 +122,48 @@ async fn begin(
 
 impl OpenStream {
     /// Passes on the requests until the stream must end. It stays open after the last request.
-    async fn serve(self: Arc<Self>, caller: Caller, requests: Streaming<WatchRequest>) -> Status {
+    async fn serve(
+        self: Arc<Self>,
+        caller: Caller,
+        rights: StreamRights,
+        requests: Streaming<WatchRequest>,
+    ) -> Status {
         let reading = async {
-            match self.read(&caller.identity, requests.fuse()).await {
+            match self.read(&rights, requests.fuse()).await {
                 Ok(()) => pending().await,
                 Err(status) => status,
             }
         };
         tokio::select! {
             biased;
-            error = self.watches.0.backend.interrupted(&caller) => error.into(),
+            error = self.watches.0.backend.interrupted_with(&caller, rights.clone()) => error.into(),
             status = reading => status,
         }
     }
 
     async fn read(
         &self,
-        identity: &Identity,
+        rights: &StreamRights,
         mut requests: Fuse<Streaming<WatchRequest>>,
     ) -> Result<(), Status> {
         while let Some(batch) = next_batch(&mut requests).await? {
             // The box keeps the memory of an idle stream small.
             Box::pin(self.await_fresh_store()).await?;
             // This node may not know a new right yet.
-            if batch.iter().any(|request| self.check(identity, request).is_err()) {
+            if batch.iter().any(|request| check(rights, request).is_err()) {
                 Box::pin(self.watches.0.backend.catch_up(TIME_LIMIT)).await.unwrap_or_default();
             }
             for request in batch {
                 poll_fn(|context| self.poll_space(context)).await?;
-                self.pass_on(identity, request);
+                self.pass_on(rights, request);
             }
         }
         Ok(())
     }
 
-    /// A later loss of the right ends the stream.
-    fn check(&self, identity: &Identity, request: &WatchRequest) -> Result<(), StoreError> {
-        let Some(RequestUnion::CreateRequest(create)) = &request.request_union else {
-            return Ok(());
-        };
-        let rights = self.watches.0.backend.auth().rights(identity)?;
-        rights.check(KeyRange::new(&create.key, &create.range_end), KeyUse::Read)
-    }
-
-    fn pass_on(&self, identity: &Identity, request: WatchRequest) {
+    fn pass_on(&self, rights: &StreamRights, request: WatchRequest) {
         // Clients compare these reasons.
-        let reason = match self.check(identity, &request) {
+        let reason = match check(rights, &request) {
             Ok(()) => return self.watches.change(|state| state.watchers.request(self.id, request)),
             Err(StoreError::NoCredentials) => {
                 "rpc error: code = InvalidArgument desc = etcdserver: user name is empty"
@@ -207,6 +206,12 @@ impl OpenStream {
     }
 }
 
+/// A later loss of the right ends the stream.
+fn check(rights: &StreamRights, request: &WatchRequest) -> Result<(), StoreError> {
+    let Some(RequestUnion::CreateRequest(create)) = &request.request_union else { return Ok(()) };
+    rights.check_read(KeyRange::new(&create.key, &create.range_end))
+}
+
 /// Waits for a request, and adds those that have arrived with it.
 async fn next_batch(
     requests: &mut Fuse<Streaming<WatchRequest>>,
@@ -246,7 +251,7 @@ impl Body for WatchBody {
             BodyState::Ended => return Poll::Ready(None),
             BodyState::Ending(status) if !self.stream.is_inside_response() => status.clone(),
             BodyState::Open(_) | BodyState::Ending(_) => {
-                match ready!(self.stream.poll_chunk(context)) {
+                match ready!(self.stream.poll_chunk(&self.rights, context)) {
                     Ok(chunk) => return Poll::Ready(Some(Ok(Frame::data(chunk)))),
                     Err(status) => status,
                 }
