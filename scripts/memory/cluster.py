@@ -82,7 +82,7 @@ class Node:
 
     def start(self, *options: str) -> None:
         enter: list[str | Path] = ["sh", "-c", 'echo $$ > "$0" && exec "$@"', self.group / "cgroup.procs"]
-        environment = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD_", "RAFT_"))}
+        environment = {name: value for name, value in os.environ.items() if name == "RAFT_CONNECTION_THREADS" or not name.startswith(("ETCD_", "RAFT_"))}
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
                 [*enter, *self.command, *options], cwd=self.log.parent, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log

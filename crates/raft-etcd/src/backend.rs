@@ -345,10 +345,10 @@ impl Backend {
         until: Instant,
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
-        let (sender, mut result) = oneshot::channel();
+        let (sender, result) = oneshot::channel();
         let inspection = Box::new(move |store: &Store| drop(sender.send(function(store))));
         self.node().inspect(freshness, until, inspection).await?;
-        result.try_recv().or(Err(NodeError::Stopped))
+        result.await.or(Err(NodeError::Stopped))
     }
 
     /// Waits until the store follows version 2 of the rules.

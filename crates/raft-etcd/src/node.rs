@@ -26,7 +26,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// the leader's own decisions. It needs no session, so the writes of clients cannot use them all up.
     async fn propose(&self, command: Bytes) -> Result<(), NodeError>;
 
-    /// Runs a function on the store of this node. If the result is `Ok`, the function has run.
+    /// Runs a function on the store of this node. If the result is `Ok`, the function has begun.
     async fn inspect(
         &self,
         freshness: Freshness,

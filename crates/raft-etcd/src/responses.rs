@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use futures_util::Stream;
+use raft_rpc::server::with_batched_wakeups;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::task::JoinSet;
 use tonic::Status;
@@ -41,7 +42,7 @@ impl<T: Send + 'static> Responses<T> {
         let ((sender, receiver), mut task) = (mpsc::channel(capacity), JoinSet::new());
         let producing = Box::pin(produce(sender.clone()));
         let interrupted = backend.interrupted(caller);
-        task.spawn(async move {
+        task.spawn(with_batched_wakeups(async move {
             let ended = tokio::select! {
                 biased;
                 error = interrupted => Err(error.into()),
@@ -50,7 +51,7 @@ impl<T: Send + 'static> Responses<T> {
             if let Err(status) = ended {
                 drop(sender.send(Err(status)).await);
             }
-        });
+        }));
         Ok(Self { receiver, _task: task, _memory: memory })
     }
 }

@@ -8,6 +8,7 @@ mod frame_filter;
 mod http1;
 mod http_handler;
 mod read_limit;
+mod threads;
 mod unary;
 mod unary_handler;
 
@@ -36,6 +37,8 @@ pub use self::completion_queue::Responder as Teller;
 use self::connection::{Connection, until_evicted, until_revoked};
 #[doc(hidden)]
 pub use self::http_handler::{HttpBody, HttpHandler, HttpRequest};
+#[doc(hidden)]
+pub use self::threads::{ConnectionThread, ConnectionThreads, with_batched_wakeups};
 #[doc(hidden)]
 pub use self::unary::is_ours;
 #[doc(hidden)]
@@ -109,6 +112,12 @@ pub trait Handler: Send + Unpin + 'static {
     /// server then cancels its call. This method is internal to the project.
     #[doc(hidden)]
     fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
+        None
+    }
+
+    /// Returns the thread for the connection, if it is not that of the server. This method is internal to the project.
+    #[doc(hidden)]
+    fn thread(&self) -> Option<ConnectionThread> {
         None
     }
 
@@ -254,10 +263,15 @@ pub async fn serve_with_renewals<I, T, D>(
                         let queue = Arc::new(CompletionQueue::default());
                         let handler = handlers(&socket);
                         let (revocation, eviction) = (handler.revocation(), handler.eviction());
+                        let thread = handler.thread();
                         let connection = Connection::serve(socket, handler, routes.clone(), options, budget.clone(), response_budgets.connection(), Arc::clone(&queue));
                         let connection = until_revoked(connection, revocation, Arc::clone(&queue));
                         let connection = until_evicted(connection, eviction);
-                        queues.push((connections.spawn(connection).id(), queue));
+                        let task = match thread {
+                            Some(it) => connections.spawn_on(with_batched_wakeups(Box::pin(connection)), it.runtime()),
+                            None => connections.spawn(connection),
+                        };
+                        queues.push((task.id(), queue));
                     }
                     Some(Err(_)) => (), // The error concerns a single connection, which was not established.
                     None => stopping = true,

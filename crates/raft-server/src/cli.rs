@@ -12,6 +12,7 @@ mod restore;
 mod service_manager;
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fmt::Display;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -149,6 +150,11 @@ struct Serve {
     #[arg(long, value_name = "ADDR", requires = "join", hide_short_help = true)]
     addr: Option<String>,
 
+    /// The number of threads for the connections of clients. With 0, they share the thread for Raft
+    /// [default: none with up to two cores, else one for every two; env: RAFT_CONNECTION_THREADS]
+    #[arg(long, value_name = "N", value_parser = parse_threads, hide_short_help = true)]
+    connection_threads: Option<usize>,
+
     /// Record all inputs of the node in a new file in DIR, for `raft-server replay`. This costs processor
     /// time, and the file grows faster than the log, without a limit. After a crash, up to a quarter of a
     /// second is missing at its end
@@ -179,6 +185,9 @@ struct Serve {
           help_heading = LOG)]
     log_format: LogFormat,
 }
+
+/// The highest number of threads for connections that a user may set.
+const CONNECTION_THREADS_MAX: usize = 64;
 
 /// The hint for a user who has no cluster file yet.
 const DEV: &str = "`raft-server --dev` runs a single node without a cluster file";
@@ -254,6 +263,7 @@ impl Serve {
             distrust: self.distrust.into_iter().map(NodeId).collect(),
             dial,
             debug_faults: self.debug_faults,
+            connection_threads: self.connection_threads,
             ..ServerBuilder::new(config, id)
         };
         process.serve::<S>(options, if self.dev { dev::failure } else { Failure::from })
@@ -290,8 +300,10 @@ impl NodeProcess {
         options: ServerBuilder,
         failure: fn(ServerError) -> Failure,
     ) -> Result<ExitCode, Failure> {
-        // One thread runs both the network and the replica. On a small machine, passing a request
-        // to another core and back costs more than all the work for a small request.
+        let connection_threads =
+            options.connection_threads.map_or_else(threads_from_environment, |it| Ok(Some(it)))?;
+        // One thread runs both the connections to peers and the replica. Passing a message to
+        // another core and back costs more than all the work for it.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::usage(format!("could not start: {error}")))?;
@@ -299,7 +311,7 @@ impl NodeProcess {
             drop(runtime.spawn(survive_hangups()));
         }
         drop(runtime.spawn(service_manager::report_ready(self.serving.clone())));
-        let options = ServerBuilder { owns_process: true, ..options };
+        let options = ServerBuilder { owns_process: true, connection_threads, ..options };
         let ended = runtime.block_on(start::run::<S>(options, self.stop, self.serving));
         runtime.shutdown_background();
         if let Err(error) = &ended {
@@ -321,6 +333,20 @@ fn id_from_environment() -> Result<NodeId, Failure> {
         Failure::usage(format!("RAFT_ID is `{}`, which is not the id of a node", text.display()))
             .hint("an id is a whole number, from 1 on")
     })
+}
+
+fn threads_from_environment() -> Result<Option<usize>, Failure> {
+    let text = std::env::var_os("RAFT_CONNECTION_THREADS").filter(|text| !text.is_empty());
+    let parse = |text: OsString| {
+        let wrong = |why| format!("RAFT_CONNECTION_THREADS is `{}`: {why}", text.display());
+        parse_threads(&text.to_string_lossy()).map_err(|why| Failure::usage(wrong(why)))
+    };
+    text.map(parse).transpose()
+}
+
+fn parse_threads(text: &str) -> Result<usize, String> {
+    let count = text.parse().ok().filter(|&count| count <= CONNECTION_THREADS_MAX);
+    count.ok_or_else(|| format!("it must be a number from 0 to {CONNECTION_THREADS_MAX}"))
 }
 
 /// Parses `N=HOST:PORT`.

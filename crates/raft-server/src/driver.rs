@@ -228,7 +228,7 @@ impl<S: StateMachine> Driver<S> {
         self.stop_waiting();
         self.requests.stop_all();
         self.inbox.ends.requests.close();
-        while let Ok(request) = self.inbox.ends.requests.try_recv() {
+        while let Some(request) = self.inbox.ends.requests.recv().await {
             request.reply_channel.send_reply(Err(Rejection::Stopping));
         }
     }
@@ -348,6 +348,8 @@ impl<S: StateMachine> Driver<S> {
             self.unwritten.push((persist, origin));
         }
         self.followed = None;
+        // Another thread can read an answer at once, and completes it with what the driver has published.
+        self.publish(events);
         self.publish_applied();
         for answer in answers {
             self.inspect(&answer);
@@ -361,7 +363,6 @@ impl<S: StateMachine> Driver<S> {
                 "one snapshot is built and one piece per peer is on its way at a time"
             );
         }
-        self.publish(events);
         self.answer_inquiries(now);
     }
 
@@ -409,8 +410,8 @@ impl<S: StateMachine> Driver<S> {
             // The connections send the results of this turn and read their sockets before the next turn. The
             // driver's expired timer would end a yield of its own task before the runtime checks the sockets.
             JoinSet::from_iter([tokio::task::yield_now()]).join_all().await;
-        } else if sends_first {
-            // Returns after every task with pending work has run.
+        } else if sends_first || !self.inbox.ends.requests.is_empty() {
+            // Returns after every task with pending work has run. Other threads could send requests without a pause.
             tokio::task::yield_now().await;
         }
         for (persist, origin) in self.unwritten.drain(..) {

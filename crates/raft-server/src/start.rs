@@ -4,6 +4,7 @@ mod addresses;
 mod announced;
 mod builder;
 mod claims;
+mod connection_threads;
 mod disk_threads;
 mod founder;
 mod joining;
@@ -48,7 +49,6 @@ use crate::storage::disk::NodeDisk;
 use crate::storage::fault_injection;
 use crate::transport::LocalNode;
 use crate::transport::accept::LimitedPort;
-use crate::transport::connection_limit::ConnectionLimit;
 use crate::transport::ports::Port;
 
 /// Runs a node until `stop` is cancelled, and cancels `serving` when the node begins to serve.
@@ -69,7 +69,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
             tracing::info!(node = %node.id, "stopped");
             return Ok(());
         };
-        wait_for_threads(&options.disk_threads).await;
+        wait_for_threads(&options.threads).await;
         founder::prepare_directory(&options.config, &node, disk)?;
     }
 }
@@ -93,7 +93,8 @@ async fn run_once<S: StateMachine + Default>(
     let clock = Clock::start();
     let owns_process = options.owns_process && Services::of::<S>() == Services::WithKv;
     let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(owns_process));
-    let limits = Limits::raise(budget.for_buffers());
+    let threads = connection_threads::count(options, node, &budget);
+    let limits = Limits::raise(budget.for_buffers(), threads);
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;
     }
@@ -124,12 +125,10 @@ async fn run_once<S: StateMachine + Default>(
     }
     let bound = [peers.bound(), clients.bound()];
     preflight::warn_of_ports(config, node, &bound, &me.identity).await;
+    let threads = connection_threads::start(options, threads, &budget)?;
     let ports = BoundPorts {
-        peers: LimitedPort { port: peers.listen()?, limit: ConnectionLimit::new(limits.peers) },
-        clients: LimitedPort {
-            port: clients.listen()?,
-            limit: ConnectionLimit::new(limits.clients),
-        },
+        peers: LimitedPort::new(peers.listen()?, limits.peers),
+        clients: LimitedPort { threads, ..LimitedPort::new(clients.listen()?, limits.clients) },
     };
     preflight::warn_of_settings(config, id);
     report_cut(id, &opened.report);

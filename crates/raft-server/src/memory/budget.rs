@@ -79,6 +79,12 @@ pub(crate) struct MemoryBudget {
     snapshot_needs_space: AtomicBool,
 }
 
+/// The number of nodes that share the host of this node. It is at least 1.
+pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
+    let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
+    config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
+}
+
 fn get(number: &AtomicU64) -> u64 {
     number.load(Ordering::Relaxed)
 }
@@ -97,10 +103,7 @@ impl MemoryBudget {
     /// Nodes on the same host share its memory.
     pub(crate) fn of(config: &ClusterSpec, node: &NodeConfig) -> Self {
         let limits = config.memory_limits;
-        let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
-        let neighbours = config.nodes.iter().filter(|other| host(other) == host(node)).count();
-        let sharers = u64::try_from(neighbours).unwrap_or(u64::MAX);
-        let usual = available::available(sharers) / 2;
+        let usual = available::available(nodes_on_host(config, node)) / 2;
         let bytes = limits.memory.unwrap_or(usual);
         // Messages show a whole number of MiB in a short form.
         let wanted = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));

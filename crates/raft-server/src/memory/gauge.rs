@@ -15,15 +15,16 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use raft_console::units::ByteSize;
 use raft_replica::Relief;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 use super::available::allocated;
-use super::release::release;
+use super::release::{release, release_own};
 use crate::logging::throttle::LogThrottle;
 
 /// The marks, in percent of the limit.
@@ -49,8 +50,8 @@ const RELEASE_PAUSE_FACTOR: u32 = 10;
 /// The time that each stage gets to take effect.
 const STAGE_TIME: Duration = Duration::from_millis(500);
 
-/// The memory of the process. Only the driver's thread may use the gauge, because a release frees only the
-/// memory of its own thread.
+/// The memory of the process. Each thread that allocates memory for requests must run
+/// [`MemoryGauge::follow_releases`].
 #[derive(Debug, Default)]
 pub(crate) struct MemoryGauge {
     state: Mutex<GaugeState>,
@@ -68,6 +69,8 @@ struct GaugeState {
     /// The size of the process after the last release, and when the next may follow without growth.
     left: u64,
     releases_at: Option<Instant>,
+    /// The thread of the last release.
+    releaser: watch::Sender<Option<ThreadId>>,
     /// The size of the process at the last eviction, until the shortage ends.
     evicted_at: u64,
     /// The stage of a shortage, and when it began.
@@ -152,6 +155,18 @@ impl MemoryGauge {
         }
     }
 
+    /// Releases the memory of the calling thread whenever another thread releases memory. Never returns.
+    pub(crate) async fn follow_releases(&self) {
+        let mut releaser = self.state.lock().releaser.subscribe();
+        while releaser.changed().await.is_ok() {
+            if *releaser.borrow_and_update() != Some(thread::current().id()) {
+                release_own();
+                let mut state = self.state.lock();
+                state.left = state.left.min(allocated());
+            }
+        }
+    }
+
     fn measure_if_due(&self, state: &mut GaugeState, now: Instant) {
         // The limit is unknown until the first turn.
         if state.limit == 0 || state.measures_at.is_some_and(|at| now < at) {
@@ -192,6 +207,7 @@ impl GaugeState {
 
     fn release(&mut self) {
         let began = Instant::now();
+        self.releaser.send_replace(Some(thread::current().id()));
         release();
         self.used = allocated();
         self.left = self.used;

@@ -8,18 +8,28 @@
 #[cfg(feature = "mimalloc")]
 #[expect(unsafe_code, reason = "the allocators have no safe interface for this")]
 pub(super) fn release() {
+    release_own();
+    #[cfg(target_env = "gnu")]
+    // SAFETY: the function only touches memory that was freed, and any thread may call it.
+    unsafe {
+        libc::malloc_trim(0);
+    }
+}
+
+/// Returns the small blocks that the calling thread has allocated. No other thread can do this.
+#[cfg(feature = "mimalloc")]
+#[expect(unsafe_code, reason = "the allocator has no safe interface for this")]
+pub(super) fn release_own() {
     // The first call finds the free pages, and the second call returns them.
     for _ in 0..2 {
         // SAFETY: the function only touches memory that was freed, and any thread may call it.
         unsafe { libmimalloc_sys::mi_collect(true) };
-    }
-    #[cfg(target_env = "gnu")]
-    // SAFETY: the same holds for this function.
-    unsafe {
-        libc::malloc_trim(0);
     }
 }
 
 /// With its default settings, the system's allocator returns memory by itself.
 #[cfg(not(feature = "mimalloc"))]
 pub(super) fn release() {}
+
+#[cfg(not(feature = "mimalloc"))]
+pub(super) fn release_own() {}

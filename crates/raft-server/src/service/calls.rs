@@ -12,7 +12,9 @@ use raft_etcd::{Backend, Client};
 use raft_kv::auth::Identity;
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
-use raft_rpc::server::{Admission, Handler, HttpHandler, MessageCheck, Responder, UnaryHandler};
+use raft_rpc::server::{
+    Admission, ConnectionThread, Handler, HttpHandler, MessageCheck, Responder, UnaryHandler,
+};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -56,6 +58,7 @@ pub(crate) struct ClientConnection {
     pub(crate) pages: PageQueries,
     /// The version of HTTP, if the TLS handshake has chosen one.
     pub(crate) http_version: Option<Version>,
+    pub(crate) thread: Option<ConnectionThread>,
 }
 
 /// A call of `raft.v1.ManagementRpc`.
@@ -138,6 +141,10 @@ impl Handler for Calls {
                 sleep(SLOW_ANSWER / 4).await;
             }
         }))
+    }
+
+    fn thread(&self) -> Option<ConnectionThread> {
+        self.connection.thread.clone()
     }
 
     fn describe(&self, call: &mut Extensions) {

@@ -286,7 +286,7 @@ impl EtcdNode {
             Err(status) => status,
         };
         if status.source().is_some_and(<dyn Error>::is::<Broken>) {
-            channel.discard(&open).await;
+            channel.discard(&open);
         }
         Err(status.code())
     }

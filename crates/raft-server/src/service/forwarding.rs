@@ -379,7 +379,7 @@ impl Forwarder {
             Err(status) => {
                 let broken = status.source().and_then(|source| source.downcast_ref::<Broken>());
                 if broken.is_some() {
-                    self.leader.discard(&open).await;
+                    self.leader.discard(&open);
                 }
                 let refusal = match broken {
                     Some(Broken::NotSent(_)) => pb::Refusal::NotLeader,

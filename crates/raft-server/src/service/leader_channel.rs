@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::select_ok;
+use parking_lot::Mutex;
 use raft_api::pb;
 use raft_core::NodeId;
 use raft_rpc::CallStream;
@@ -62,7 +63,9 @@ const IDENTITY_BYTES_MAX: usize = 1 << 20;
 /// Holds at most one connection: to the current leader, or to the last known leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderChannel {
-    open: tokio::sync::Mutex<Option<Arc<LeaderConnection>>>,
+    open: Mutex<Option<Arc<LeaderConnection>>>,
+    /// Locked while a connection is being opened.
+    opening: tokio::sync::Mutex<()>,
 }
 
 /// A connection to a node whose identity has been checked.
@@ -83,13 +86,17 @@ impl LeaderChannel {
         leader: NodeId,
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let mut open = self.open.lock().await;
         let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
         // After an upgrade, the port for clients may need a password.
         let fits =
             |it: &&Arc<LeaderConnection>| it.leader == leader && (is_old || it.writes.is_some());
-        if let Some(open) = open.as_ref().filter(fits) {
-            return Ok(Arc::clone(open));
+        let current = || self.open.lock().as_ref().filter(fits).cloned();
+        if let Some(open) = current() {
+            return Ok(open);
+        }
+        let _opening = self.opening.lock().await;
+        if let Some(open) = current() {
+            return Ok(open);
         }
         let (paths, addresses) = if is_old && !context.node.security.separates_ports() {
             (&AT_CLIENT_PORT, vec![context.client_address(Some(leader))])
@@ -104,13 +111,13 @@ impl LeaderChannel {
         let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
         let writes = paths.stream.clone().map(stream);
         let opened = Arc::new(LeaderConnection { leader, paths, channel, writes });
-        *open = Some(Arc::clone(&opened));
+        *self.open.lock() = Some(Arc::clone(&opened));
         Ok(opened)
     }
 
     /// Closes a broken connection. The next request opens a new connection.
-    pub(super) async fn discard(&self, broken: &Arc<LeaderConnection>) {
-        self.open.lock().await.take_if(|open| Arc::ptr_eq(open, broken));
+    pub(super) fn discard(&self, broken: &Arc<LeaderConnection>) {
+        self.open.lock().take_if(|open| Arc::ptr_eq(open, broken));
     }
 }
 

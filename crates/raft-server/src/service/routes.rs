@@ -126,6 +126,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
             etcd: etcd.clone(),
             pages: pages.clone(),
             http_version: socket.http_version(),
+            thread: socket.thread(),
         })
     };
     raft_rpc::server::serve_with_renewals(

@@ -31,8 +31,10 @@ pub struct ServerBuilder {
     pub(crate) etcd_flags: Option<Arc<Flags>>,
     /// Whether the process runs nothing but this node.
     pub(crate) owns_process: bool,
-    /// Counts the threads that use the data directory.
-    pub(crate) disk_threads: TaskTracker,
+    /// The number of threads for the connections of clients, unless it follows the machine.
+    pub(crate) connection_threads: Option<usize>,
+    /// Counts the threads that use the data directory or serve clients.
+    pub(crate) threads: TaskTracker,
     /// Gets the node's handle when the node begins to serve.
     pub(crate) handle: Arc<OnceLock<Handle>>,
 }
@@ -41,7 +43,7 @@ impl ServerBuilder {
     /// Begins with the node `id` of this cluster.
     pub fn new(config: ClusterSpec, id: NodeId) -> Self {
         let (join_address, record, distrust, dial, debug_faults) = Default::default();
-        let (joins, etcd_flags, disk_threads, handle) = Default::default();
+        let (joins, etcd_flags, threads, handle) = Default::default();
         Self {
             config,
             id,
@@ -53,7 +55,8 @@ impl ServerBuilder {
             debug_faults,
             etcd_flags,
             owns_process: false,
-            disk_threads,
+            connection_threads: None,
+            threads,
             handle,
         }
     }
@@ -118,7 +121,7 @@ impl ServerBuilder {
         self,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
-        let threads = self.disk_threads.clone();
+        let threads = self.threads.clone();
         let ended = Box::pin(super::run::<S>(self, stop, CancellationToken::new())).await;
         super::wait_for_threads(&threads).await;
         ended

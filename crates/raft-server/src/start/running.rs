@@ -9,6 +9,7 @@ use futures_util::FutureExt as _;
 use raft_api::cluster::NodeConfig;
 use raft_replica::disk::DirLock;
 use raft_replica::{Opened, StateMachine, take_unfinished_entry};
+use raft_rpc::server::with_batched_wakeups;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
@@ -97,7 +98,7 @@ impl<S: StateMachine> Running<S> {
         );
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, snapshots, &stages, &budget, &options.disk_threads)?;
+        let disk = DiskThreads::start(wal, snapshots, &stages, &budget, &options.threads)?;
         let view = NodeView::of(replica.node());
         let (handle, ends) =
             Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
@@ -172,6 +173,8 @@ impl<S: StateMachine> Running<S> {
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
         let security = self.context.node.security.clone();
+        let (budget, threads) =
+            (Arc::clone(&self.context.node.budget), Arc::clone(&ports.clients.threads));
         let services = (self.context, self.services.etcd.clone());
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
         let mut network = JoinSet::new();
@@ -180,8 +183,9 @@ impl<S: StateMachine> Running<S> {
         network.spawn(routes::serve_peers(services, inbound, ports.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
+        network.spawn(async move { budget.gauge.follow_releases().await });
         let mut driver = JoinSet::new();
-        driver.spawn(catch_panic(self.driver.run(stop)));
+        driver.spawn(catch_panic(with_batched_wakeups(Box::pin(self.driver.run(stop)))));
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
@@ -192,6 +196,7 @@ impl<S: StateMachine> Running<S> {
         // The connections still send the last answers.
         drop(timeout(CLOSE_MAX, clients.join_next()).await);
         clients.shutdown().await;
+        drop(threads);
         network.shutdown().await;
         drop(self.lock);
         tracing::debug!(

@@ -31,7 +31,7 @@ impl Node {
         let [serving, stop, kill, ended] = tokens.clone();
         let thread = thread::Builder::new().name(name).spawn(move || {
             let _ended = ended.drop_guard();
-            let (disk_threads, runtime) = (options.disk_threads.clone(), new_runtime()?);
+            let (disk_threads, runtime) = (options.threads.clone(), new_runtime()?);
             let node = Box::pin(start::run::<S>(options, stop, serving));
             let result = runtime.block_on(kill.run_until_cancelled(node));
             drop(runtime);

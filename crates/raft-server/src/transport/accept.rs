@@ -12,6 +12,7 @@ use std::thread;
 use std::time::Duration;
 
 use futures_util::Stream;
+use raft_rpc::server::ConnectionThreads;
 use raft_rpc::tls::{TlsError, TlsStream};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
@@ -29,6 +30,14 @@ use crate::process::fatal;
 pub(crate) struct LimitedPort {
     pub(crate) port: OpenPort,
     pub(crate) limit: Arc<ConnectionLimit>,
+    /// Without any threads, the connections stay on the runtime that accepts them.
+    pub(crate) threads: Arc<ConnectionThreads>,
+}
+
+impl LimitedPort {
+    pub(crate) fn new(port: OpenPort, connections_max: usize) -> Self {
+        Self { port, limit: ConnectionLimit::new(connections_max), threads: Arc::default() }
+    }
 }
 
 /// Accepts the connections to a port.
@@ -36,6 +45,7 @@ struct Listener {
     port: OpenPort,
     whom: &'static str,
     limit: Arc<ConnectionLimit>,
+    threads: Arc<ConnectionThreads>,
     throttle: LogThrottle<&'static str>,
     handshakes: Option<Handshakes>,
     /// An accepted connection that has no slot yet, and whether it is exempt from TLS.
@@ -77,15 +87,15 @@ const TLS_HANDSHAKE: u8 = 0x16;
 /// closed. After an error, the port logs it and continues after a pause. Most errors concern a single
 /// connection, and a lack of file descriptors is temporary.
 pub(crate) fn accepted(
-    LimitedPort { port, limit }: LimitedPort,
+    LimitedPort { port, limit, threads }: LimitedPort,
     role: PortRole,
     security: &Security,
 ) -> impl Stream<Item = io::Result<Socket>> + use<> {
     let start = |tls| Handshakes::start(Arc::clone(tls), role, Arc::clone(&limit));
     let (whom, handshakes) =
         (role.whom(), security.tls().filter(|tls| tls.protects(role)).map(start));
-    let listener =
-        Listener { port, whom, limit, throttle: LogThrottle::default(), handshakes, waiting: None };
+    let throttle = LogThrottle::default();
+    let listener = Listener { port, whom, limit, threads, throttle, handshakes, waiting: None };
     futures_util::stream::unfold(listener, |mut listener| async move {
         let socket = listener.next().await;
         Some((socket, listener))
@@ -102,7 +112,7 @@ impl Listener {
             let received = tokio::select! {
                 accepted = port.accept_marked(), if !is_waiting => accepted.map(|it| self.wait(it)).map(|()| None),
                 slot = limit.take(), if is_waiting => self.receive(slot),
-                admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(),
+                admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(&self.threads),
             };
             match received {
                 Ok(Some(socket)) => return Ok(socket),
@@ -137,11 +147,13 @@ impl Listener {
             return Ok(None);
         };
         enable_keepalive(&stream)?;
+        let stream = stream.into_std()?;
         let Some(handshakes) = self.handshakes.as_ref().filter(|_| !is_plain) else {
             let remote = Remote { address: Some(address), ..Remote::default() };
-            return Ok(Some(Socket::new(stream)?.accepted(remote, slot)));
+            let admitted = Admitted { stream, tls: None, remote, slot, generation: 0 };
+            return admitted.into_socket(&self.threads).map(Some);
         };
-        let connection = PendingConnection { stream: stream.into_std()?, address, slot };
+        let connection = PendingConnection { stream, address, slot };
         let begun = handshakes.begun.try_send(connection);
         begun.map_err(|error| io::Error::other(format!("the TLS thread: {error}")))?;
         Ok(None)
@@ -162,8 +174,9 @@ async fn admitted(handshakes: Option<&mut Handshakes>) -> Admitted {
 }
 
 impl Admitted {
-    fn into_socket(self) -> io::Result<Socket> {
-        let Self { stream, tls, remote, slot, .. } = self;
+    fn into_socket(self, threads: &ConnectionThreads) -> io::Result<Socket> {
+        let (Self { stream, tls, remote, slot, .. }, thread) = (self, threads.choose());
+        let _entered = thread.as_ref().map(|thread| thread.runtime().enter());
         let socket = match tls {
             Some(mut tls) => {
                 tls.get_mut().attach(stream)?;
@@ -171,7 +184,7 @@ impl Admitted {
             }
             None => Socket::new(TcpStream::from_std(stream)?)?,
         };
-        Ok(socket.accepted(remote, slot))
+        Ok(socket.accepted(remote, slot, thread.clone()))
     }
 }
 

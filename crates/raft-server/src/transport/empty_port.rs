@@ -13,7 +13,6 @@ use tonic::Status;
 use tonic::service::Routes;
 
 use super::accept::{LimitedPort, accepted};
-use super::connection_limit::ConnectionLimit;
 use super::greeting::{GREETING_BYTES_MAX, STREAM};
 use super::ports::OpenPort;
 use super::security::{PortRole, Remote};
@@ -40,7 +39,7 @@ const OPTIONS: Options = Options {
 
 /// Reports each caller with the name of this cluster as the `claimant` of `me`. Never returns.
 pub(crate) async fn listen(me: &LocalNode, port: OpenPort) {
-    let port = LimitedPort { port, limit: ConnectionLimit::new(CONNECTIONS_MAX) };
+    let port = LimitedPort::new(port, CONNECTIONS_MAX);
     let incoming = accepted(port, PortRole::Peers, &me.security);
     let handler = |socket: &Socket| Connection { me: me.clone(), remote: socket.remote().clone() };
     serve(incoming, (handler, Routes::default()), OPTIONS, pending()).await;

@@ -9,6 +9,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use hyper::Version;
+use raft_rpc::server::ConnectionThread;
 use raft_rpc::tls::TlsStream;
 use rustix::io::Errno;
 use rustix::net::sockopt;
@@ -33,6 +34,7 @@ pub(crate) struct Socket {
     /// Counts the connection towards the maximum number of connections.
     slot: Option<ConnectionSlot>,
     traffic: Option<Arc<Traffic>>,
+    thread: Option<ConnectionThread>,
 }
 
 /// The bytes that some connections have carried, without those of TLS.
@@ -96,7 +98,14 @@ impl Socket {
     }
 
     fn of(stream: Stream) -> Self {
-        Self { stream, remote: Remote::default(), preface: None, slot: None, traffic: None }
+        Self {
+            stream,
+            remote: Remote::default(),
+            preface: None,
+            slot: None,
+            traffic: None,
+            thread: None,
+        }
     }
 
     /// Lets the socket add its bytes to these counters.
@@ -105,11 +114,21 @@ impl Socket {
     }
 
     /// Completes a socket that was accepted and not dialled.
-    pub(crate) fn accepted(self, remote: Remote, slot: ConnectionSlot) -> Self {
+    pub(crate) fn accepted(
+        self,
+        remote: Remote,
+        slot: ConnectionSlot,
+        thread: Option<ConnectionThread>,
+    ) -> Self {
         let give_up = Box::pin(timeout(PREFACE_TIME_LIMIT, slot.needed()));
         let preface = Some(Preface { missing: PREFACE, give_up });
         let counted = self.counted(&slot.limit().traffic);
-        Self { remote, preface, slot: Some(slot), ..counted }
+        Self { remote, preface, slot: Some(slot), thread, ..counted }
+    }
+
+    /// The thread to which the socket belongs, if that is not the thread that accepted it.
+    pub(crate) fn thread(&self) -> Option<ConnectionThread> {
+        self.thread.clone()
     }
 
     /// The other end, if the connection was accepted and not dialled.

@@ -1,5 +1,5 @@
-//! What a service manager or a container platform sets for a node: its id, and a socket on which it
-//! reports its state.
+//! What a service manager or a container platform sets for a node: its id, its threads, and a socket on
+//! which it reports its state.
 
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -39,6 +39,45 @@ async fn the_id_can_come_from_the_environment() {
     let command = program(&cluster, "1");
     cluster.run(1, command);
     assert_eq!(cluster.leader().await, 1);
+}
+
+/// How often each thread for connections has waited for work.
+fn waits_of_connection_threads(cluster: &Cluster) -> Vec<u64> {
+    let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
+    let statuses =
+        threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("status")).ok());
+    let waits = |status: String| {
+        let count = status.lines().find_map(|it| it.strip_prefix("voluntary_ctxt_switches:"));
+        count.unwrap().trim().parse().unwrap()
+    };
+    statuses.filter(|status| status.starts_with("Name:\tconnections\n")).map(waits).collect()
+}
+
+#[tokio::test]
+async fn connections_are_spread_over_the_threads_from_the_environment() {
+    let mut cluster = Cluster::new(1);
+    let output = program(&cluster, "1").env("RAFT_CONNECTION_THREADS", "many").output().unwrap();
+    let error = "error: RAFT_CONNECTION_THREADS is `many`: it must be a number from 0 to 64\n";
+    assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(2), error));
+    let mut command = program(&cluster, "1");
+    command.env("RAFT_CONNECTION_THREADS", "3");
+    cluster.run(1, command);
+    cluster.put("key", b"value").await;
+    let before = waits_of_connection_threads(&cluster);
+    let mut clients = Vec::new();
+    for _ in 0..9 {
+        clients.push(cluster.kv(1).await);
+    }
+    for number in 0..900 {
+        let get = raft_api::pb::GetRequest { key: "key".into(), consistency: 0 };
+        assert!(clients[number % 9].get(get).await.unwrap().into_inner().header.unwrap().success);
+    }
+    let waits: Vec<_> = (waits_of_connection_threads(&cluster).iter().zip(before))
+        .map(|(after, before)| after - before)
+        .collect();
+    assert!(waits.len() == 3 && waits.iter().all(|&count| count > 20), "{waits:?}");
+    cluster.signal(1, Signal::SIGTERM);
+    assert!(cluster.ended(1).await.success());
 }
 
 #[tokio::test]

@@ -149,7 +149,11 @@ impl Cluster {
     }
 
     /// Starts a node with this command.
-    pub(crate) fn run(&mut self, id: u64, command: Command) {
+    pub(crate) fn run(&mut self, id: u64, mut command: Command) {
+        // So all tests with several nodes cover both ways to serve connections.
+        if id == 2 {
+            command.env("RAFT_CONNECTION_THREADS", "2");
+        }
         let log = File::options().create(true).append(true).open(self.log_path(id)).unwrap();
         self.run_with_stderr(id, command, log.into());
     }

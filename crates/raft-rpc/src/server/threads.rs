@@ -1,0 +1,261 @@
+//! Threads for connections. All items are internal to the project.
+//!
+//! Each thread has a runtime of its own, and a connection stays on one thread. Waking a task of another runtime
+//! costs a system call, and lets that task begin with the first of many requests or answers. So a thread collects
+//! such wake-ups while its ready tasks run, and then passes them on together.
+
+use std::cell::OnceCell;
+use std::future::poll_fn;
+use std::io;
+use std::pin::pin;
+use std::sync::mpsc::sync_channel;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::{Context, Poll, Wake, Waker};
+
+use futures_util::task::AtomicWaker;
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::oneshot;
+use tokio::task::JoinSet;
+
+/// The threads for the connections of a port. They end with all their tasks when this value is dropped.
+#[derive(Debug, Default)]
+pub struct ConnectionThreads {
+    threads: Vec<(ConnectionThread, oneshot::Sender<()>)>,
+    /// Passes on the wake-ups from all other threads of the process.
+    task: JoinSet<()>,
+}
+
+/// A thread for connections. Its clones count as its load.
+#[derive(Clone, Debug)]
+pub struct ConnectionThread(Arc<Handle>);
+
+/// The wake-ups of a thread for connections.
+#[derive(Debug, Default)]
+struct Wakeups {
+    /// For the tasks of this thread, from other threads.
+    incoming: WakeBatch,
+    /// From this thread, for the tasks of other threads.
+    outgoing: WakeBatch,
+}
+
+/// Collects wakers, which a task then wakes together.
+#[derive(Debug, Default)]
+struct WakeBatch {
+    wakers: Mutex<Vec<Waker>>,
+    task: AtomicWaker,
+}
+
+/// Passes the waker of a task to a function, instead of waking the task.
+struct Redirected<F> {
+    task: Waker,
+    redirect: Arc<F>,
+}
+
+thread_local! {
+    /// Set on the threads for connections.
+    static WAKEUPS: OnceCell<Arc<Wakeups>> = const { OnceCell::new() };
+}
+
+impl ConnectionThreads {
+    /// Starts threads, each with a task from `own_task`. A thread drops the value from `guard` after all its tasks.
+    pub fn start<F, G>(
+        count: usize,
+        own_task: impl Fn() -> F,
+        guard: impl Fn() -> G,
+    ) -> io::Result<Self>
+    where
+        F: Future<Output = ()> + Send + 'static,
+        G: Send + 'static,
+    {
+        let (mut all, from_others) = (Self::default(), Arc::new(WakeBatch::default()));
+        for _ in 0..count {
+            let ((stop, stopped), (report, started)) = (oneshot::channel(), sync_channel(1));
+            let (work, guard) = (run(Arc::clone(&from_others), own_task(), stopped), guard());
+            std::thread::Builder::new().name("connections".to_owned()).spawn(move || {
+                let runtime = match Builder::new_current_thread().enable_all().build() {
+                    Ok(runtime) => runtime,
+                    Err(error) => return drop(report.send(Err(error))),
+                };
+                drop(report.send(Ok(runtime.handle().clone())));
+                runtime.block_on(work);
+                runtime.shutdown_background();
+                drop(guard);
+            })?;
+            let runtime = started.recv().map_err(io::Error::other)??;
+            all.threads.push((ConnectionThread(Arc::new(runtime)), stop));
+        }
+        all.task.spawn(async move { from_others.run().await });
+        Ok(all)
+    }
+
+    /// The thread with the fewest connections, if there is any thread.
+    pub fn choose(&self) -> Option<ConnectionThread> {
+        let threads = self.threads.iter().map(|(thread, _stop)| thread);
+        threads.min_by_key(|thread| Arc::strong_count(&thread.0)).cloned()
+    }
+}
+
+impl ConnectionThread {
+    /// The runtime of the thread. The sockets and timers of its connections must belong to it.
+    pub fn runtime(&self) -> &Handle {
+        &self.0
+    }
+}
+
+/// The work of a thread besides its connections.
+async fn run(
+    from_others: Arc<WakeBatch>,
+    own_task: impl Future<Output = ()> + Send + 'static,
+    stopped: oneshot::Receiver<()>,
+) {
+    let wakeups = WAKEUPS.with(|it| Arc::clone(it.get_or_init(Arc::default)));
+    let (own, mut tasks) = (Arc::clone(&wakeups), JoinSet::new());
+    tasks.spawn(own_task);
+    tasks.spawn(async move { own.outgoing.run().await });
+    tasks.spawn(redirected(async move { wakeups.incoming.run().await }, move |task| {
+        with_own(|own| own.map_or(&*from_others, |it| &it.outgoing).push(task));
+    }));
+    stopped.await.unwrap_or_default();
+}
+
+/// Runs the future of a task that the threads for connections wake often, or that runs on one of them.
+pub async fn with_batched_wakeups<F: Future>(future: F) -> F::Output {
+    let home = WAKEUPS.with(|own| own.get().cloned());
+    let redirect = move |task: &Waker| {
+        with_own(|own| match (own, &home) {
+            (Some(own), Some(home)) if Arc::ptr_eq(own, home) => task.wake_by_ref(),
+            (_, Some(home)) => home.incoming.push(task),
+            (Some(own), None) => own.outgoing.push(task),
+            (None, None) => task.wake_by_ref(),
+        });
+    };
+    redirected(future, redirect).await
+}
+
+/// Calls the function with the wake-ups of the current thread, if it is a thread for connections.
+fn with_own<R>(function: impl Fn(Option<&Arc<Wakeups>>) -> R) -> R {
+    WAKEUPS.try_with(|own| function(own.get())).unwrap_or_else(|_thread_ends| function(None))
+}
+
+async fn redirected<F: Future>(
+    future: F,
+    redirect: impl Fn(&Waker) + Send + Sync + 'static,
+) -> F::Output {
+    let (mut future, redirect) = (pin!(future), Arc::new(redirect));
+    let mut wakers: Option<(Waker, Waker)> = None;
+    poll_fn(|context| {
+        let task = context.waker();
+        wakers.take_if(|(known, _)| !known.will_wake(task));
+        let (_, waker) = wakers.get_or_insert_with(|| {
+            let waker = Redirected { task: task.clone(), redirect: Arc::clone(&redirect) };
+            (task.clone(), Arc::new(waker).into())
+        });
+        future.as_mut().poll(&mut Context::from_waker(waker))
+    })
+    .await
+}
+
+impl<F: Fn(&Waker)> Wake for Redirected<F> {
+    fn wake(self: Arc<Self>) {
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        (self.redirect)(&self.task);
+    }
+}
+
+impl WakeBatch {
+    fn push(&self, task: &Waker) {
+        let mut wakers = self.lock();
+        wakers.push(task.clone());
+        let is_first = wakers.len() == 1;
+        drop(wakers);
+        if is_first {
+            self.task.wake();
+        }
+    }
+
+    /// Wakes the collected tasks, and never returns.
+    async fn run(&self) {
+        let mut batch = Vec::new();
+        poll_fn(|context| -> Poll<()> {
+            self.task.register(context.waker());
+            std::mem::swap(&mut batch, &mut *self.lock());
+            batch.drain(..).for_each(Waker::wake);
+            Poll::Pending
+        })
+        .await;
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Vec<Waker>> {
+        self.wakers.lock().expect("nothing panics while it holds this")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+    use std::time::Duration;
+
+    use tokio::sync::mpsc;
+    use tokio::time::timeout;
+
+    use super::*;
+
+    const TIME_LIMIT: Duration = Duration::from_mins(1);
+
+    #[tokio::test]
+    async fn new_connection_goes_to_the_thread_with_the_fewest() {
+        let threads = ConnectionThreads::start(2, pending, || ()).unwrap();
+        let [first, second] = [(); 2].map(|()| threads.choose().unwrap());
+        assert_ne!(first.runtime().id(), second.runtime().id());
+        let free = second.runtime().id();
+        drop(second);
+        assert_eq!(threads.choose().unwrap().runtime().id(), free);
+        assert!(ConnectionThreads::default().choose().is_none());
+    }
+
+    async fn add_one(mut numbers: mpsc::Receiver<u32>, sums: mpsc::Sender<u32>) {
+        while let Some(number) = numbers.recv().await {
+            sums.send(number + 1).await.unwrap();
+        }
+    }
+
+    /// Some numbers come from a thread without a runtime.
+    async fn send_around(first: mpsc::Sender<u32>, mut last: mpsc::Receiver<u32>) {
+        for number in 0..2000 {
+            let first = first.clone();
+            if number % 100 == 0 {
+                std::thread::spawn(move || first.blocking_send(number));
+            } else {
+                first.send(number).await.unwrap();
+            }
+            assert_eq!(last.recv().await, Some(number + 3));
+        }
+    }
+
+    #[tokio::test]
+    async fn no_wakeup_between_threads_is_lost() {
+        let threads = ConnectionThreads::start(2, pending, || ()).unwrap();
+        let ((first, mut last), mut tasks) = (mpsc::channel(1), JoinSet::new());
+        for thread in [(); 3].map(|()| threads.choose().unwrap()) {
+            let (sums, next) = mpsc::channel(1);
+            let adding = add_one(std::mem::replace(&mut last, next), sums);
+            tasks.spawn_on(with_batched_wakeups(adding), thread.runtime());
+        }
+        timeout(TIME_LIMIT, with_batched_wakeups(send_around(first, last))).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn thread_drops_its_tasks_before_its_guard() {
+        let ((guard, mut guards), (held, mut holders)) =
+            (mpsc::channel::<()>(1), mpsc::channel::<()>(1));
+        let threads = ConnectionThreads::start(1, pending, || guard.clone()).unwrap();
+        let mut tasks = JoinSet::new();
+        tasks.spawn_on(async move { held.closed().await }, threads.choose().unwrap().runtime());
+        drop((threads, guard));
+        assert_eq!(timeout(TIME_LIMIT, guards.recv()).await.unwrap(), None);
+        assert_eq!(holders.try_recv(), Err(mpsc::error::TryRecvError::Disconnected));
+    }
+}

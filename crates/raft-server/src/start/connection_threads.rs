@@ -1,0 +1,57 @@
+//! Decides how many threads serve the connections of clients, and starts them.
+
+use std::sync::Arc;
+
+use raft_api::cluster::NodeConfig;
+use raft_rpc::server::ConnectionThreads;
+
+use super::ServerBuilder;
+use crate::error::ServerError;
+use crate::memory::budget::{MemoryBudget, nodes_on_host};
+
+/// The driver cannot keep more threads busy.
+const USUAL_MAX: u64 = 8;
+
+/// Each thread keeps freed memory of its own, so a node has at most one for so much of its budget.
+const BUDGET_OF_THREAD: u64 = 128 << 20;
+
+/// A program that embeds the node chooses its threads by its own runtime.
+pub(super) fn count(options: &ServerBuilder, node: &NodeConfig, budget: &MemoryBudget) -> usize {
+    let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64);
+    let cores = if options.owns_process { cores / nodes_on_host(&options.config, node) } else { 0 };
+    options.connection_threads.unwrap_or_else(|| usual_count(cores, budget.bytes))
+}
+
+pub(super) fn start(
+    options: &ServerBuilder,
+    count: usize,
+    budget: &Arc<MemoryBudget>,
+) -> Result<Arc<ConnectionThreads>, ServerError> {
+    if count > 0 {
+        tracing::info!(node = %options.id, threads = count, "serving clients on threads of their own");
+    }
+    let releases = || {
+        let budget = Arc::clone(budget);
+        async move { budget.gauge.follow_releases().await }
+    };
+    let threads = ConnectionThreads::start(count, releases, || options.threads.token());
+    threads.map(Arc::new).map_err(ServerError::Thread)
+}
+
+/// With two cores, passing a request to another thread and back costs more than it gains.
+fn usual_count(cores: u64, budget: u64) -> usize {
+    let count = if cores > 2 { (cores / 2).min(budget / BUDGET_OF_THREAD) } else { 0 };
+    count.min(USUAL_MAX).try_into().expect("the number is small")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn threads_follow_the_cores_and_the_memory() {
+        let by_cores = [0, 1, 2, 3, 4, 8, 16, 64].map(|cores| usual_count(cores, 8 << 30));
+        assert_eq!(by_cores, [0, 0, 0, 1, 2, 4, 8, 8]);
+        assert_eq!([64, 128, 512].map(|mib| usual_count(64, mib << 20)), [0, 1, 4]);
+    }
+}
