@@ -9,11 +9,14 @@
 //! ```
 
 mod check;
+mod outline;
 
 use bytes::Bytes;
 use prost::Message;
 
 pub use self::check::{check_range, check_txn, decode_txn, is_read_only};
+#[doc(hidden)]
+pub use self::outline::Outline;
 use crate::messages::request_op::Request as Op;
 use crate::messages::{
     CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse,
@@ -180,11 +183,6 @@ impl Request {
     /// Whether a command has the tag of a request, and not that of a [`crate::Command`].
     pub fn has_tag(command: &[u8]) -> bool {
         matches!(command.first(), Some(PUT..=REVOKE))
-    }
-
-    /// Whether a command has the tag of a request that can concern more than one key.
-    pub fn may_have_many_keys(command: &[u8]) -> bool {
-        matches!(command.first(), Some(&(DELETE_RANGE | TXN | REVOKE)))
     }
 
     /// Encodes the request as a command.

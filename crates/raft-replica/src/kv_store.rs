@@ -5,9 +5,7 @@ use std::io::{self, Read, Write};
 use bytes::Bytes;
 use raft_core::pack::SMALL_MAX;
 use raft_kv::auth::without_identity;
-use raft_kv::messages::TxnRequest;
-use raft_kv::messages::request_op::Request as Op;
-use raft_kv::request::Request;
+use raft_kv::request::Outline;
 use raft_kv::{HistoryLimits, LongCommands, RULES_MAX, Store, StoreImage};
 
 use crate::{Image, Invalid, MachineLimits, StateMachine};
@@ -86,6 +84,10 @@ impl StateMachine for KvStore {
         self.store.validate(command).map_err(Invalid)
     }
 
+    fn validate_by_rules(&self, command: &Bytes, _version: u32) -> Result<(), Invalid> {
+        self.store.validate_bytes(command).map_err(Invalid)
+    }
+
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
         self.store.query_bytes(query).map_err(Invalid)
     }
@@ -123,12 +125,7 @@ impl StateMachine for KvStore {
     }
 
     fn items_written_max(&self, command: &Bytes) -> u64 {
-        let bare = without_identity(command);
-        match Request::has_tag(bare).then(|| Request::decode(&command.slice_ref(bare))) {
-            Some(Ok(Request::Put(put))) => items_of_put(put.lease),
-            Some(Ok(Request::Txn(txn))) => items_of_txn(&txn),
-            Some(_) | None => 1,
-        }
+        Outline::of(without_identity(command)).items_written_max
     }
 
     fn history_bytes(&self) -> u64 {
@@ -146,23 +143,6 @@ impl StateMachine for KvStore {
         self.store.skip_revisions(SKIPPED_REVISIONS);
         self.store.forget_token_keys();
     }
-}
-
-/// A put writes a key, and the link from its lease.
-fn items_of_put(lease: i64) -> u64 {
-    1 + u64::from(lease != 0)
-}
-
-fn items_of_txn(txn: &TxnRequest) -> u64 {
-    let [success, failure] = [&txn.success, &txn.failure].map(|branch| {
-        let items = branch.iter().map(|op| match &op.request {
-            Some(Op::RequestPut(put)) => items_of_put(put.lease),
-            Some(Op::RequestTxn(nested)) => items_of_txn(nested),
-            Some(Op::RequestRange(_) | Op::RequestDeleteRange(_)) | None => 0,
-        });
-        items.sum::<u64>()
-    });
-    success.max(failure)
 }
 
 impl Image for KvImage {

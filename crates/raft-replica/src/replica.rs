@@ -242,7 +242,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Checks a command by the rules that are in use. Internal.
     #[doc(hidden)]
-    pub fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
+    pub fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
         self.state.machine.validate_by_rules(command, self.state.rules)
     }
 

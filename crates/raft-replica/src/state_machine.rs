@@ -131,7 +131,7 @@ pub trait StateMachine: Sized + Send + 'static {
 
     /// The same for [`StateMachine::validate`]. Internal.
     #[doc(hidden)]
-    fn validate_by_rules(&self, command: &[u8], version: u32) -> Result<(), Invalid> {
+    fn validate_by_rules(&self, command: &Bytes, version: u32) -> Result<(), Invalid> {
         let _ = version;
         self.validate(command)
     }

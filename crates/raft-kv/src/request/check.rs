@@ -14,7 +14,7 @@ use crate::messages::{PutRequest, RangeRequest, RequestOp, TxnRequest};
 use crate::{KEY_BYTES_MAX, KeyRange, VALUE_BYTES_MAX};
 
 /// Maximum depth of nested transactions.
-const DEPTH_MAX: usize = 32;
+pub(super) const DEPTH_MAX: usize = 32;
 
 impl Request {
     /// Checks the request. Each list of a transaction may have `list_max` items.
@@ -89,17 +89,27 @@ fn count_operations(txn: &[u8], depth: usize, count: &mut usize) -> Result<(), S
 
 /// Visits the number and the content of each field of a message that has a length.
 pub(super) fn fields(
-    mut message: &[u8],
+    message: &[u8],
     mut visit: impl FnMut(u32, &[u8]) -> Result<(), StoreError>,
+) -> Result<(), StoreError> {
+    all_fields(message, |number, content| content.map_or(Ok(()), |content| visit(number, content)))
+}
+
+/// Visits the number of each field of a message, and its content if it has a length.
+pub(super) fn all_fields(
+    mut message: &[u8],
+    mut visit: impl FnMut(u32, Option<&[u8]>) -> Result<(), StoreError>,
 ) -> Result<(), StoreError> {
     while !message.is_empty() {
         let (number, kind) = decode_key(&mut message).ok().ok_or(StoreError::Malformed)?;
         if kind == WireType::LengthDelimited {
             let len = decode_varint(&mut message).ok().and_then(|len| usize::try_from(len).ok());
             let content = len.and_then(|len| message.split_off(..len));
-            visit(number, content.ok_or(StoreError::Malformed)?)?;
-        } else if skip_field(kind, number, &mut message, DecodeContext::default()).is_err() {
-            return Err(StoreError::Malformed);
+            visit(number, Some(content.ok_or(StoreError::Malformed)?))?;
+        } else {
+            let skipped = skip_field(kind, number, &mut message, DecodeContext::default());
+            skipped.or(Err(StoreError::Malformed))?;
+            visit(number, None)?;
         }
     }
     Ok(())

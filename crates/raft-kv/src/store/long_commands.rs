@@ -13,9 +13,7 @@ use super::leases::Leases;
 use super::range::ReadBudget;
 use super::version::Entry;
 use crate::key::Key;
-use crate::messages::TxnRequest;
-use crate::messages::request_op::Request as Op;
-use crate::request::{Request, Response, StoreError};
+use crate::request::{Outline, Request, Response, StoreError};
 use crate::tree::Tree;
 
 /// The cost of a part and of the deletion of a key, in the steps of a [`ReadBudget`].
@@ -61,7 +59,7 @@ impl LongCommands {
     pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
         match &mut self.running {
             Some(running) if running.is_for(command) => running.run_part(keys_max),
-            _ if store.rules > 1 && Request::may_have_many_keys(store.bare(command)) => {
+            _ if store.rules > 1 && Outline::of(store.bare(command)).may_take_long => {
                 self.running = LongCommand::begin(store, command);
                 self.running.as_ref().map_or(0, |running| PART_STEPS + running.steps())
             }
@@ -108,7 +106,7 @@ impl LongCommands {
 impl LongCommand {
     fn begin(store: &Store, command: &Bytes) -> Option<Box<Self>> {
         let bare = command.slice_ref(store.bare(command));
-        let request = Request::decode(&bare).ok().filter(may_take_long)?;
+        let request = Request::decode(&bare).ok()?;
         if store.is_guarded(command) {
             store.authorize(command).ok()?;
         }
@@ -154,25 +152,4 @@ impl LongCommand {
 fn cost_of_reads(left: ReadBudget) -> u64 {
     let all = ReadBudget::COMMAND;
     all.steps - left.steps + (all.bytes - left.bytes) / STEP_BYTES
-}
-
-/// Whether the time of a request depends on the store, and not only on its own length.
-fn may_take_long(request: &Request) -> bool {
-    match request {
-        Request::DeleteRange(delete) => !delete.range_end.is_empty(),
-        Request::Txn(txn) => txn_may_take_long(txn),
-        Request::Revoke(_) => true,
-        Request::Put(_) | Request::Compact(_) | Request::Grant(_) | Request::Renew(_) => false,
-    }
-}
-
-fn txn_may_take_long(txn: &TxnRequest) -> bool {
-    let mut ops = txn.success.iter().chain(&txn.failure).filter_map(|op| op.request.as_ref());
-    txn.compare.iter().any(|compare| !compare.range_end.is_empty())
-        || ops.any(|op| match op {
-            Op::RequestRange(range) => !range.range_end.is_empty() || range.revision > 0,
-            Op::RequestDeleteRange(delete) => !delete.range_end.is_empty(),
-            Op::RequestTxn(nested) => txn_may_take_long(nested),
-            Op::RequestPut(_) => false,
-        })
 }

@@ -122,17 +122,23 @@ impl Store {
 
     /// Like [`crate::validate`], by the rules that the store follows now.
     pub fn validate(&self, command: &[u8]) -> Result<(), String> {
+        self.validate_bytes(&Bytes::copy_from_slice(command))
+    }
+
+    /// Like [`Store::validate`], without a copy. Internal.
+    #[doc(hidden)]
+    pub fn validate_bytes(&self, command: &Bytes) -> Result<(), String> {
         if AuthChange::has_tag(without_identity(command)) {
             let is_supported = self.auth.is_supported();
             return is_supported.then_some(()).ok_or_else(|| AuthError::NotUpgraded.to_string());
         }
-        let command = self.bare(command);
-        if !Request::has_tag(command) {
-            return crate::validate(command);
+        let bare = self.bare(command);
+        if !Request::has_tag(bare) {
+            return crate::validate(bare);
         }
-        let checked = self.check_upgraded().and_then(|()| {
-            Request::decode(&Bytes::copy_from_slice(command))?.check(OPERATIONS_MAX)
-        });
+        let checked = self
+            .check_upgraded()
+            .and_then(|()| Request::decode(&command.slice_ref(bare))?.check(OPERATIONS_MAX));
         checked.map_err(|error| error.to_string())
     }
 

@@ -6,6 +6,7 @@ mod auth;
 mod encoding;
 mod image;
 mod model;
+mod outline;
 #[path = "generated/released.rs"]
 mod released;
 mod requests;

@@ -28,7 +28,7 @@ use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::OwnSessions;
 use super::owners::{Forwarded, NODES};
 use super::{ServiceContext, command, mismatch};
-use crate::handle::{NodeView, Rejection, SMALL_MAX};
+use crate::handle::{NodeView, Rejection};
 
 /// The trailing metadata of a request that was not served: a [`pb::Header`].
 const HEADER_KEY: &str = "raft-header-bin";
@@ -408,7 +408,7 @@ impl Forwarder {
             return Ok((header, Reason::Other, served));
         };
         let request = Forwarded::new(client, command.clone(), Some(*session));
-        let answer = match open.writes.as_ref().filter(|_| command.len() <= SMALL_MAX) {
+        let answer = match open.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
                 Ok(answer) => prost::Message::decode(answer)
                     .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,

@@ -18,13 +18,14 @@ use tonic::{Code, Status};
 
 use super::owners::Forwarded;
 use super::{ServiceContext, peer};
+use crate::handle::SMALL_MAX;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
 /// The methods for forwarding on one of the leader's ports.
 #[derive(Debug)]
 pub(super) struct ForwardPaths {
     pub(super) propose: PathAndQuery,
-    /// The stream that small writes share. At the port for clients, older programs would not learn
+    /// The method for writes that share a stream. At the port for clients, older programs would not learn
     /// which clients the writes belong to.
     stream: Option<PathAndQuery>,
     pub(super) open_session: PathAndQuery,
@@ -57,6 +58,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// has connected.
 const FIRST_ALONE: Duration = Duration::from_millis(100);
 
+/// A larger write is forwarded in a call of its own, whose cost is small beside that of its bytes.
+const MEDIUM_MAX: usize = 32 << 10;
+
 /// The maximum size of a response with a node's identity.
 const IDENTITY_BYTES_MAX: usize = 1 << 20;
 
@@ -74,7 +78,16 @@ pub(super) struct LeaderConnection {
     leader: NodeId,
     pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
-    pub(super) writes: Option<CallStream<Forwarded>>,
+    /// The streams for small and for medium writes. The leader may delay a medium write, and a stream keeps its order.
+    writes: Option<[CallStream<Forwarded>; 2]>,
+}
+
+impl LeaderConnection {
+    /// The stream that a command of this size shares with others, if there is one.
+    pub(super) fn stream_for(&self, bytes: usize) -> Option<&CallStream<Forwarded>> {
+        let [small, medium] = self.writes.as_ref().filter(|_| bytes <= MEDIUM_MAX)?;
+        Some(if bytes <= SMALL_MAX { small } else { medium })
+    }
 }
 
 impl LeaderChannel {
@@ -109,7 +122,7 @@ impl LeaderChannel {
         let channel =
             channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;
         let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
-        let writes = paths.stream.clone().map(stream);
+        let writes = paths.stream.clone().map(|path| [path.clone(), path].map(stream));
         let opened = Arc::new(LeaderConnection { leader, paths, channel, writes });
         *self.open.lock() = Some(Arc::clone(&opened));
         Ok(opened)

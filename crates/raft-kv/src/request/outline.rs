@@ -1,0 +1,98 @@
+//! What a node must know about a request before it applies it. Decoding the request would cost much more.
+//!
+//! The answers are exact for the encodings that Protobuf's libraries write. For a message with repeated fields or with
+//! explicit default values, they can be too high, but never too low.
+
+use super::check::{DEPTH_MAX, all_fields, fields};
+use super::{DELETE_RANGE, PUT, REVOKE, StoreError, TXN};
+
+/// The numbers of the fields of a transaction, of an operation, and of their parts.
+const COMPARE: u32 = 1;
+const SUCCESS: u32 = 2;
+const FAILURE: u32 = 3;
+const OP_RANGE: u32 = 1;
+const OP_PUT: u32 = 2;
+const OP_DELETE_RANGE: u32 = 3;
+const OP_TXN: u32 = 4;
+const RANGE_END: u32 = 2;
+const RANGE_REVISION: u32 = 4;
+const COMPARE_RANGE_END: u32 = 64;
+const PUT_LEASE: u32 = 3;
+
+/// The cost of a request, in any state. Internal.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Outline {
+    /// The most keys, leases and links from leases to keys that the request adds or overwrites.
+    pub items_written_max: u64,
+    /// Whether the time of the request depends on the store, and not only on its own length.
+    pub may_take_long: bool,
+}
+
+impl Outline {
+    /// Reads the outline of any command without an identity.
+    pub fn of(command: &[u8]) -> Self {
+        let other = Self { items_written_max: 1, may_take_long: false };
+        let outline = match command.split_first() {
+            Some((&PUT, put)) => {
+                items_of_put(put).map(|it| Self { items_written_max: it, ..other })
+            }
+            Some((&DELETE_RANGE, delete)) => {
+                has_any(delete, &[RANGE_END]).map(|may_take_long| Self { may_take_long, ..other })
+            }
+            Some((&TXN, txn)) => Self::of_txn(txn, 0),
+            Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..other }),
+            _ => Ok(other),
+        };
+        // The store cannot decode the command either.
+        outline.unwrap_or(other)
+    }
+
+    fn of_txn(txn: &[u8], depth: usize) -> Result<Self, StoreError> {
+        if depth > DEPTH_MAX + 1 {
+            return Err(StoreError::TooManyOperations);
+        }
+        let (mut success, mut failure) = (Self::default(), Self::default());
+        fields(txn, |number, item| match number {
+            COMPARE => has_any(item, &[COMPARE_RANGE_END]).map(|it| success.may_take_long |= it),
+            SUCCESS => success.add_operation(item, depth),
+            FAILURE => failure.add_operation(item, depth),
+            _ => Ok(()),
+        })?;
+        Ok(Self {
+            items_written_max: success.items_written_max.max(failure.items_written_max),
+            may_take_long: success.may_take_long || failure.may_take_long,
+        })
+    }
+
+    fn add_operation(&mut self, operation: &[u8], depth: usize) -> Result<(), StoreError> {
+        fields(operation, |number, request| {
+            match number {
+                OP_RANGE => self.may_take_long |= has_any(request, &[RANGE_END, RANGE_REVISION])?,
+                OP_PUT => self.items_written_max += items_of_put(request)?,
+                OP_DELETE_RANGE => self.may_take_long |= has_any(request, &[RANGE_END])?,
+                OP_TXN => {
+                    let nested = Self::of_txn(request, depth + 1)?;
+                    self.items_written_max += nested.items_written_max;
+                    self.may_take_long |= nested.may_take_long;
+                }
+                _ => (),
+            }
+            Ok(())
+        })
+    }
+}
+
+/// A put writes a key, and the link from its lease.
+fn items_of_put(put: &[u8]) -> Result<u64, StoreError> {
+    has_any(put, &[PUT_LEASE]).map(|has_lease| 1 + u64::from(has_lease))
+}
+
+fn has_any(message: &[u8], numbers: &[u32]) -> Result<bool, StoreError> {
+    let mut is_found = false;
+    all_fields(message, |number, _content| {
+        is_found |= numbers.contains(&number);
+        Ok(())
+    })?;
+    Ok(is_found)
+}
