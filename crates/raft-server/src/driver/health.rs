@@ -26,7 +26,8 @@ pub(crate) struct NodeHealth {
     /// Whether the node is connected to a leader, and has followed it long enough to know the end of
     /// the log.
     pub(crate) has_leader: bool,
-    /// The highest index that is known to be committed, on this node or on the leader.
+    /// The highest index that is known to be committed, on this node or on the leader, or that this node is about
+    /// to commit as a new leader.
     pub(crate) committed: Index,
     /// The number of clients' requests that wait for their answer.
     pub(crate) requests_waiting: usize,
@@ -96,6 +97,10 @@ impl<S: StateMachine> Driver<S> {
             |leader| self.outputs.peers.reachability(leader) == Reachability::Connected;
         let follows = self.leader_commit.heartbeats >= HEARTBEATS_MIN
             && status.leader.is_some_and(hears_node);
+        // A new leader commits its whole log with its first own entry.
+        let node = self.replica.node();
+        let is_new = leads && node.id_at(status.commit).is_none_or(|it| it.term < node.term());
+        let commit = if is_new { node.last().index } else { status.commit };
         let NodeView { is_member, has_lost_data, .. } = self.view;
         let health = NodeHealth {
             stopping: self.stopping.is_some(),
@@ -103,8 +108,7 @@ impl<S: StateMachine> Driver<S> {
             is_ignored: has_lost_data || (is_member && self.leader_commit.is_ignored()),
             has_leader: leads || follows,
             // Every leader appends an entry, so an empty state is never up to date.
-            committed: status
-                .commit
+            committed: commit
                 .max(self.leader_commit.committed)
                 .max(Index(status.leader.is_some().into())),
             requests_waiting: self.requests.len()

@@ -7,7 +7,9 @@ use std::pin::pin;
 use bytes::Bytes;
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Config, Heartbeat, Incarnation, LogId, Membership, Term, VoteRequest};
-use raft_replica::{Consistency, Disk, KvStore, MemoryUse, Options, RealDisk, RequestKind};
+use raft_replica::{
+    Consistency, Disk, KvStore, MemoryUse, Opened, Options, RealDisk, RequestKind, Wal,
+};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
 use tokio::sync::oneshot;
@@ -18,6 +20,10 @@ use crate::handle::{ClientRequest, Handle, Operation, ReplyChannel};
 
 /// Creates the driver of node 1, whose log begins with this membership. No other node runs.
 fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
+    with_log(dir, bootstrap).0
+}
+
+fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     let file = dir.join("cluster.yaml");
     std::fs::write(&file, "cluster: {name: test}\nnodes: [{id: 1, addr: '127.0.0.1:7001'}]\n")
         .unwrap();
@@ -41,7 +47,7 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let opened =
         raft_replica::open(&disk, &dir.join("data"), options, KvStore::default, clock.now());
-    let replica = opened.unwrap().replica;
+    let Opened { replica, wal, .. } = opened.unwrap();
     let stages = Arc::new(WriteLatency::default());
     let (_, ends) =
         Handle::new(NodeView::of(replica.node()), 1 << 20, usize::MAX, Arc::clone(&stages));
@@ -60,7 +66,7 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
         identity: Arc::new(ClusterIdentity::of_new_process()),
         stages,
     };
-    Driver::new(
+    let driver = Driver::new(
         replica,
         Inbox { ends, peers, completions, gone, health_queries },
         outputs,
@@ -68,7 +74,8 @@ fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
         Arc::default(),
         String::new(),
         CancellationToken::new(),
-    )
+    );
+    (driver, wal)
 }
 
 /// Some nodes have no deadline, because they may not start an election: a node that waits to be
@@ -203,5 +210,30 @@ async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
             _ => None,
         });
         assert_eq!(answers.collect::<Vec<_>>(), expected);
+    }
+}
+
+/// After a restart, the commit index is that of the snapshot until the leader's first entry is durable.
+#[tokio::test]
+async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
+    let dir = tempfile::tempdir().unwrap();
+    for start in 1..=2 {
+        let (mut driver, mut wal) = with_log(dir.path(), Membership::of_voters([NodeId(1)]));
+        let mut write_log = |driver: &mut Driver<KvStore>| {
+            let persists: Vec<_> = driver.unwritten.drain(..).map(|(persist, _)| persist).collect();
+            if !persists.is_empty() {
+                driver.replica.persisted(driver.clock.now(), wal.run(persists).unwrap().seq);
+            }
+        };
+        while driver.view.leader.is_none() {
+            write_log(&mut driver);
+            driver.turn();
+        }
+        let (query, health) = oneshot::channel();
+        driver.on_health_query(query);
+        let health = health.await.unwrap();
+        assert!(health.status.applied < Index(start), "the leader's entry is not durable");
+        assert!(Index(start) <= health.committed, "start {start}: {health:?}");
+        write_log(&mut driver);
     }
 }
