@@ -125,7 +125,7 @@ impl SnapshotStore {
         self.write_over(None, last, membership, write)
     }
 
-    /// Like [`SnapshotStore::write`], but reuses the file of the snapshot `old` if that file is large.
+    /// Like [`SnapshotStore::write`], but reuses the file of the snapshot `old`.
     /// The file system then neither allocates nor frees space. Some disks erase freed space at once,
     /// and the log's syncs wait for that. The old snapshot is gone even after an error, so it must be
     /// one that [`SnapshotStore::keep_only`] may remove.
@@ -141,7 +141,7 @@ impl SnapshotStore {
         let path = self.path(last);
         let temporary = disk::temporary(&path);
         disk::remove_if_there(&*self.disk, &temporary)?;
-        let reused = old.map(|old| self.retire(old, &temporary)).transpose()?.flatten();
+        let reused = old.map(|old| self.retire(old, &temporary, 0)).transpose()?.flatten();
         let file = match reused {
             Some(file) => file,
             None => self.disk.create_new(&temporary).during("create", &temporary)?,
@@ -277,24 +277,25 @@ impl SnapshotStore {
     fn remove(&mut self, last: LogId) -> Result<(), StorageError> {
         let path = self.path(last);
         let temporary = disk::temporary(&path);
-        let Some(mut file) = self.retire(last, &temporary)? else {
+        let Some(mut file) = self.retire(last, &temporary, REMOVED_AT_ONCE)? else {
             return Ok(self.disk.remove(&path).during("remove", &path)?);
         };
         self.shorten(&mut *file, &temporary, REMOVED_AT_ONCE)?;
         Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
     }
 
-    /// Renames a large snapshot durably to `temporary`, and returns its file. The caller can then
+    /// Renames a snapshot durably to `temporary`, and returns its file. The caller can then
     /// change the file, and a crash leaves no damaged snapshot under a valid name. Returns `None`, and
-    /// changes nothing, if the snapshot is small or has a hard link.
+    /// changes nothing, if the snapshot has at most `small_max` bytes or has a hard link.
     fn retire(
         &mut self,
         last: LogId,
         temporary: &Path,
+        small_max: u64,
     ) -> Result<Option<Box<dyn DiskFile>>, StorageError> {
         let path = self.path(last);
         let file = self.disk.open(&path).during("open", &path)?;
-        let is_small = file.len().during("read", &path)? <= REMOVED_AT_ONCE;
+        let is_small = file.len().during("read", &path)? <= small_max;
         if is_small || file.has_other_names().during("read", &path)? {
             return Ok(None);
         }

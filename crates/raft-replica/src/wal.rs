@@ -236,6 +236,7 @@ impl Wal {
             frame: Vec::new(),
             stats: WalStats::default(),
         };
+        wal.take_over_unfinished_files()?;
         wal.retire();
         Ok((wal, found.recovered, found.report))
     }

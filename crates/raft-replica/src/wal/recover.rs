@@ -19,7 +19,7 @@ use super::log_metadata::LogMetadata;
 use super::record::Record;
 use super::segment::Segment;
 use super::{Active, QUICK_SEGMENT_BYTES, Recovered, RecoveryReport, SegmentInfo, segment_path};
-use crate::disk::{self, Disk, DiskFile, is_temporary};
+use crate::disk::{self, Disk, DiskFile};
 use crate::error::{DiskError, During as _, StorageError};
 
 /// The results of recovery.
@@ -36,7 +36,6 @@ pub(super) fn recover(
     dir: &Path,
     owner: &LogOwner,
 ) -> Result<RecoveredLog, StorageError> {
-    clear_away(disk, dir)?;
     let (mut segments, mut replay) = (Vec::new(), Replay::default());
     read(disk, dir, owner, &mut segments, &mut replay)?;
     let cut = segments.last_mut().expect("there is at least one segment").rewrite_end()?;
@@ -94,15 +93,6 @@ pub(super) fn read(
         read.map_err(|error| replay.vouch(error))?;
     }
     opened.map_err(|error| replay.vouch(error))
-}
-
-/// Removes files that never became segments.
-fn clear_away(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError> {
-    for name in names(disk, dir)?.iter().filter(|name| is_temporary(name)) {
-        let path = dir.join(name);
-        disk.remove(&path).during("remove", &path)?;
-    }
-    Ok(())
 }
 
 /// The names in a directory. Empty if the directory does not exist.

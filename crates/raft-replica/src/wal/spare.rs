@@ -8,9 +8,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::QUICK_SEGMENT_BYTES;
-use super::format::padded;
-use crate::disk::{Disk, DiskFile, remove_if_there, sync_parent};
+use super::format::{SECTOR, SegmentHeader, padded};
+use super::{QUICK_SEGMENT_BYTES, Wal, recover};
+use crate::disk::{Disk, DiskFile, is_temporary, remove_if_there, sync_parent};
 use crate::error::{DiskError, During as _, is_full};
 
 /// Zeros are written and synced in pieces of this size, so that the log's own syncs never wait for
@@ -103,6 +103,37 @@ impl PrepareJob {
             }
         }
         Ok(spare)
+    }
+}
+
+impl Wal {
+    /// Removes the files that never became segments, but keeps a spare for reuse, like an old segment. Some disks erase
+    /// freed space at once, and all syncs on them wait for that.
+    pub(super) fn take_over_unfinished_files(&mut self) -> Result<(), DiskError> {
+        for name in recover::names(&*self.disk, &self.dir)?.iter().filter(|it| is_temporary(it)) {
+            let path = self.dir.join(name);
+            let number = name.strip_prefix("spare-").and_then(|it| it.strip_suffix(".tmp"));
+            match number.and_then(|number| number.parse::<u32>().ok()) {
+                Some(number)
+                    if self.retired.is_empty() && self.can_reuse(&path).unwrap_or(false) =>
+                {
+                    self.spares_named = number.into();
+                    self.retired.push(Retired { path, len: self.segment_bytes });
+                }
+                _ => self.disk.remove(&path).during("remove", &path)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the spare is complete, and has no frames that would be valid in a later segment.
+    fn can_reuse(&self, path: &Path) -> io::Result<bool> {
+        let (file, mut sector) = (self.disk.open(path)?, [0; SECTOR]);
+        file.read_at(0, &mut sector)?;
+        let is_earlier = |header: SegmentHeader| header.number < self.active.segment_info.number;
+        let is_unused =
+            sector == [0; SECTOR] || SegmentHeader::decode(&sector).is_ok_and(is_earlier);
+        Ok(is_unused && file.len()? == self.segment_bytes)
     }
 }
 

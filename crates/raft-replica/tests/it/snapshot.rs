@@ -346,7 +346,7 @@ fn a_crash_leaves_no_snapshot_cut_short() {
     }
 }
 
-/// The smallest snapshot whose file the store reuses.
+/// The size of a snapshot whose file the store shortens when it reuses it.
 const REUSED: usize = 16 << 20;
 
 fn write_over(
@@ -357,10 +357,10 @@ fn write_over(
     store.write_over(Some(old.last), id(7, 1), &old.membership, |out| out.write_all(payload))
 }
 
-/// A shorter or longer snapshot takes over the space of a large old one. A small one stays.
+/// A shorter or longer snapshot takes over the space of an old one.
 #[test]
-fn a_snapshot_reuses_the_file_of_a_large_one() {
-    for (old_len, len, files) in [(REUSED, 1000, 1), (REUSED, REUSED + 5000, 1), (1000, 1000, 2)] {
+fn a_snapshot_reuses_the_file_of_an_old_one() {
+    for (old_len, len) in [(REUSED, 1000), (REUSED, REUSED + 5000), (1000, 1000)] {
         let disk = MemDisk::new();
         let mut store = store(&disk);
         let old = write(&mut store, 5, old_len);
@@ -369,8 +369,8 @@ fn a_snapshot_reuses_the_file_of_a_large_one() {
         let payload = vec![9; len];
         let new = write_over(&mut store, &old, &payload).unwrap();
         assert!(read(&store, &new).unwrap() == payload);
-        assert_eq!(names(&disk).len(), files);
-        assert_eq!(store.read(&old, 0, 10).is_ok(), files == 2, "no peer gets the new bytes");
+        assert_eq!(names(&disk).len(), 1);
+        assert!(store.read(&old, 0, 10).is_err(), "no peer gets the new bytes");
     }
 }
 
