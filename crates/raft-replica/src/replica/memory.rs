@@ -304,10 +304,16 @@ impl<S: StateMachine> Replica<S> {
 
     /// The size of the entries that need a third of the spare memory.
     pub(super) fn kept_bytes_max(&self) -> u64 {
+        self.entry_bytes_within(self.spare_memory() / 3, ENTRY_OVERHEAD)
+    }
+
+    /// The size of the entries that fit into `limit`, if they are like those in the log, and each needs `overhead`
+    /// more bytes.
+    pub(super) fn entry_bytes_within(&self, limit: u64, overhead: u64) -> u64 {
         let bytes = self.node.log_bytes_after(Index(0)).max(1);
-        let memory = self.log_bytes_with(Index(0), ENTRY_OVERHEAD).max(1);
-        let kept = u128::from(self.spare_memory() / 3) * u128::from(bytes) / u128::from(memory);
-        u64::try_from(kept).unwrap_or(u64::MAX)
+        let cost = self.log_bytes_with(Index(0), overhead).max(1);
+        let fitting = u128::from(limit) * u128::from(bytes) / u128::from(cost);
+        u64::try_from(fitting).unwrap_or(u64::MAX)
     }
 
     /// Frees the state, because a snapshot will replace it.
@@ -348,13 +354,6 @@ impl<S: StateMachine> Replica<S> {
     /// Whether a snapshot of the state is being written.
     pub(super) fn is_frozen(&self) -> bool {
         self.memory.frozen.is_some()
-    }
-
-    /// The number of bytes of entries after which the replica takes a snapshot: twice the size of the
-    /// last snapshot, so that snapshots cost half as much as the log itself, unless the budget requires
-    /// more frequent snapshots.
-    pub(super) fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
-        self.policy.snapshot_bytes.max(2 * last_size).min(self.kept_bytes_max())
     }
 
     /// Whether the log needs so much memory that writes will soon wait for a snapshot.

@@ -18,6 +18,14 @@ const DOUBLED_MAX: u32 = 6;
 /// The longest pause while a backup or writes wait for the snapshot.
 const AWAITED_PAUSE: Duration = Duration::from_secs(2);
 
+/// A restart should replay the log in no more time than it needs to load the snapshot. By measurements, each byte of
+/// both takes about a nanosecond, and an item of the state and an entry take these times in addition.
+const ITEM_LOAD_NS: u64 = 500;
+const ENTRY_REPLAY_NS: u64 = 2000;
+
+/// A shorter replay is not worth further snapshots.
+const REPLAY_NS_MIN: u64 = 500_000_000;
+
 /// The steps before the replica writes a snapshot. Each step waits for a fixed index, so that it ends
 /// although further entries arrive.
 pub(super) enum NextSnapshot<S: StateMachine> {
@@ -110,6 +118,15 @@ impl<S: StateMachine> Replica<S> {
             snapshot_schedule::entries_within(bytes, sample, self.node.log_bytes_after(last));
         let entries = entries.min(self.policy.snapshot_entries);
         (snapshot_schedule::distance(entries, last, rank, members), bytes)
+    }
+
+    /// The number of bytes of entries after which the replica takes a snapshot: twice the size of the
+    /// last snapshot, so that snapshots cost half as much as the log itself, unless the time of a restart
+    /// or the budget requires more frequent snapshots.
+    fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
+        let loading = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
+        let replayed = self.entry_bytes_within(loading.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
+        self.policy.snapshot_bytes.max(replayed.min(2 * last_size)).min(self.kept_bytes_max())
     }
 
     /// The last entry and the size of the newest snapshot.

@@ -75,6 +75,28 @@ fn a_small_budget_shortens_the_log() {
     assert!(tight > 50, "{tight} snapshots");
 }
 
+/// By their size, the log would take a million small entries, whose replay needs much longer than loading this state.
+#[test]
+fn the_time_of_a_replay_shortens_the_log() {
+    let limits = Options { snapshot_entries: u64::MAX, snapshot_bytes: 1 << 10, ..options() };
+    let options = Options { segment_bytes: 16 << 20, ..limits };
+    let mut node = Only::open_with(&MemDisk::new(), root(), options).unwrap().lead();
+    node.request_all(vec![command(Bytes::from(vec![b'x'; 1 << 20])); 24], vec![]);
+    let newest = |node: &Only| node.replica.node().snapshot().unwrap().last.index.0;
+    let mut places = Vec::new();
+    for _ in 0..500 {
+        node.request_all(vec![command(Bytes::from("x")); 1000], vec![]);
+        node.answers.clear();
+        places.push(newest(&node));
+    }
+    places.dedup();
+    assert!(places.len() > 2, "{places:?}");
+    assert!(
+        places.windows(2).all(|it| (100_000..300_000).contains(&(it[1] - it[0]))),
+        "{places:?}"
+    );
+}
+
 /// After many failures, the replica waits a minute before its next snapshot, unless it exceeds its
 /// budget: then writes wait for this snapshot.
 #[test]
