@@ -6,6 +6,7 @@ use std::ops::Bound;
 
 use super::history::SECTION_CHANGES;
 use super::range_view::{Found, RangeView};
+use super::version::Change;
 use super::version::{Entry, Version};
 use super::{Store, mix};
 use crate::KeyRange;
@@ -32,6 +33,9 @@ const KEY_VALUE_OVERHEAD: usize = 192;
 
 /// The search for a revision in the history takes about as long as this many steps.
 const SEARCH_STEPS: u64 = 256;
+
+/// A read goes back through about this many changes of a key at most.
+const RARE_CHANGES_MAX: i64 = 8;
 
 /// A selection with a low limit sorts its keys only when it has twice this number.
 const UNSORTED_MIN: usize = 64;
@@ -185,6 +189,31 @@ impl Store {
         end.saturating_sub(self.pairs.rank(range.key))
     }
 
+    /// Finds the first change of a key after this revision, by going back from each change to the one before. Gives up
+    /// at the creation of the key, and if many changes seem to remain: a search from the revision on then ends soon.
+    fn rare_change_after(
+        &self,
+        key: &[u8],
+        revision: i64,
+        budget: &mut ReadBudget,
+    ) -> Result<Option<Change<'_>>, StoreError> {
+        let Some(mut at) = self.entry(key).map(|it| it.info.mod_revision) else { return Ok(None) };
+        loop {
+            budget.take_steps(SEARCH_STEPS)?;
+            let mut changes = self.history.changes(at);
+            let found = changes.find(|it| it.key == key || budget.take_steps(1).is_err());
+            // Without a budget, the caller's search fails at once.
+            let Some(change) = found.filter(|it| it.key == key) else { return Ok(None) };
+            match change.old.map(|old| old.info.mod_revision) {
+                Some(before) if before <= revision => return Ok(Some(change)),
+                Some(before) if (before - revision) / RARE_CHANGES_MAX <= at - before => {
+                    at = before
+                }
+                _ => return Ok(None),
+            }
+        }
+    }
+
     /// Collects the changes of a range after this revision.
     fn former(
         &self,
@@ -197,6 +226,10 @@ impl Store {
         let is_unchanged =
             || self.entry(range.key).is_some_and(|it| it.info.mod_revision <= revision);
         if revision <= 0 || self.revision <= revision || needs_one && is_unchanged() {
+            return Ok(former);
+        }
+        if needs_one && let Some(change) = self.rare_change_after(range.key, revision, budget)? {
+            former.versions.insert(change.key, change.old);
             return Ok(former);
         }
         budget.take_steps(SEARCH_STEPS)?;

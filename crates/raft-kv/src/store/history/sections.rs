@@ -5,6 +5,7 @@
 //!
 //! A reference has four bytes, which fit into the overhead that each change counts for.
 
+use std::cmp::Ordering::{Greater, Less};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Buf as _;
@@ -33,7 +34,7 @@ pub(super) struct Sections {
 struct Section {
     blocks: Box<[Arc<Block>]>,
     last_revision: i64,
-    /// Each key once, in ascending order.
+    /// Each key once for each block that has it, in the order of the keys and then of the blocks.
     keys: OnceLock<Box<[KeyRef]>>,
 }
 
@@ -90,24 +91,36 @@ impl History {
         let Some(first) = found.map_or_else(|next| next.checked_sub(1), Some) else { return from };
         for section in (first..sections.len()).map(|at| &sections[at]) {
             let sorting = if section.keys.get().is_none() { SECTION_CHANGES } else { 0 };
-            if section.last_revision < from
-                || !pay(sorting + SEARCH_WORK * ranges.len())
-                || ranges.iter().any(|range| section.has_key_in(range))
-            {
+            if section.last_revision < from || !pay(sorting + SEARCH_WORK * ranges.len()) {
                 break;
             }
-            // The last revision may continue in the next block.
-            from = section.last_revision;
+            let needed = ranges.iter().filter_map(|range| section.first_block(range, from)).min();
+            // The last revision of a block may continue in the next block.
+            let skipped = &section.blocks[..needed.unwrap_or(section.blocks.len())];
+            from = skipped.last().map_or(from, |block| from.max(block.last_revision));
+            if needed.is_some() {
+                break;
+            }
         }
         from
     }
 }
 
 impl Section {
-    fn has_key_in(&self, range: &KeyRange<'_>) -> bool {
+    /// The first block that may have a change of the range from this revision on. It is exact for a single key.
+    fn first_block(&self, range: &KeyRange<'_>, from: i64) -> Option<usize> {
         let keys = self.keys.get_or_init(|| self.sorted_keys());
-        let first = keys.partition_point(|&it| self.key(it) < range.key);
-        keys.get(first).is_some_and(|&it| range.contains(self.key(it)))
+        let is_too_old = |it: KeyRef| self.blocks[usize::from(it.0)].last_revision < from;
+        let is_before = |&it: &KeyRef| {
+            self.key(it)
+                .cmp(range.key)
+                .then_with(|| if is_too_old(it) { Less } else { Greater })
+                .is_lt()
+        };
+        let first = keys
+            .get(keys.partition_point(is_before))
+            .filter(|&&it| range.contains(self.key(it)))?;
+        Some(if range.is_single() { first.0.into() } else { 0 })
     }
 
     fn sorted_keys(&self) -> Box<[KeyRef]> {
@@ -126,8 +139,8 @@ impl Section {
                 ));
             }
         }
-        keys.sort_unstable_by_key(|&(key, _)| key);
-        keys.dedup_by_key(|&mut (key, _)| key);
+        keys.sort_unstable_by_key(|&(key, KeyRef(block, _))| (key, block));
+        keys.dedup_by_key(|&mut (key, KeyRef(block, _))| (key, block));
         keys.iter().map(|&(_, reference)| reference).collect()
     }
 

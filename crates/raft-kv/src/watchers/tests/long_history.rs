@@ -9,7 +9,9 @@ use crate::{KeyRange, ReadBudget};
 /// The history shares the long key when the key is deleted.
 const RARE: [&str; 4] = ["a", "b/1", "b/a key that is longer than thirty bytes", "z"];
 
-const RANGES: [(&str, &str); 8] = [
+const RANGES: [(&str, &str); 10] = [
+    ("m/7", ""),
+    ("m/2999", ""),
     ("a", ""),
     (RARE[2], ""),
     ("b/", "b0"),
@@ -117,8 +119,13 @@ fn read_at_an_old_revision_takes_steps_for_its_own_keys() {
     assert_eq!(count("quiet", "", 1), Ok(1));
     assert_eq!(count("never", "", 3000), Err(StoreError::ReadsTooMuch), "the first reader sorts");
     assert_eq!(count("never", "", 110_000), Ok(0));
-    // The first section has this key too, so the read visits it and the newest changes.
-    assert_eq!([count("changed", "", 5000), count("a", "b", 3000)], [Ok(1), Ok(0)]);
+    assert_eq!(count("a", "b", 3000), Ok(0));
+    assert_eq!(count("changed", "", 600), Ok(1), "the key leads to its only later change");
+    let frequent = store.range(&read("m/1500", "", 3003), ReadBudget::SHORT).unwrap();
+    assert_eq!(
+        frequent.kvs[0].mod_revision, 1504,
+        "the sections lead to the block with the next change"
+    );
 }
 
 /// Only some nodes have sorted their sections, and older programs have none.
