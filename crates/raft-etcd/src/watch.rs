@@ -20,9 +20,10 @@ use parking_lot::{Mutex, MutexGuard};
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{Event, WatchCreateRequest, WatchRequest};
 use raft_kv::Store;
+use raft_kv::lease_clock::TICK;
 use raft_kv::watchers::{EncodedResponse, StreamId, WORK, WatchLimits, Watchers};
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep};
 use tonic::{Code, Status};
 
 pub(crate) use self::service::WatchService;
@@ -31,9 +32,6 @@ use crate::{Backend, NodeError};
 
 /// How long the watchers may use the driver's thread at a time.
 const SLICE: Duration = Duration::from_millis(1);
-
-/// The time between two calls of [`Watchers::tick`].
-const TICK: Duration = Duration::from_millis(100);
 
 /// The pause after the node has refused to show its store.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -117,8 +115,8 @@ impl Watches {
     /// Drives the watchers until the node stops. Without watchers, a write costs this task nothing.
     pub(crate) async fn run(self) {
         let (backend, start) = (&self.0.backend, Instant::now());
-        let (mut ticks, mut ticked) = (interval(TICK), start);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut ticks, mut ticked) = (interval_at(backend.lease_clock().next_tick(), TICK), start);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut applied: Option<watch::Receiver<u64>> = None;
         loop {
             if ticked.elapsed() >= TICK / 2 {

@@ -7,7 +7,7 @@ use raft_kv::lease_clock::{EXPIRIES_MAX, LeaseClock, RETRY, TICK};
 use raft_kv::request::{Request, Revoke};
 use raft_kv::{Lease, Store};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep_until};
 
 use super::{PAUSE_MIN, despite_overload};
 use crate::{Backend, NodeError};
@@ -22,6 +22,13 @@ pub(crate) struct SharedClock {
 impl SharedClock {
     pub(crate) fn new() -> Self {
         Self { clock: Mutex::default(), origin: Instant::now() }
+    }
+
+    /// The time of the next tick. Other regular tasks use it too, so that an idle node wakes only once for all.
+    pub(crate) fn next_tick(&self) -> Instant {
+        let elapsed = self.origin.elapsed();
+        let since_tick = Duration::from_nanos_u128(elapsed.as_nanos() % TICK.as_nanos());
+        self.origin + elapsed + TICK - since_tick
     }
 
     /// The whole seconds that a lease has left. As in etcd, they are fewer than its TTL from the start.
@@ -58,7 +65,8 @@ pub(crate) async fn run(backend: Backend) {
             Err(NodeError::Stopped) => return,
             Err(error) => error == NodeError::Overloaded,
         };
-        sleep(if is_behind { PAUSE_MIN } else { TICK }).await;
+        let next = backend.lease_clock().next_tick();
+        sleep_until(if is_behind { Instant::now() + PAUSE_MIN } else { next }).await;
     }
 }
 

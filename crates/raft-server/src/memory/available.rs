@@ -1,7 +1,9 @@
 //! Determines the memory that this process may use, and the memory that it uses.
 
-use std::fs::read_to_string;
+use std::fs::{File, read_to_string};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The number of bytes that this process may use: its part of the machine's memory if `sharers`
 /// processes share the machine, or less if a control group limits it.
@@ -25,7 +27,11 @@ pub(super) fn allocated() -> u64 {
 }
 
 fn resident_and_shared() -> [u64; 2] {
-    let line = read_to_string("/proc/self/statm").unwrap_or_default();
+    /// The file stays open, because a node reads it hundreds of times a second.
+    static FILE: LazyLock<Option<File>> = LazyLock::new(|| File::open("/proc/self/statm").ok());
+    let mut buffer = [0; 128];
+    let len = FILE.as_ref().and_then(|file| file.read_at(&mut buffer, 0).ok());
+    let line = str::from_utf8(&buffer[..len.unwrap_or(0)]).unwrap_or_default();
     let mut numbers = line.split_ascii_whitespace().skip(1).map(|it| it.parse().unwrap_or(0_u64));
     [(); 2].map(|()| numbers.next().unwrap_or(0).saturating_mul(rustix::param::page_size() as u64))
 }
