@@ -194,6 +194,7 @@ class Cluster:
         self.endpoints = ",".join(f"127.0.0.1:{self.port(id, 1)}" for id in self.ids())
         self.servers = {}
         self.client_options: list[str] = []
+        self.server_options: list[str] = []
 
     system = "raft"
 
@@ -226,7 +227,7 @@ class Cluster:
         (self.place / "cluster.yaml").write_text("\n".join(lines) + "\n")
 
     def command(self, id):
-        return [str(self.bin / "raft-server"), "--id", str(id), "--config", "cluster.yaml"]
+        return [str(self.bin / "raft-server"), "--id", str(id), *self.server_options, "--config", "cluster.yaml"]
 
     def log(self, id):
         return self.place / f"n{id}.log"
@@ -277,8 +278,9 @@ class Cluster:
         return sum(self.each(ticks)) / HERTZ
 
     def thread_cpu_s(self) -> dict[str, float]:
-        """CPU time that each thread of the servers has used."""
+        """CPU time that each thread of the servers has used, except the threads for connections, whose number can grow."""
         threads = [thread for found in self.each(lambda pid: [*Path(f"/proc/{pid}/task").iterdir()]) for thread in found]
+        threads = [thread for thread in threads if read(thread / "comm") != "connections\n"]
         return {thread.name: int(read(thread / "schedstat").partition(" ")[0] or 0) / 1e9 for thread in threads}
 
     def memory(self, field="VmRSS"):
@@ -334,8 +336,8 @@ class Etcd(Cluster):
 
     system = "etcd"
 
-    def __init__(self, place, bin_dir, etcd):
-        super().__init__(place, bin_dir)
+    def __init__(self, place, bin_dir, etcd, nodes=3):
+        super().__init__(place, bin_dir, nodes)
         self.etcd = etcd
 
     def configure(self, _):

@@ -15,7 +15,8 @@ from goals import MIB
 
 ABOUT = """\
 Fills a cluster on this machine. Then 100 clients overwrite random keys until each node has written a further snapshot.
-The script kills and restarts a node, and adds a member. In the end, each node and the new member have the
+The script kills and restarts a node directly after its snapshot, and again shortly before the end of its next one.
+Then it adds a member. In the end, each node and the new member have the
 whole state in memory and on the disk. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
 """
 
@@ -98,7 +99,8 @@ def overwrite(cluster: LargeCluster, values: list[str]) -> tuple[float, float, f
             while bench.poll() is None and (
                 time.monotonic() - began < LOAD_MIN_S or any(now == then for now, then in zip(cluster.snapshots(), before, strict=True))
             ):
-                time.sleep(0.2)
+                first = cluster.snapshots()[0]
+                common.wait_until("a snapshot", lambda first=first: bench.poll() is not None or first < cluster.snapshots()[0], WAIT_S)
         finally:
             bench.send_signal(signal.SIGINT)
         output = bench.communicate()[0]
@@ -109,6 +111,34 @@ def overwrite(cluster: LargeCluster, values: list[str]) -> tuple[float, float, f
     return report["ops_per_s"], report["latency_us"]["p99"] / 1000, report["longest_gap_us"] / 1000
 
 
+def restart(cluster: LargeCluster) -> float:
+    """Kills node 1, and returns the seconds from its start until it has applied all entries."""
+    Cluster.kill(cluster, [1])
+    began = time.monotonic()
+    Cluster.start(cluster, 1)
+    cluster.await_state(1)
+    return time.monotonic() - began
+
+
+def fill_log(cluster: LargeCluster, values: list[str]) -> None:
+    """Writes until node 1 has written most of its next snapshot, and stops the node. Its log is then at its longest."""
+    snapshots, pid = cluster.place / "n1/snapshots", cluster.servers[1].pid
+    size = max(file.stat().st_size for file in snapshots.glob("*.snap"))
+    thread = next(it for it in Path(f"/proc/{pid}/task").iterdir() if common.read(it / "comm") == "snapshots\n")
+
+    def written() -> int:
+        return int(common.read(thread / "io").split()[3])
+
+    goal = written() + size * 9 // 10
+    command = cluster.client("bench", "--no-files", *values, "-c", "100", "-w", "0s", "-z", f"{WAIT_S}s")
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as bench:
+        try:
+            common.wait_until("the next snapshot", lambda: goal <= written(), WAIT_S)
+            cluster.servers[1].send_signal(signal.SIGSTOP)
+        finally:
+            bench.kill()
+
+
 def measure(cluster: LargeCluster) -> list[float]:
     state = cluster.state
     values = ["--put", "--keys", str(state.keys), "--value-size", str(state.value_bytes), "--op-deadline", "2m", "--give-up", "5m"]
@@ -117,18 +147,16 @@ def measure(cluster: LargeCluster) -> list[float]:
     common.wait_until("the last snapshot", lambda: not any(cluster.place.glob("n*/snapshots/*.tmp")), WAIT_S)
     writes = overwrite(cluster, values)
     memory_mib = Cluster.memory(cluster, "VmHWM") / MIB
-    Cluster.kill(cluster, [1])
-    began = time.monotonic()
-    Cluster.start(cluster, 1)
-    cluster.await_state(1)
-    restart_s, began = time.monotonic() - began, time.monotonic()
+    best_s = restart(cluster)
+    fill_log(cluster, values)
+    worst_s, began = restart(cluster), time.monotonic()
     Cluster.start(cluster, cluster.newcomer)
     member = f"{cluster.newcomer}=" + "/".join(f"127.0.0.1:{Cluster.port(cluster, cluster.newcomer, which)}" for which in range(3))
     done = subprocess.run(cluster.client("set-config", "--add", member, "--wait", "--timeout", f"{WAIT_S}s"), capture_output=True, text=True, check=False)
     if done.returncode:
         raise Refused(f"could not add a member: {done.stderr.strip()}")
     cluster.await_state(cluster.newcomer)
-    return [*writes, memory_mib, restart_s, time.monotonic() - began]
+    return [*writes, memory_mib, best_s, worst_s, time.monotonic() - began]
 
 
 def parsed() -> argparse.Namespace:
@@ -144,8 +172,8 @@ def run() -> None:
     bin_dir = common.programs("raft-server", "raft-client")
     with common.Workplace(args.dir) as place:
         say(f"{common.today()}, commit {common.commit()}, {common.machine(place)['cpu']}")
-        print("| keys | value | nodes | writes/s | p99, ms | longest pause, ms | peak memory, MiB | restart, s | new member, s |")
-        print("|---" * 9 + "|", flush=True)
+        print("| keys | value | nodes | writes/s | p99, ms | longest pause, ms | peak memory, MiB | best restart, s | worst restart, s | new member, s |")
+        print("|---" * 10 + "|", flush=True)
         for name in args.only:
             state = STATES[name]
             with LargeCluster(place / name, bin_dir, state) as cluster:

@@ -4,13 +4,15 @@ from collections.abc import Iterable
 from typing import Any
 
 import common
+import costs
 import goals
 from common import Spread, figure
 from goals import Key
 
-# The names of the systems in the data. The last three are this project, too: through etcd's API, with many keys, and in
-# a second build.
+# The names of the systems in the data. All but the first two are this project, too: through etcd's API, with many keys, in
+# a second build, and through etcd's API with threads for connections.
 OURS, ETCD, API, MANY, OTHER = "raft", "etcd", goals.API, goals.MANY, "other build"
+THREADS = "raft, threads"
 MANY_KEYS = 1_000_000
 
 LOADS = {
@@ -46,6 +48,7 @@ class Run:
         self.rest_mib: dict[str, list[float]] = data["rest_mib"]
         self.kills: dict[str, dict[str, Any]] = data["kills"]
         self.long: dict[str, float] = data["long"]
+        self.costs: costs.Costs = data.get("costs", {})
         self.cells: dict[Key, dict[str, dict[str, list[float]]]] = {
             (cell["what"], cell["value_bytes"], cell["clients"]): cell["figures"] for cell in data["cells"]
         }
@@ -150,11 +153,19 @@ def limits(run: Run) -> str:
     rows: list[list[object]] = []
     for key, systems in run.cells.items():
         is_largest = key[2] == max(other[2] for other in run.cells if other[:2] == key[:2])
-        for system in (OURS, API) if is_largest and ETCD in systems else ():
+        for system in (OURS, API, THREADS) if is_largest and ETCD in systems else ():
             if used := run.spread(key, system, "busiest_thread_us"):
-                name = load_name(key) + ", through etcd's API" * (system == API)
+                name = load_name(key) + ", through etcd's API" * (system != OURS) + ", two threads for connections" * (system == THREADS)
                 rows.append([name, used, figure(float(f"{1e6 / used.median:.2g}"))])
-    return table(["the busiest thread of the leader", "CPU time for a request, µs", "estimated limit, requests per second"], rows)
+    return table(["the leader's thread for Raft", "CPU time for a request, µs", "estimated limit, requests per second"], rows)
+
+
+def cpu_costs(run: Run) -> str:
+    rows: list[list[object]] = [
+        [costs.OPERATIONS[operation], Spread(it[OURS]), Spread(it[ETCD]), times(Spread([a / b for a, b in zip(it[OURS], it[ETCD], strict=True)]))]
+        for operation, it in run.costs.items()
+    ]
+    return table(["CPU time of a single member, µs", "this project", "etcd", "this project / etcd"], rows)
 
 
 def builds(run: Run) -> str:
@@ -263,6 +274,7 @@ def report(run: Run) -> str:
         builds(run),
         limits(run),
         many_keys(run),
+        cpu_costs(run),
         api(run),
         rates(run),
     )

@@ -13,11 +13,13 @@ import sys
 from pathlib import Path
 
 import common
+import costs
+import etcd_api
 import failover
 import pages
 import tables
 from common import Cluster, Etcd, Refused, say
-from tables import API, ETCD, MANY, MANY_KEYS, OTHER, OURS
+from tables import API, ETCD, MANY, MANY_KEYS, OTHER, OURS, THREADS
 
 ABOUT = """\
 Measures three servers of this project and three of etcd on this machine under the same load. The same client program
@@ -30,6 +32,8 @@ parts, for --only:
   writes     puts. Our client lets concurrent puts share messages
   api        the same puts through etcd's API, so that both systems get the same requests
   reads      linearizable gets at the leader
+  threads    the puts and gets with most clients, through etcd's API and with two threads for connections
+  costs      CPU time of a single member for lists, old revisions and watchers on a large store
   stale      gets at the leader that may return older data (etcd: serializable)
   mixed      nine linearizable gets for each put
   streams    puts of one client with many in flight; only this project has such streams
@@ -40,7 +44,7 @@ parts, for --only:
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about ten minutes
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 15 minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
 
 ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
@@ -56,8 +60,8 @@ LOADS = {
     "stale": ["--mix", "get", "--consistency", "stale"],
     "mixed": ["--mix", "get=90,put=10"],
 }
-PARTS_ALL = [*LOADS, "api", "streams", "keys", "large", "long", "memory", "kills"]
-PARTS_DEFAULT = ["writes", "api", "reads", "streams", "keys", "large", "memory", "kills"]
+PARTS_ALL = [*LOADS, "api", "threads", "costs", "streams", "keys", "large", "long", "memory", "kills"]
+PARTS_DEFAULT = ["writes", "api", "reads", "threads", "costs", "streams", "keys", "large", "memory", "kills"]
 
 # The part `large`: size of a value, number of clients, and the maximum number of keys.
 LARGE_BYTES, LARGE_CLIENTS, LARGE_KEYS = 64 << 10, 100, 3000
@@ -105,6 +109,7 @@ class Results:
         self.floors = []
         self.kills = {}
         self.long = {}
+        self.costs = {}
 
     def add(self, key, system, figures):
         for metric, value in figures.items():
@@ -125,6 +130,7 @@ def run():
     kills = "kills" in args.only
     other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server", "raft-client"])
     bin_dir = common.programs("raft-server", "raft-client", *(["chaos-ctl"] if kills else []))
+    client = "costs" in args.only and etcd_api.client_in(bin_dir)
     say(f"this takes about {max(1, minutes(args)):.0f} min")
     results, before, commit = Results(), common.load(), common.commit()
     with common.Workplace(args.dir) as place:
@@ -133,12 +139,20 @@ def run():
             ETCD: lambda: Etcd(place / "etcd", bin_dir, etcd),
             OURS: lambda: Cluster(place / "raft", bin_dir),
             MANY: lambda: Cluster(place / "many", bin_dir),
+            THREADS: lambda: with_threads(Cluster(place / "threads", bin_dir)),
             OTHER: lambda: Cluster(place / "other", other),
         }
         results.floors.append(common.floor(bin_dir, place / "probe"))
         for bytes_each, keys, cells in series(args):
             in_turns(args, systems, bytes_each, keys, cells, results)
         results.floors.append(common.floor(bin_dir, place / "probe"))
+        if client:
+            with contextlib.ExitStack() as running:
+                members = {
+                    name: costs.prepare(client, running.enter_context(Etcd(place / name, bin_dir, program, nodes=1)))
+                    for name, program in ((OURS, bin_dir / "raft-server"), (ETCD, etcd))
+                }
+                results.costs = costs.measure(client, members, args.rounds)
         if "long" in args.only:
             results.long = long_run(args, systems[OURS]())
         if kills:
@@ -160,6 +174,11 @@ def run():
         pages.update(common.ROOT, check=False)
 
 
+def with_threads(cluster: Cluster) -> Cluster:
+    cluster.server_options, cluster.system = ["--connection-threads", "2"], Etcd.system
+    return cluster
+
+
 def version(etcd):
     done = subprocess.run([etcd, "--version"], capture_output=True, text=True)
     first = (done.stdout.splitlines() or [""])[0]
@@ -176,9 +195,12 @@ def series(args):
     cells = []
     for part in LOADS:
         has_api = part == "writes" and "api" in args.only
-        if part in args.only or has_api:
-            systems = [*[OURS] * (part in args.only), ETCD, *[API] * has_api, *[OTHER] * bool(part == "writes" and args.other_build)]
-            cells += [(part, clients, [*LOADS[part], "-c", clients], systems) for clients in args.clients]
+        systems = [*[OURS] * (part in args.only), *[API] * has_api, *[OTHER] * bool(part == "writes" and args.other_build)]
+        for clients in args.clients:
+            has_threads = part in ("writes", "reads") and "threads" in args.only and clients == max(args.clients)
+            if part in args.only or has_api or has_threads:
+                names = [*systems[:1], ETCD, *systems[1:], *[THREADS] * has_threads]
+                cells.append((part, clients, [*LOADS[part], "-c", clients], names))
     if "streams" in args.only:
         cells += [("streams", count, [*LOADS["writes"], "-c", 1, "--pipeline", count], [OURS]) for count in args.in_flight]
     found = [(bytes_each, args.keys, cells) for bytes_each in args.value_sizes if cells or "memory" in args.only]
@@ -202,6 +224,8 @@ def minutes(args):
         total += 2 * START_S + args.rounds * each_round
     if "long" in args.only:
         total += args.long_s + START_S
+    if "costs" in args.only:
+        total += costs.PREPARE_S + args.rounds * costs.ROUND_S
     if "kills" in args.only:
         total += 3 * (args.kills * KILL_S + 10)
     return total / 60
@@ -297,7 +321,7 @@ def data(about, results):
         {"what": what, "value_bytes": bytes_each, "clients": clients, "figures": figures}
         for (what, bytes_each, clients), figures in results.cells.items()
     ]
-    return {"about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills, "long": results.long}
+    return {"about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills, "long": results.long, "costs": results.costs}
 
 
 def write(path, told):

@@ -1,6 +1,8 @@
 //! Measures the puts or the watches of any cluster with etcd's API, without TLS, and prints the result
 //! as JSON. The program fails if a put fails, if a watcher misses or repeats an event, or if the term
-//! changes.
+//! changes. It also measures the CPU time that a member needs for requests on a large store.
+
+mod costs;
 
 use std::error::Error;
 use std::pin::pin;
@@ -72,6 +74,13 @@ enum Load {
     /// Puts at the leader at a fixed rate, and measures the time until the events reach the watchers at
     /// the followers.
     Watches(WatchLoad),
+    /// Measures the CPU time of a single member on this machine for one operation.
+    Cost {
+        /// The process of the member.
+        #[arg(long)]
+        pid: i32,
+        operation: costs::Operation,
+    },
 }
 
 #[derive(Clone, Copy, Debug, Args)]
@@ -241,6 +250,7 @@ impl Run {
         let leads = |it: &StatusResponse| it.header.is_some_and(|head| head.member_id == it.leader);
         let at = before.iter().position(leads).ok_or("no endpoint is the leader")?;
         let mut result = match self.arguments.load {
+            Load::Cost { pid, operation } => costs::measure(&endpoints[at], pid, operation).await?,
             Load::Puts { clients } => self.measure_puts(clients, endpoints).await?,
             Load::Watches(load) => self.measure_watches(load, &endpoints[at]).await?,
         };

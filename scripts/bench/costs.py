@@ -1,0 +1,52 @@
+"""The part `costs` of scripts/bench-vs-etcd.sh: the CPU time of a single member for operations on a large store."""
+
+import json
+import subprocess
+from pathlib import Path
+
+from common import Etcd, Refused, say
+
+# The operations of `etcd_load cost`, and their names in the table.
+OPERATIONS = {
+    "get": "get",
+    "get-old": "get of the value a million changes ago",
+    "list": "list of 10 000 keys in pages of 500",
+    "list-large": "list of 100 000 keys",
+    "list-old": "list of 10 000 keys, 110 000 changes ago",
+    "resume": "one of 200 watch streams that resume 110 000 changes ago",
+    "put": "put",
+    "put-beside-watchers": "put beside 10 000 watchers of other ranges",
+    "update": "comparison and put of 4 KB, as by Kubernetes",
+    "idle": "idle second with 5 000 watch streams",
+}
+# Estimated duration of the preparation, and of a round.
+PREPARE_S, ROUND_S = 60, 20
+
+# Microseconds by operation, system and round.
+Costs = dict[str, dict[str, list[float]]]
+
+
+def run(client: Path, member: Etcd, operation: str) -> float:
+    command = [str(client), member.endpoints, "--seconds", "300", "cost", "--pid", str(member.servers[1].pid), operation]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise Refused(f"{Path(member.etcd).name} failed at `{operation}`: {(done.stderr or done.stdout).strip()}")
+    return round(float(json.loads(done.stdout).get("cpu_us", 0)), 3)
+
+
+def prepare(client: Path, member: Etcd) -> Etcd:
+    member.bench("--put", "-n", 1, "-c", 1)
+    run(client, member, "prepare")
+    member.settle()
+    return member
+
+
+def measure(client: Path, members: dict[str, Etcd], rounds: int) -> Costs:
+    """The members take turns at each operation."""
+    costs: Costs = {operation: {name: [] for name in members} for operation in OPERATIONS}
+    for number in range(1, rounds + 1):
+        say(f"round {number} of {rounds}: costs on a large store")
+        for operation, figures in costs.items():
+            for name in members if number % 2 else reversed(members):
+                figures[name].append(run(client, members[name], operation))
+    return costs
