@@ -91,6 +91,7 @@ Timing and limits:
 
 Each flag is also a variable, such as ETCD_DATA_DIR. The log names the flags that have no effect. Such a
 flag stops the start only if data or a protection would be lost.
+RAFT_CONNECTION_THREADS sets the number of threads for the connections of clients.
 ";
 
 const LOG_LEVELS: [&str; 7] = ["info", "debug", "warn", "error", "dpanic", "panic", "fatal"];

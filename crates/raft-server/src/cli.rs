@@ -151,7 +151,7 @@ struct Serve {
     addr: Option<String>,
 
     /// The number of threads for the connections of clients. With 0, they share the thread for Raft
-    /// [default: none with up to two cores, else one for every two; env: RAFT_CONNECTION_THREADS]
+    /// [default: by the cores and the memory, and 0 with two cores; env: RAFT_CONNECTION_THREADS]
     #[arg(long, value_name = "N", value_parser = parse_threads, hide_short_help = true)]
     connection_threads: Option<usize>,
 

@@ -93,8 +93,8 @@ async fn run_once<S: StateMachine + Default>(
     let clock = Clock::start();
     let owns_process = options.owns_process && Services::of::<S>() == Services::WithKv;
     let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(owns_process));
-    let threads = connection_threads::count(options, node, &budget);
-    let limits = Limits::raise(budget.for_buffers(), threads);
+    let limits =
+        Limits::raise(budget.for_buffers(), connection_threads::count(options, node, &budget));
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;
     }
@@ -125,7 +125,7 @@ async fn run_once<S: StateMachine + Default>(
     }
     let bound = [peers.bound(), clients.bound()];
     preflight::warn_of_ports(config, node, &bound, &me.identity).await;
-    let threads = connection_threads::start(options, threads, &budget)?;
+    let threads = connection_threads::start(options, limits.threads, &budget)?;
     let ports = BoundPorts {
         peers: LimitedPort::new(peers.listen()?, limits.peers),
         clients: LimitedPort { threads, ..LimitedPort::new(clients.listen()?, limits.clients) },
@@ -144,7 +144,7 @@ async fn run_once<S: StateMachine + Default>(
     )?;
     instruments.get_or_init(|| running.instruments(&ports));
     // All threads run and the ports are open, so the start can no longer fail.
-    log_ready(config, node, &bound, &report);
+    log_ready(config, node, &bound, &report, limits.threads);
     if waits && options.etcd_flags.is_none() {
         log_waiting(node);
     }
@@ -293,6 +293,7 @@ fn log_ready(
     node: &NodeConfig,
     [peers, clients]: &[Vec<SocketAddr>; 2],
     report: &OpenReport,
+    connection_threads: usize,
 ) {
     let build = if cfg!(debug_assertions) { "debug build" } else { "release build" };
     tracing::info!(
@@ -303,6 +304,7 @@ fn log_ready(
         data_dir = %node.data_dir.display(),
         incarnation = %report.incarnation,
         last_index = %report.last,
+        connection_threads,
         pid = std::process::id(),
         build,
         "ready"

@@ -3,11 +3,12 @@
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-/// The maximum number of simultaneous connections.
+/// The maximum numbers of simultaneous connections, and the number of threads for those of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) clients: usize,
     pub(crate) peers: usize,
+    pub(crate) threads: usize,
 }
 
 /// Descriptors that are reserved for the log, snapshots and peers.
@@ -15,6 +16,9 @@ const RESERVE: usize = 256;
 
 /// The descriptors of the runtime of a thread for connections.
 const OF_THREAD: usize = 4;
+
+/// The threads may have one part in this many of all descriptors.
+const THREADS_PART: usize = 16;
 
 /// Upper limit for client connections, because each of them also needs memory.
 const CLIENTS_MAX: usize = 8192;
@@ -25,7 +29,7 @@ const CONNECTION_BYTES: usize = 32 << 10;
 impl Limits {
     /// Raises the process's limit of file descriptors as far as the system allows, and divides the
     /// descriptors between clients and peers. The connections of clients may need `memory` bytes, and
-    /// have this number of threads.
+    /// have up to this number of threads.
     pub(crate) fn raise(memory: usize, threads: usize) -> Self {
         let limit = getrlimit(Resource::RLIMIT_NOFILE).map(|(soft, hard)| {
             match setrlimit(Resource::RLIMIT_NOFILE, hard, hard) {
@@ -35,16 +39,15 @@ impl Limits {
         });
         // If the limit cannot be read, 1024 is assumed, the usual soft limit of Linux.
         let limit = limit.map_or(1024, |limit| usize::try_from(limit).unwrap_or(usize::MAX));
-        let of_threads = OF_THREAD * threads;
-        Self::within(limit.min(RESERVE + of_threads + memory / CONNECTION_BYTES), of_threads)
+        Self::within(limit, memory / CONNECTION_BYTES, threads)
     }
 
-    fn within(descriptors: usize, of_threads: usize) -> Self {
+    fn within(descriptors: usize, clients_max: usize, threads: usize) -> Self {
+        let threads = threads.min(descriptors / THREADS_PART / OF_THREAD);
+        let descriptors = descriptors.min(RESERVE + OF_THREAD * threads + clients_max);
         let reserve = RESERVE.min(descriptors / 2);
-        Self {
-            clients: (descriptors - reserve).saturating_sub(of_threads).clamp(1, CLIENTS_MAX),
-            peers: (reserve / 2).max(1),
-        }
+        let clients = (descriptors - reserve).saturating_sub(OF_THREAD * threads);
+        Self { clients: clients.clamp(1, CLIENTS_MAX), peers: (reserve / 2).max(1), threads }
     }
 }
 
@@ -54,10 +57,14 @@ mod tests {
 
     #[test]
     fn connection_limits_leave_descriptors_for_files() {
-        assert_eq!(Limits::within(128, 0), Limits { clients: 64, peers: 32 });
-        assert_eq!(Limits::within(128, 8), Limits { clients: 56, peers: 32 });
-        assert_eq!(Limits::within(1024, 0), Limits { clients: 768, peers: 128 });
-        assert_eq!(Limits::within(1 << 20, 0), Limits { clients: 8192, peers: 128 });
-        assert_eq!(Limits::within(usize::MAX, 0), Limits { clients: 8192, peers: 128 });
+        let within = |descriptors, threads| {
+            let Limits { clients, peers, threads } = Limits::within(descriptors, 1 << 20, threads);
+            [clients, peers, threads]
+        };
+        assert_eq!(within(128, 0), [64, 32, 0]);
+        assert_eq!(within(128, 64), [56, 32, 2]);
+        assert_eq!(within(1024, 0), [768, 128, 0]);
+        assert_eq!(within(1 << 20, 64), [8192, 128, 64]);
+        assert_eq!(within(usize::MAX, 0), [8192, 128, 0]);
     }
 }

@@ -27,8 +27,8 @@ pub(super) fn start(
     count: usize,
     budget: &Arc<MemoryBudget>,
 ) -> Result<Arc<ConnectionThreads>, ServerError> {
-    if count > 0 {
-        tracing::info!(node = %options.id, threads = count, "serving clients on threads of their own");
+    if let Some(wanted) = options.connection_threads.filter(|&wanted| count < wanted) {
+        tracing::warn!(node = %options.id, wanted, threads = count, "using fewer threads for connections, because the limit of open files is low: raise `ulimit -n`");
     }
     let releases = || {
         let budget = Arc::clone(budget);
