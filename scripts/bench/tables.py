@@ -12,7 +12,7 @@ from goals import Key
 # The names of the systems in the data. All but the first two are this project, too: through etcd's API, with many keys, in
 # a second build, and through etcd's API with threads for connections.
 OURS, ETCD, API, MANY, OTHER = "raft", "etcd", goals.API, goals.MANY, "other build"
-THREADS = "raft, threads"
+THREADS, WITH_THREADS = "raft, threads", ", two threads for connections"
 MANY_KEYS = 1_000_000
 
 LOADS = {
@@ -132,9 +132,10 @@ def rates(run: Run) -> str:
 
 def api(run: Run) -> str:
     rows: list[list[object]] = [
-        [load_name(key), run.spread(key, API, "per_s"), *(times(run.ratios(key, it, API)) for it in ("per_s", "p99_ms"))]
+        [load_name(key) + suffix, run.spread(key, system, "per_s"), *(times(run.ratios(key, it, system)) for it in ("per_s", "p99_ms"))]
         for key, systems in run.cells.items()
-        if API in systems
+        for system, suffix in ((API, ""), (THREADS, WITH_THREADS))
+        if system in systems
     ]
     return table(["through etcd's API", METRICS["per_s"], "rate / etcd", "p99 latency / etcd"], rows)
 
@@ -155,7 +156,7 @@ def limits(run: Run) -> str:
         is_largest = key[2] == max(other[2] for other in run.cells if other[:2] == key[:2])
         for system in (OURS, API, THREADS) if is_largest and ETCD in systems else ():
             if used := run.spread(key, system, "busiest_thread_us"):
-                name = load_name(key) + ", through etcd's API" * (system != OURS) + ", two threads for connections" * (system == THREADS)
+                name = load_name(key) + ", through etcd's API" * (system != OURS) + WITH_THREADS * (system == THREADS)
                 rows.append([name, used, figure(float(f"{1e6 / used.median:.2g}"))])
     return table(["the leader's thread for Raft", "CPU time for a request, µs", "estimated limit, requests per second"], rows)
 

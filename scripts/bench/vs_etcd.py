@@ -32,7 +32,7 @@ parts, for --only:
   writes     puts. Our client lets concurrent puts share messages
   api        the same puts through etcd's API, so that both systems get the same requests
   reads      linearizable gets at the leader
-  threads    the puts and gets with most clients, through etcd's API and with two threads for connections
+  threads    the puts and gets with most clients through etcd's API, without and with two threads for connections
   costs      CPU time of a single member for lists, old revisions and watchers on a large store
   stale      gets at the leader that may return older data (etcd: serializable)
   mixed      nine linearizable gets for each put
@@ -194,13 +194,13 @@ def series(args):
     """
     cells = []
     for part in LOADS:
-        has_api = part == "writes" and "api" in args.only
-        systems = [*[OURS] * (part in args.only), *[API] * has_api, *[OTHER] * bool(part == "writes" and args.other_build)]
         for clients in args.clients:
             has_threads = part in ("writes", "reads") and "threads" in args.only and clients == max(args.clients)
-            if part in args.only or has_api or has_threads:
-                names = [*systems[:1], ETCD, *systems[1:], *[THREADS] * has_threads]
-                cells.append((part, clients, [*LOADS[part], "-c", clients], names))
+            has_api = has_threads or part == "writes" and "api" in args.only
+            if part in args.only or has_api:
+                systems = [*[OURS] * (part in args.only), ETCD, *[API] * has_api, *[THREADS] * has_threads]
+                systems += [OTHER] * bool(part == "writes" and args.other_build)
+                cells.append((part, clients, [*LOADS[part], "-c", clients], systems))
     if "streams" in args.only:
         cells += [("streams", count, [*LOADS["writes"], "-c", 1, "--pipeline", count], [OURS]) for count in args.in_flight]
     found = [(bytes_each, args.keys, cells) for bytes_each in args.value_sizes if cells or "memory" in args.only]
