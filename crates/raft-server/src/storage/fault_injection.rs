@@ -117,6 +117,8 @@ impl ControlledFaults {
     /// delay, if there was any.
     fn slow_down(&self, control: &mut MutexGuard<'_, Control>) -> Option<Duration> {
         let [least, most] = control.slow_sync_ms?;
+        // A power loss can end the process during the delay.
+        self.note(|counts| counts.syncs_slowed += 1);
         let pause = Duration::from_millis(self.rng.lock().random_range(least..=most));
         let began = std::time::Instant::now();
         let generation = control.generation;
@@ -141,7 +143,6 @@ impl FaultInjector for ControlledFaults {
         // The control stays locked, so a ledger that names a newer generation counts this sync.
         self.note(|counts| {
             if let Some(waited) = waited {
-                counts.syncs_slowed += 1;
                 counts.slowed_ms += u64::try_from(waited.as_millis()).unwrap_or(u64::MAX);
             }
             match fate {
