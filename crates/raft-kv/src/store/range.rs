@@ -207,7 +207,7 @@ impl Store {
             match change.old.map(|old| old.info.mod_revision) {
                 Some(before) if before <= revision => return Ok(Some(change)),
                 Some(before) if (before - revision) / RARE_CHANGES_MAX <= at - before => {
-                    at = before
+                    at = before;
                 }
                 _ => return Ok(None),
             }
