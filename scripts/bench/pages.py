@@ -32,6 +32,7 @@ PAGES: dict[str, Parts] = {
         "failover": tables.failover,
         "failover steps": tables.failover_steps,
         "keys": tables.many_keys,
+        "costs": tables.cpu_costs,
         "limits": tables.limits,
         "machine": tables.machine,
     },
