@@ -126,14 +126,14 @@ impl Wal {
         Ok(())
     }
 
-    /// Whether the spare is complete, and has no frames that would be valid in a later segment.
+    /// Whether the spare was an earlier segment. Only then is its length known to be durable, because a sync of
+    /// a new spare may have failed, and only then are its frames invalid in all later segments.
     fn can_reuse(&self, path: &Path) -> io::Result<bool> {
         let (file, mut sector) = (self.disk.open(path)?, [0; SECTOR]);
         file.read_at(0, &mut sector)?;
-        let is_earlier = |header: SegmentHeader| header.number < self.active.segment_info.number;
-        let is_unused =
-            sector == [0; SECTOR] || SegmentHeader::decode(&sector).is_ok_and(is_earlier);
-        Ok(is_unused && file.len()? == self.segment_bytes)
+        let Ok(header) = SegmentHeader::decode(&sector) else { return Ok(false) };
+        let is_earlier = header.number < self.active.segment_info.number;
+        Ok(is_earlier && [header.len, file.len()?] == [self.segment_bytes; 2])
     }
 }
 

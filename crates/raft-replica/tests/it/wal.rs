@@ -288,30 +288,33 @@ fn a_full_disk_goes_on_with_covered_segments() {
     assert_eq!(open(&disk).unwrap().1.entries.len(), 5);
 }
 
-/// A restart frees no space and needs none. But a copy of the running log can have a spare with later frames.
+/// A restart frees no space and needs none. But a new spare may not be durable, and a copy of the running log can
+/// have a spare with later frames.
 #[test]
-fn restart_reuses_the_spare_unless_it_has_later_frames() {
+fn restart_reuses_only_a_spare_that_was_an_earlier_segment() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
-    fill(&mut wal, 1, 4);
+    fill(&mut wal, 1, 18);
+    compact(&mut wal, 19, 15);
     let job = wal.prepare().unwrap();
     wal.prepared(job.run().unwrap());
-    let (restarted, copied, spare) = (disk.copy(), disk.copy(), "spare-1.tmp");
-    assert_eq!(names(&disk), ["0000000000000001.log", spare]);
-
+    let (restarted, spare) = (disk.copy(), segment(1).with_file_name("spare-4.tmp"));
     let mut reopened = open(&restarted).unwrap().0;
     assert_eq!(names(&restarted), names(&disk));
     restarted.leave_space(Some(0));
     let job = reopened.prepare().unwrap();
     reopened.prepared(job.run().unwrap());
-    fill(&mut reopened, 5, 9);
+    fill(&mut reopened, 19, 23);
     assert_eq!((reopened.stats().rolls, reopened.stats().rolls_inline), (1, 0));
-    assert_eq!(open(&restarted).unwrap().1.entries.len(), 9);
+    assert_eq!(open(&restarted).unwrap().1.entries.len(), 8);
 
-    fill(&mut wal, 5, 9);
-    copied.set_bytes(&segment(1).with_file_name(spare), disk.bytes(&segment(2)));
-    open(&copied).unwrap();
-    assert_eq!(names(&copied), ["0000000000000001.log"]);
+    let later = restarted.bytes(&segment(5));
+    for content in [vec![0; later.len()], later] {
+        let copied = disk.copy();
+        copied.set_bytes(&spare, content);
+        open(&copied).unwrap();
+        assert_eq!(names(&copied), names(&disk)[..3]);
+    }
 }
 
 /// The log reuses the oldest segment whose entries are no longer needed, and does not read the old
