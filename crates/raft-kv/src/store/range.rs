@@ -6,8 +6,7 @@ use std::ops::Bound;
 
 use super::history::SECTION_CHANGES;
 use super::range_view::{Found, RangeView};
-use super::version::Change;
-use super::version::{Entry, Version};
+use super::version::{Change, Entry, Version};
 use super::{Store, mix};
 use crate::KeyRange;
 use crate::key::Key;

@@ -9,7 +9,7 @@ use super::ServerBuilder;
 use crate::error::ServerError;
 use crate::memory::budget::{MemoryBudget, nodes_on_host};
 
-/// The driver cannot keep more threads busy.
+/// A request needs three to five times as many instructions on these threads as on the driver's, so more should not help.
 const USUAL_MAX: u64 = 8;
 
 /// Each thread keeps freed memory of its own, so a node has at most one for so much of its budget.
