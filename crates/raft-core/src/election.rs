@@ -1,4 +1,20 @@
-//! Elections (§5.2, §5.4.1; pre-vote: dissertation §9.6).
+//! Elections (Raft paper §5.2, §5.4.1; pre-vote: dissertation §9.6).
+//!
+//! A follower that hears no leader for an election timeout tries to replace it, in two rounds. In the *pre-vote*, it
+//! asks whether the other nodes would vote for it, which changes no term and no vote. If a majority would, it raises
+//! its term, votes for itself, and asks for real votes. So a node that is cut off never raises its term, and deposes no
+//! leader when it returns.
+//!
+//! Any two majorities share a node. That node votes only once in a term, so a term has at most one leader. It also
+//! refuses a candidate whose log is less up to date than its own log, so the winner has every committed entry.
+//!
+//! # Invariants
+//!
+//! * A vote leaves a node only when it is durable. Otherwise the node could vote again after a crash.
+//! * A candidate asks for votes, and leads, only when its own term, vote and log are durable.
+//! * A node that hears its leader supports no candidate, except in a transfer of leadership.
+//! * A new leader appends an empty entry at once. The commit of this entry also commits the entries of earlier terms.
+//! * Timeouts decide only how soon a leader is found, never whether the election is safe.
 
 use alloc::collections::{BTreeSet, VecDeque};
 use core::time::Duration;

@@ -1,5 +1,23 @@
-//! The part of the log that is in memory: all entries after `base`. A snapshot covers the entries
-//! up to `base`. A running node never reads its log file, so the core needs no access to storage.
+//! The part of the log that is in memory.
+//!
+//! The log is a list of commands, numbered from 1. Each entry also has the term of the leader that created it. Index
+//! and term together identify an entry in all nodes, because a term has one leader, which uses each index once.
+//!
+//! ```text
+//! index   … 5 │ 6  7  8  9
+//! term    … 1 │ 1  2  2  4
+//!   snapshot  │ in memory        base is entry 5
+//! ```
+//!
+//! A snapshot covers at least the entries up to `base`. A running node never reads its log file, so the core needs no
+//! access to storage. The entries stay in the batches in which they arrived, so that the disk and the messages can
+//! share them.
+//!
+//! # Invariants
+//!
+//! * The indexes have no gap, from `base` on, and the terms never decrease.
+//! * The log grows only at its end. It loses entries at its end after a conflict, and at its start after a snapshot.
+//! * The log knows the index and the term of `base`, so an append that follows the snapshot can be checked.
 
 use alloc::collections::VecDeque;
 

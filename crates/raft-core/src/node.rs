@@ -1,4 +1,19 @@
-//! The consensus state of a member: its inputs, its effects, and the invariants between them.
+//! The consensus state of a member.
+//!
+//! A [`Node`] is a function of its inputs. [`Node::step`] takes a message, a request, the time or a finished write, and
+//! changes only the node. The resulting work collects in the effects until the driver takes it. Thus several inputs can
+//! share one write and one message to each peer. This module handles terms and roles, and passes each message to the
+//! module of its subject: elections, replication, reads, membership or snapshots.
+//!
+//! # Invariants
+//!
+//! * The term never decreases. A node that leaves its role ends the requests that waited for the role, each as refused
+//!   or unknown.
+//! * Only committed entries go to the state machine, and only such entries leave the start of the log: base ≤
+//!   `applying` ≤ `commit` ≤ last entry, and `applied` ≤ `applying`.
+//! * The durable index is never beyond the last entry, and a snapshot covers all entries before the log.
+//! * A message that promises something about the disk waits until term, vote and log are durable.
+//! * After a failed write, the node sends nothing, and refuses every request.
 
 mod view;
 

@@ -1,4 +1,18 @@
 //! Linearizable reads without a log entry (ReadIndex, dissertation §6.4).
+//!
+//! A leader cannot answer a read from its own state alone: another leader may have replaced it, and committed newer
+//! writes. So it first sends a round of heartbeats. If a majority answers in its term, no other leader had been elected
+//! when the read began. The leader then takes its present commit index, and the read waits until the state machine has
+//! applied this index. A follower asks the leader for this index, and answers from its own state.
+//!
+//! # Invariants
+//!
+//! * Only a round of heartbeats that began after a read arrived can confirm this read. All waiting reads share the next
+//!   round.
+//! * A new leader releases no read before it has committed an entry of its own term. Until then, its commit index may
+//!   be too low.
+//! * A follower's read never shares a `ReadIndex` request that left before the read arrived.
+//! * Safety depends on no clock.
 
 use crate::effects::{DropReason, ReadReady, Refusal};
 use crate::message::{Body, ReadId};

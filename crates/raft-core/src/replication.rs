@@ -1,4 +1,22 @@
 //! Replication and commitment (§5.3, §5.4).
+//!
+//! The leader appends each command to its log, and sends it to the followers. Each append has the index and the term of
+//! the preceding entry, `prev`. A follower accepts the append only if it has that entry. By induction, two logs that
+//! share an entry are equal up to this entry. After a rejection, the leader goes back until the logs match, and the
+//! follower replaces the rest.
+//!
+//! A follower acknowledges entries when they are durable. When a majority has an entry of the leader's term, that entry
+//! and all earlier entries are committed, and the nodes deliver them to the state machine.
+//!
+//! # Invariants
+//!
+//! * A leader never overwrites or removes entries at the end of its log.
+//! * A follower removes entries only at a conflict, and never a committed entry. An old or repeated append removes
+//!   nothing.
+//! * The leader counts replicas only for entries of its own term. A later leader could still replace an older entry,
+//!   although a majority has it (Figure 8).
+//! * The leader counts its own copy only when it is synced, so it can send entries before its own write has finished.
+//! * The commit index never decreases. The state machine gets each committed entry once, and in order.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

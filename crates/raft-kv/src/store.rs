@@ -1,14 +1,21 @@
-//! The ordered map, and its image in snapshots.
+//! The ordered map, and its image: a frozen copy, from which a snapshot is written.
 //!
-//! The map is a persistent data structure: a clone shares all data with its original and is created
-//! in constant time. So the server takes a snapshot image without stopping the following commands.
-//! The map is a B-tree whose nodes contain short keys directly. A search among a hundred thousand
-//! keys follows only a handful of pointers; a binary tree would follow several at each level. The
-//! store copies keys and values out of the command, because a small value would otherwise keep the
-//! whole message in memory. Only [`Store::apply_and_keep`] keeps a large value where it is.
+//! The map is a persistent data structure: a clone shares all data with its original and is created in constant time.
+//! So the server takes a snapshot image without stopping the following commands. The map is a B-tree whose branches and
+//! leaves contain short keys directly. A search among a hundred thousand keys follows only a handful of pointers; a
+//! binary tree would follow several at each level. The store copies keys and values out of the command, because a small
+//! value would otherwise keep the whole message in memory. Only [`Store::apply_and_keep`] shares the buffer of a large
+//! value with its command.
 //!
-//! A new store follows version 1 of the rules, and has only keys and values. Version 2 adds revisions,
-//! history, leases and the commands of [`crate::request`]. Version 3 adds the users and roles of [`crate::auth`].
+//! A new store follows version 1 of the rules, and has only keys and values. Version 2 adds revisions, history, leases
+//! and the commands of [`crate::request`]. Version 3 adds the users and roles of [`crate::auth`].
+//!
+//! # Invariants
+//!
+//! * The same commands in the same order give the same replies and the same image. The store reads no clock.
+//! * From version 2 on, a command that changes keys raises the revision by exactly 1, however many keys it changes.
+//! * A reader sees all changes of a command, or none, even if the store executes a long command in parts.
+//! * A command reads only the newest 1 MiB of the history, which every node has.
 
 mod authorization;
 mod execution;

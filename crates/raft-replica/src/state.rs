@@ -1,5 +1,17 @@
-//! The replicated state: the state machine, and the parts that every state machine needs: sessions,
-//! the log's time, and a hash by which replicas can be compared.
+//! The replicated state: the state machine, and the parts that every state machine needs: sessions, the time that
+//! leaders write into their entries, and a hash by which replicas can be compared.
+//!
+//! The state is a function of the committed entries. Nothing else enters it: the time and the random ids come from the
+//! entries too. So every replica has the same state at the same index, and a snapshot can replace the entries before
+//! it.
+//!
+//! # Invariants
+//!
+//! * The state applies each entry once, and in order. An entry of an unknown format ends the process.
+//! * The hash covers each applied entry and its result, so two replicas with different results almost certainly have
+//!   different hashes.
+//! * The level says which formats the cluster uses, and the version which rules the state machine follows. Both change
+//!   only by an entry, and never decrease. The cluster's id never changes.
 
 use std::io::{self, Read, Write};
 

@@ -1,9 +1,21 @@
 //! The driver owns the replica.
 //!
-//! All events of a node arrive here and get a single order. The driver waits for the first event
-//! and also takes all further events that have arrived. Then the replica processes them in one
-//! turn, and the driver executes the results in the order of their fields. It never waits for the
-//! disk, a peer or a client.
+//! All events of a node arrive here and get a single order. The driver waits for the first event and also takes the
+//! further events that have arrived, up to a limit. Then the replica processes them in one turn, and the driver carries
+//! out the resulting `Turn`: messages, a write, answers and snapshot jobs. It never waits for the disk, a peer or a
+//! client.
+//!
+//! # Invariants
+//!
+//! * Only the driver changes the replica. Services, peers and the threads of the disk reach it through bounded
+//!   channels.
+//! * Messages that promise nothing about this node's disk, such as a leader's appends, leave before the write begins,
+//!   so the followers write at the same time as the leader. All other messages leave only after the log's writer has
+//!   synced their data.
+//! * The driver publishes members, users and the applied index before the answers of a turn, because another thread
+//!   completes each answer with these data.
+//! * A leader with a slow disk transfers leadership. A write that takes 5 s ends the process, unless the disk is full.
+//!   So does a state that differs from the leader's state.
 
 mod admission;
 mod announce;

@@ -1,4 +1,16 @@
 //! Passes requests from the services to the driver.
+//!
+//! Connections run in many tasks, and only the driver may use the replica. So a service sends its request through a
+//! [`Handle`], together with a channel for the answer. The handle is also the place where a node refuses more load than
+//! it can hold.
+//!
+//! # Invariants
+//!
+//! * A write or a read has a permit for its memory from its arrival to its answer. Without a permit, or with a full
+//!   channel, it is refused as overloaded, and has no effect.
+//! * Small requests have additional memory, so large requests cannot shut them out.
+//! * A client's stream sends its writes in batches, which keep their order.
+//! * If the driver exits before it answers a write, the outcome is unknown, never "not done".
 
 mod answers;
 mod batch;

@@ -1,4 +1,15 @@
 //! The log's writer and its thread.
+//!
+//! A sync takes much longer than a request, so the writer shares it: the data that arrives during one write becomes the
+//! next write, up to a limit in bytes. The more clients there are, the larger the writes become, and no request waits
+//! for a timer. The writer has its own thread, so that a slow disk does not delay heartbeats.
+//!
+//! # Invariants
+//!
+//! * The writer writes data in the order in which the driver has sent it.
+//! * It hands a message that depends on a write to the driver only after the sync of this write.
+//! * A failed write or sync ends the process. On a full disk, the writer waits for space, and confirms nothing
+//!   meanwhile.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
