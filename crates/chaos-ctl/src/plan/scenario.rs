@@ -130,6 +130,7 @@ pub(crate) struct Random {
     /// The delay before each fault. It begins when the cluster is healthy again or, if faults may
     /// overlap, with the previous fault.
     pub(crate) every: DurationRange,
+    /// The steps from which the run draws. Each step has exactly one fault.
     #[cfg_attr(test, schemars(transform = super::schema::without_time))]
     pub(crate) faults: Vec<Step>,
 }

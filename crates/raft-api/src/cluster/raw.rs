@@ -1,6 +1,6 @@
 //! The structure of the file: its keys and the types of their values. Only the nodes are required.
 //! A section other than `tls` and `access` may also be present and empty. The comments of the keys are
-//! their descriptions in the published schema.
+//! their descriptions in the published schema, and so in the manual. A comment ends with the default, if there is one.
 
 pub(super) mod security;
 
@@ -17,11 +17,11 @@ use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 #[cfg_attr(test, schemars(title = "cluster.yaml"))]
 #[serde(deny_unknown_fields, expecting = "a mapping with `nodes` and other sections")]
 pub(super) struct File {
-    /// The version of the format.
+    /// The version of the format. Default: `1`.
     #[cfg_attr(test, schemars(range(min = 1, max = 1)))]
     pub(super) version: Option<u64>,
     pub(super) cluster: Option<Cluster>,
-    /// All nodes of a new cluster.
+    /// The members of a new cluster, 1 to 31. Once the cluster exists, its log records the members.
     #[cfg_attr(test, schemars(required))]
     pub(super) nodes: Option<Vec<Node>>,
     pub(super) raft: Option<Raft>,
@@ -33,8 +33,8 @@ pub(super) struct File {
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "Tls"))]
     pub(super) tls: Option<Tls>,
-    /// The rights of each client, by the name in its certificate. Without this section, every client with a
-    /// certificate has all rights.
+    /// The rights of each client, by the name in its certificate: `all`, or lists of prefixes. Without this section, every
+    /// client with a certificate has all rights.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "BTreeMap<String, Rights>"))]
     pub(super) access: Option<BTreeMap<String, Rights>>,
@@ -44,17 +44,17 @@ pub(super) struct File {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: name, host, base_port, listen")]
 pub(super) struct Cluster {
-    /// 1 to 64 letters, digits, `_`, `.` or `-`. Nodes of clusters with different names refuse each
-    /// other.
+    /// 1 to 64 letters, digits, `_`, `.` or `-`, beginning with neither `.` nor `-`. Nodes of clusters with different names
+    /// refuse each other. The name cannot change later. Default: `default`.
     pub(super) name: Option<String>,
-    /// The host of the nodes that have no address of their own.
+    /// The host of the nodes that have no address of their own: a name, an IPv4 address, or an IPv6 address in brackets.
+    /// Default: `127.0.0.1`.
     pub(super) host: Option<String>,
-    /// Node n uses this port + n for the other nodes, 100 above that for clients, and 200 above that
-    /// for health checks.
+    /// Node n without an address of its own uses this port + n for the other nodes. Default: `7000`.
     #[cfg_attr(test, schemars(range(max = 65535)))]
     pub(super) base_port: Option<u64>,
-    /// Where the nodes listen, if this is not the host of their addresses: for example 0.0.0.0 for all
-    /// IPv4 addresses of a machine, or `::` for IPv6 too.
+    /// Where the nodes listen, if other machines reach them through another address, as in containers: `0.0.0.0` for all
+    /// IPv4 addresses, or `"::"` for IPv6 too. Default: the address of the node.
     pub(super) listen: Option<String>,
 }
 
@@ -65,16 +65,16 @@ pub(super) struct Node {
     /// The node's id, from 1 on.
     #[cfg_attr(test, schemars(range(min = 1)))]
     pub(super) id: u64,
-    /// A short form of `peer`: `host:port`. Clients use port + 100 then, and health checks port + 200.
+    /// The address for the other nodes, as `host:port`. Default: `cluster.host`, with the port `cluster.base_port` + id.
     pub(super) addr: Option<String>,
-    /// The address for the other nodes.
+    /// Another name for `addr`.
     pub(super) peer: Option<String>,
-    /// The address for clients. `announced` means that only the node's own file contains it.
+    /// The address for clients. `announced` means that only the node's own file contains it. Default: the port of `addr` +
+    /// 100.
     pub(super) client: Option<String>,
-    /// The address for health checks and monitoring: `/livez`, `/readyz`, `/metrics` and `/status`. `off` means
-    /// that the node has none.
+    /// The address for health checks and metrics, or `off`. Default: the port of `addr` + 200.
     pub(super) http: Option<String>,
-    /// The name in etcd's list of members. By default, `n` and the id.
+    /// The name in etcd's list of members. It must be unique. Default: `n` and the id.
     pub(super) name: Option<String>,
     pub(super) listen: Option<Listen>,
     /// Environment variables that chaos-ctl sets for the node.
@@ -88,11 +88,11 @@ pub(super) struct Node {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: peer, client, http")]
 pub(super) struct Listen {
-    /// For the other nodes, as `host:port`.
+    /// The addresses for the other nodes, each as `host:port`. The port 0 means a free port.
     pub(super) peer: Option<Vec<String>>,
-    /// For clients.
+    /// The addresses for clients. `unix://PATH` is a Unix socket.
     pub(super) client: Option<Vec<String>>,
-    /// For health checks and monitoring.
+    /// The addresses for health checks and metrics.
     pub(super) http: Option<Vec<String>>,
 }
 
@@ -100,15 +100,17 @@ pub(super) struct Listen {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of protocol settings")]
 pub(super) struct Raft {
-    /// A follower draws its timeout from this range, again for each election. The range begins at
-    /// three heartbeats or more.
+    /// A follower starts an election after a random time from this range without a leader. The range must lie between three
+    /// heartbeats and 10m. It should begin at ten round trips or more: for a round trip of 200 ms, use `2-4s` with a
+    /// heartbeat of `200ms`. Default: `300-600ms`.
     pub(super) election_timeout: Option<DurationRange>,
-    /// The interval between the leader's heartbeats.
+    /// The interval between the leader's heartbeats, from 1ms to 1m. Default: `50ms`.
     pub(super) heartbeat: Option<HumanDuration>,
-    /// Whether the other nodes replace a leader at once if they notice that its process is gone.
+    /// Whether the followers start an election at once if the leader's process has exited. Default: `true`.
     pub(super) fast_failover: Option<bool>,
     pub(super) snapshot: Option<Snapshot>,
-    /// The maximum size of a write. The server refuses larger writes.
+    /// The largest write, from 1 KiB to 16 MiB. It counts the key, the value, and for `cas` the expected value. Default:
+    /// `4MiB`.
     pub(super) command_max: Option<ByteSize>,
 }
 
@@ -116,11 +118,12 @@ pub(super) struct Raft {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: entries, bytes, trailing")]
 pub(super) struct Snapshot {
-    /// A node makes a snapshot after this number of log entries.
+    /// A node also writes a snapshot after this number of entries, however large its state is. Default: no limit.
     pub(super) entries: Option<Count>,
-    /// A node makes a snapshot after this size of log entries, too.
+    /// A node writes a snapshot when its new entries reach this size, and twice the size of its last snapshot. It writes
+    /// the snapshot earlier if a restart would take too long, or if memory is short. From 4 KiB to 1 TiB. Default: `32MiB`.
     pub(super) bytes: Option<ByteSize>,
-    /// The number of entries that a node keeps after a snapshot, for followers that are slightly behind.
+    /// The number of entries that a node keeps after a snapshot for slow followers, up to 32 MiB. Default: `10k`.
     pub(super) trailing: Option<Count>,
 }
 
@@ -128,20 +131,22 @@ pub(super) struct Snapshot {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of storage settings")]
 pub(super) struct Storage {
-    /// The directory for the data of a node, with `{name}` and `{id}`. A relative path begins at the
-    /// directory of this file.
+    /// The data directory of a node. It must contain `{id}` if nodes share a host. Default: `.raft/{name}/n{id}`.
     pub(super) dir: Option<String>,
-    /// The size of a file of the log.
+    /// The size of a file of the log, from 64 KiB to 1 GiB. Default: `64MiB`.
     pub(super) segment: Option<ByteSize>,
-    /// The memory that a node should not exceed for its state, its log and its snapshots. Near this limit, the leader
-    /// delays writes. By default, half of the memory that the process may use.
+    /// The limit for the state, the history, the log and a running snapshot together; 64 MiB or more. The process needs up
+    /// to twice as much. Default: half of the memory that the process may use.
     pub(super) memory: Option<ByteSize>,
-    /// The maximum size of all keys and values, with 160 bytes for each key. The leader refuses writes that would exceed it, and accepts writes that
-    /// free space. By default, two thirds of `memory`.
+    /// The limit for all keys and values, with an overhead for each key; 4 KiB or more. The leader refuses writes that
+    /// would exceed it. A node lowers a larger quota to three quarters of `memory`, or of the default of `memory` if that
+    /// is more. Default: two thirds of `memory`.
     pub(super) quota: Option<ByteSize>,
-    /// The maximum size of the history of changes in memory, for watches and for reads at old revisions.
+    /// The limit for the history of changes in memory; 1 MiB or more. The history also gets at most a quarter of the
+    /// `memory` that the keys and values leave. Default: `64MiB`.
     pub(super) history: Option<ByteSize>,
-    /// The maximum size of the history in snapshots and backups.
+    /// The limit for the history in snapshots and backups, from 1 MiB to `history`. With more, watchers survive a restart
+    /// more often, but writes are slower. Default: `1MiB`.
     pub(super) history_saved: Option<ByteSize>,
 }
 
@@ -149,15 +154,16 @@ pub(super) struct Storage {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of settings for etcd's API")]
 pub(super) struct Etcd {
-    /// The maximum size of a request that writes. By default, `raft.command_max`.
+    /// The largest request that writes, up to `raft.command_max`. Default: `raft.command_max`.
     pub(super) request_max: Option<ByteSize>,
-    /// The maximum number of comparisons of a transaction, and of operations in each branch.
+    /// The maximum number of comparisons of a transaction, and of operations in each branch. Default: `128`.
     pub(super) operations_max: Option<Count>,
-    /// The time without events after which a watch gets a progress notification, if it has asked for them.
+    /// The time without events after which a watch gets a progress notification, if it has asked for them; 100ms or more.
+    /// Default: `5s`.
     pub(super) progress_interval: Option<HumanDuration>,
-    /// The leader compacts the revisions that are older than this.
+    /// The leader compacts the revisions that are older than this; 100ms or more. `storage.history` always applies.
     pub(super) keep_age: Option<HumanDuration>,
-    /// The leader compacts all but this number of revisions.
+    /// Instead of `keep_age`: the leader compacts all but this number of revisions.
     pub(super) keep_revisions: Option<Count>,
 }
 
@@ -168,17 +174,17 @@ pub(super) struct Auth {
     /// A file with the password of the user root. The node gives root this password, and enables authentication:
     /// at its start, and when the file changes.
     pub(super) root_password_file: Option<String>,
-    /// The cost of the hashes of new passwords. Each step doubles the time of a login.
+    /// The cost of the hashes of new passwords, from 4 to 31. Each step doubles the time of a login. Default: `10`.
     #[cfg_attr(test, schemars(range(min = 4, max = 31)))]
     pub(super) bcrypt_cost: Option<u64>,
-    /// The time without use after which a token ends. With `jwt`, the time after the login.
+    /// The time without use after which a token ends; 1s or more. With `jwt`, the time after the login. Default: `5m`.
     pub(super) token_ttl: Option<HumanDuration>,
     pub(super) jwt: Option<Jwt>,
-    /// Whether a client without a token is the user that its certificate names.
+    /// Whether a client without a token is the user that its certificate names. Default: `true`.
     pub(super) certificates: Option<bool>,
 }
 
-/// A key for tokens that all nodes share. By default, each process draws a key of its own.
+/// A key for tokens that all nodes share. Without it, each process draws a key of its own.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: method, private_key, public_key")]
@@ -188,7 +194,7 @@ pub(super) struct Jwt {
     /// The file with the private key in PEM format, or with the secret of an HS method. Without it, no user can
     /// log in at this node.
     pub(super) private_key: Option<String>,
-    /// The file with the public key or a certificate. By default, the public half of the private key.
+    /// The file with the public key or a certificate. Default: the public half of the private key.
     pub(super) public_key: Option<String>,
 }
 
@@ -196,9 +202,10 @@ pub(super) struct Jwt {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: bin, ready_timeout, stop, logs")]
 pub(super) struct Runner {
-    /// The server program: a name or a path.
+    /// The server program that chaos-ctl starts: a path, or a name to look for beside chaos-ctl, in `target/` and in
+    /// `PATH`. Default: `raft-server`.
     pub(super) bin: Option<String>,
-    /// How long chaos-ctl waits until the nodes are ready.
+    /// How long chaos-ctl waits until the nodes are ready, from 1ms to 1h. Default: `10s`.
     pub(super) ready_timeout: Option<HumanDuration>,
     pub(super) stop: Option<Stop>,
     pub(super) logs: Option<Logs>,
@@ -208,7 +215,7 @@ pub(super) struct Runner {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: grace")]
 pub(super) struct Stop {
-    /// How long chaos-ctl waits for a node that it has asked to stop. Then it kills the node.
+    /// How long chaos-ctl waits between SIGTERM and SIGKILL, from 1ms to 1h. Default: `5s`.
     pub(super) grace: Option<HumanDuration>,
 }
 
@@ -216,7 +223,7 @@ pub(super) struct Stop {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: dir")]
 pub(super) struct Logs {
-    /// The directory for the nodes' logs, with `{name}`.
+    /// The directory in which chaos-ctl keeps the logs of the nodes. Default: `.raft/{name}/logs`.
     pub(super) dir: Option<String>,
 }
 

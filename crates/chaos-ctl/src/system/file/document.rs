@@ -32,18 +32,19 @@ pub(crate) struct Document {
     version: u32,
     /// Letters, digits, `-` and `_`.
     pub(crate) name: String,
-    /// The number of nodes. Without it, the scenario decides.
+    /// The number of nodes, from 1 to 9. Default: that of the scenario, 3 or 5.
     #[cfg_attr(test, schemars(range(min = 1, max = 9)))]
     pub(crate) nodes: Option<u16>,
-    /// The loopback address at which the nodes listen: the variable HOST.
+    /// The loopback address at which the nodes listen: the variable HOST. Default: `127.0.0.1`.
     #[serde(default = "localhost")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) host: IpAddr,
-    /// The time until the cluster must be healthy, at the start and after a fault.
+    /// The time until the cluster must be healthy, at the start and after a fault. A node must also exit in this time when
+    /// a restart sends it SIGTERM. Default: `1m`.
     #[serde(default = "minute")]
     pub(crate) timeout: HumanDuration,
-    /// A name for each TCP port of a node. With the name PEER, the variable PEER has the node's own
-    /// port, and `PEER_2` has that of node 2. With templates, the default is CLIENT, PEER and HTTP.
+    /// A name for each TCP port of a node, at most six. chaos-ctl chooses the numbers. Default: CLIENT, PEER and HTTP, but
+    /// only for a server on this project's library.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(length(min = 1, max = 6)))]
     pub(crate) ports: Vec<String>,
@@ -55,23 +56,22 @@ pub(crate) struct Document {
     /// Variables that repeat a text for several nodes.
     #[serde(default)]
     pub(crate) lists: BTreeMap<String, List>,
-    /// A script for `sh -eu` that runs one node in the foreground. It also gets the variables ID,
-    /// DIR (its working directory), DATA (which a power loss affects) and HERE (the directory of
-    /// this file). With templates, the default starts PROGRAM, or else the program `name`.
+    /// A script that runs one node in the foreground. Default: only for a server on this project's library: it starts
+    /// PROGRAM, or else the program `name`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) start: String,
-    /// A script for `sh -eu` that answers requests with lines of JSON. It gets the variables of one
-    /// node. A server on this project's library needs only the templates `append` and `list`.
+    /// A script that answers requests with lines of JSON. It gets the variables of one node. A server on this project's
+    /// library needs only the templates `append` and `list`.
     #[cfg_attr(test, schemars(with = "schema::Client"))]
     pub(crate) client: ClientKind,
-    /// The requests that the script answers: put and get, optionally with cas, or append and list.
-    /// Both sets may have status. The default is put and get.
+    /// The requests that the client answers: put and get, optionally with cas, or append and list. You may add status to
+    /// either set. Default: `[put, get]`.
     pub(crate) operations: Option<BTreeSet<Operation>>,
-    /// A failed check that the system does not promise is shown, but does not fail the run. The
-    /// default is durable and linearizable.
+    /// The guarantees that decide the verdict. `durable` means that no acknowledged write is lost. A run shows a failed
+    /// check that the system does not promise, but can still pass. Default: `[durable, linearizable]`.
     pub(crate) promises: Option<BTreeSet<Promise>>,
-    /// Whether a power loss also undoes the creation, renaming and removal of files whose directory
-    /// was not synced.
+    /// Whether a power loss also undoes the creation, renaming and removal of files whose directory was not synced.
+    /// Default: `false`.
     #[serde(default)]
     pub(crate) strict_names: bool,
 }
@@ -93,9 +93,9 @@ fn minute() -> HumanDuration {
 pub(crate) struct List {
     /// The text for each node.
     pub(crate) all: Option<String>,
-    /// The text for each node except the one that gets the variable.
+    /// The text for each other node. Its variables, such as `$ID`, are those of the other node.
     pub(crate) others: Option<String>,
-    /// The text between two nodes.
+    /// The text between two nodes. Default: a comma.
     #[serde(default = "comma")]
     pub(crate) join: String,
 }

@@ -19,16 +19,19 @@ pub(in crate::cluster) enum Tls {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping with `dir`, or with `clients` and `peers`")]
 pub(in crate::cluster) struct TlsSettings {
-    /// The directory with the certificates. A relative path begins at the directory of this file.
+    /// The directory with the certificates of `raft-server certs`.
     pub(in crate::cluster) dir: Option<String>,
-    /// The name of the cluster in its certificates. By default, the cluster's name.
+    /// The name of the cluster in its certificates. Set it if `cluster.name` cannot be part of a DNS name. Default:
+    /// `cluster.name`.
     pub(in crate::cluster) name: Option<String>,
-    /// Whether nodes and clients also accept connections without TLS, while a running cluster changes to
-    /// TLS.
+    /// Whether nodes and clients also accept connections without TLS, while a running cluster changes to TLS. Default:
+    /// `false`.
     pub(in crate::cluster) optional: Option<bool>,
-    /// How long a running node still trusts an authority that has left `ca.crt`.
+    /// How long a running node still trusts an authority that has left `ca.crt`, up to 1h. Set it if machines can miss a
+    /// step of a replacement of the authority. Default: `0s`.
     pub(in crate::cluster) overlap: Option<HumanDuration>,
-    /// Further host names for the certificates of all nodes, such as that of a load balancer.
+    /// Further host names that `raft-server certs` writes into the certificates of all nodes, such as that of a load
+    /// balancer, or `*.DOMAIN`.
     pub(in crate::cluster) hosts: Option<Vec<String>>,
     /// Instead of `dir`: TLS at the port for clients, with certificates that name hosts.
     pub(in crate::cluster) clients: Option<PortSettings>,
@@ -40,13 +43,13 @@ pub(in crate::cluster) struct TlsSettings {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping with `cert`, `key` and other settings")]
 pub(in crate::cluster) struct PortSettings {
-    /// The file with the node's certificate. A relative path begins at the directory of this file.
+    /// The file with the node's certificate.
     pub(in crate::cluster) cert: String,
-    /// The file with its private key.
+    /// The file with the node's private key.
     pub(in crate::cluster) key: String,
     /// The file with the authorities. With it, the other end needs a certificate. Peers require it.
     pub(in crate::cluster) ca: Option<String>,
-    /// Only for peers: the certificate with which the node connects. By default, `cert`.
+    /// Only for peers: the certificate with which the node connects. Default: `cert`.
     pub(in crate::cluster) client_cert: Option<String>,
     /// The private key for `client_cert`.
     pub(in crate::cluster) client_key: Option<String>,
@@ -54,17 +57,19 @@ pub(in crate::cluster) struct PortSettings {
     pub(in crate::cluster) allowed_names: Option<Vec<String>>,
     /// The other end needs a certificate for one of these hosts.
     pub(in crate::cluster) allowed_hosts: Option<Vec<String>>,
-    /// Only for peers: whether a peer that connects needs a certificate for the host of its address.
+    /// Only for peers: whether a peer that connects needs a certificate for the host of its address. Default: `true`.
     pub(in crate::cluster) check_host: Option<bool>,
-    /// Only for peers: with false, they need no `ca`. Their connections are encrypted, but anyone can be a peer.
+    /// Only for peers: with false, they need no `ca`. Their connections are encrypted, but anyone can be a peer. Default:
+    /// `true`.
     pub(in crate::cluster) verify: Option<bool>,
     /// Only for clients: addresses at which the node listens without TLS, as `host:port`.
     pub(in crate::cluster) plain: Option<Vec<String>>,
-    /// The oldest allowed version. By default, TLS1.2.
+    /// The oldest allowed version. Default: `TLS1.2`.
     pub(in crate::cluster) min_version: Option<Version>,
-    /// The newest allowed version. By default, TLS1.3.
+    /// The newest allowed version. Default: `TLS1.3`.
     pub(in crate::cluster) max_version: Option<Version>,
-    /// The allowed cipher suites, by their names at IANA.
+    /// The allowed cipher suites, by their names at IANA. A list without a suite of TLS 1.3 restricts only TLS 1.2.
+    /// Default: all.
     pub(in crate::cluster) cipher_suites: Option<Vec<String>>,
 }
 
