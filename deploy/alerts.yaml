@@ -1,4 +1,4 @@
-# Alerts for Prometheus. docs/monitoring.md says what to do for each of them.
+# Alerts for Prometheus. docs/reference/monitoring.md says what to do for each of them.
 # The name of each scrape job must begin with `raft`, and each cluster needs a job of its own.
 groups:
   - name: raft
@@ -11,27 +11,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: no node knows a leader, so clients cannot write"
-          runbook: docs/monitoring.md#raftnoleader
+          runbook: docs/reference/monitoring.md#raftnoleader
       - alert: RaftNodeDown
         expr: up{job=~"raft.*"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} does not answer"
-          runbook: docs/monitoring.md#raftnodedown
+          runbook: docs/reference/monitoring.md#raftnodedown
       - alert: RaftNodeRestarts
         expr: changes(process_start_time_seconds{job=~"raft.*"}[15m]) >= 3
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} has restarted {{ $value }} times in 15 minutes"
-          runbook: docs/monitoring.md#raftnoderestarts
+          runbook: docs/reference/monitoring.md#raftnoderestarts
       # A rolling restart of five nodes changes the leader up to six times.
       - alert: RaftLeaderChanges
         expr: max by (job) (increase(raft_leader_changes_total[15m])) > 8
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: the leader has changed {{ $value | printf \"%.0f\" }} times in 15 minutes"
-          runbook: docs/monitoring.md#raftleaderchanges
+          runbook: docs/reference/monitoring.md#raftleaderchanges
       # The leader also knows the members that have left the targets. RaftNodeDown reports a target that does not answer.
       - alert: RaftPeerUnreachable
         expr: |
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.peer }} does not answer the leader"
-          runbook: docs/monitoring.md#raftpeerunreachable
+          runbook: docs/reference/monitoring.md#raftpeerunreachable
       - alert: RaftPeerBehind
         expr: |
           (raft_peer_behind_entries > 100000 and delta(raft_peer_behind_entries[10m]) >= 0)
@@ -50,7 +50,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.peer }} lacks {{ $value | printf \"%.0f\" }} entries and does not catch up"
-          runbook: docs/monitoring.md#raftpeerbehind
+          runbook: docs/reference/monitoring.md#raftpeerbehind
       - alert: RaftSyncSlow
         expr: |
           histogram_quantile(0.99, sum by (job, instance, le) (rate(raft_stage_seconds_bucket{stage="fsync"}[5m]))) > 0.1
@@ -58,14 +58,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: one in a hundred syncs on node {{ $labels.instance }} takes {{ $value | humanizeDuration }} or more"
-          runbook: docs/monitoring.md#raftsyncslow
+          runbook: docs/reference/monitoring.md#raftsyncslow
       - alert: RaftOverloaded
         expr: sum by (job, instance) (rate(raft_requests_total{end="overloaded"}[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} refuses requests, because too many wait"
-          runbook: docs/monitoring.md#raftoverloaded
+          runbook: docs/reference/monitoring.md#raftoverloaded
       - alert: RaftDiskFills
         expr: |
           predict_linear(raft_disk_free_bytes[6h], 24 * 3600) < 0
@@ -74,50 +74,50 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} will be full within a day"
-          runbook: docs/monitoring.md#raftdiskfills
+          runbook: docs/reference/monitoring.md#raftdiskfills
       - alert: RaftDiskFull
         expr: raft_disk_short > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} is full"
-          runbook: docs/monitoring.md#raftdiskfull
+          runbook: docs/reference/monitoring.md#raftdiskfull
       - alert: RaftQuota
         expr: max by (job) (raft_state_bytes / raft_state_quota_bytes) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: keys and values use {{ $value | humanizePercentage }} of the quota"
-          runbook: docs/monitoring.md#raftquota
+          runbook: docs/reference/monitoring.md#raftquota
       - alert: RaftVersionsDiffer
         expr: count by (job) (count by (job, version) (raft_build_info)) > 1
         for: 12h
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: the nodes run different versions"
-          runbook: docs/monitoring.md#raftversionsdiffer
+          runbook: docs/reference/monitoring.md#raftversionsdiffer
       - alert: RaftTlsFilesUnusable
         expr: raft_tls_files_unusable == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: node {{ $labels.instance }} cannot use its changed certificates or rights"
-          runbook: docs/monitoring.md#rafttlsfilesunusable
+          runbook: docs/reference/monitoring.md#rafttlsfilesunusable
       - alert: RaftRightsDiffer
         expr: count by (job) (count_values by (job) ("checksum", raft_rights_checksum > 0)) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: the nodes give different rights to clients"
-          runbook: docs/monitoring.md#raftrightsdiffer
+          runbook: docs/reference/monitoring.md#raftrightsdiffer
       - alert: RaftCertificateExpired
         expr: (raft_certificate_expiry_seconds > 0) <= time()
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the authority in ca.crt{{ else }}the certificate{{ end }} of node {{ $labels.instance }} has expired'
-          runbook: docs/monitoring.md#raftcertificateexpired
+          runbook: docs/reference/monitoring.md#raftcertificateexpired
       - alert: RaftCertificateExpires
         expr: (raft_certificate_expiry_seconds > time()) - time() < 30 * 24 * 3600
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the authority in ca.crt{{ else }}the certificate{{ end }} of node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
-          runbook: docs/monitoring.md#raftcertificateexpires
+          runbook: docs/reference/monitoring.md#raftcertificateexpires

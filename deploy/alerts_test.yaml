@@ -17,7 +17,7 @@ tests:
           - exp_labels: {severity: critical, job: raft}
             exp_annotations:
               summary: "raft: no node knows a leader, so clients cannot write"
-              runbook: docs/monitoring.md#raftnoleader
+              runbook: docs/reference/monitoring.md#raftnoleader
 
   - name: one node does not answer, and later no node
     interval: 1m
@@ -35,14 +35,14 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
               summary: "raft: node b does not answer"
-              runbook: docs/monitoring.md#raftnodedown
+              runbook: docs/reference/monitoring.md#raftnodedown
       - eval_time: 14m
         alertname: RaftNoLeader
         exp_alerts:
           - exp_labels: {severity: critical, job: raft}
             exp_annotations:
               summary: "raft: no node knows a leader, so clients cannot write"
-              runbook: docs/monitoring.md#raftnoleader
+              runbook: docs/reference/monitoring.md#raftnoleader
 
   - name: node a restarts once, and node b again and again
     interval: 1m
@@ -56,7 +56,7 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
               summary: "raft: node b has restarted 3 times in 15 minutes"
-              runbook: docs/monitoring.md#raftnoderestarts
+              runbook: docs/reference/monitoring.md#raftnoderestarts
 
   - name: a rolling restart, and a cluster whose leader changes every minute
     interval: 1m
@@ -71,7 +71,7 @@ tests:
           - exp_labels: {severity: warning, job: raft-2}
             exp_annotations:
               summary: "raft-2: the leader has changed 15 times in 15 minutes"
-              runbook: docs/monitoring.md#raftleaderchanges
+              runbook: docs/reference/monitoring.md#raftleaderchanges
 
   - name: node 2 runs without a connection, node 3 does not run, and node 4 has left the targets
     interval: 1m
@@ -95,18 +95,18 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "2"}
             exp_annotations:
               summary: "raft: node 2 does not answer the leader"
-              runbook: docs/monitoring.md#raftpeerunreachable
+              runbook: docs/reference/monitoring.md#raftpeerunreachable
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "4"}
             exp_annotations:
               summary: "raft: node 4 does not answer the leader"
-              runbook: docs/monitoring.md#raftpeerunreachable
+              runbook: docs/reference/monitoring.md#raftpeerunreachable
       - eval_time: 20m
         alertname: RaftPeerBehind
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "2"}
             exp_annotations:
               summary: "raft: node 2 lacks 1000000 entries and does not catch up"
-              runbook: docs/monitoring.md#raftpeerbehind
+              runbook: docs/reference/monitoring.md#raftpeerbehind
 
   - name: a node catches up
     interval: 1m
@@ -132,7 +132,7 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: a}
             exp_annotations:
               summary: "raft: one in a hundred syncs on node a takes 235ms or more"
-              runbook: docs/monitoring.md#raftsyncslow
+              runbook: docs/reference/monitoring.md#raftsyncslow
 
   - name: node a is overloaded for a minute, and node b permanently
     interval: 1m
@@ -147,7 +147,7 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
               summary: "raft: node b refuses requests, because too many wait"
-              runbook: docs/monitoring.md#raftoverloaded
+              runbook: docs/reference/monitoring.md#raftoverloaded
 
   - name: the disk of node a is nearly full, and the disk of node b fills
     interval: 1m
@@ -167,14 +167,14 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
               summary: "raft: the disk of node b will be full within a day"
-              runbook: docs/monitoring.md#raftdiskfills
+              runbook: docs/reference/monitoring.md#raftdiskfills
       - eval_time: 500m
         alertname: RaftDiskFull
         exp_alerts:
           - exp_labels: {severity: critical, job: raft, instance: b}
             exp_annotations:
               summary: "raft: the disk of node b is full"
-              runbook: docs/monitoring.md#raftdiskfull
+              runbook: docs/reference/monitoring.md#raftdiskfull
 
   - name: the data fills the quota
     interval: 1m
@@ -189,7 +189,7 @@ tests:
           - exp_labels: {severity: warning, job: raft}
             exp_annotations:
               summary: "raft: keys and values use 90% of the quota"
-              runbook: docs/monitoring.md#raftquota
+              runbook: docs/reference/monitoring.md#raftquota
 
   - name: an update that nobody finishes
     interval: 1m
@@ -204,7 +204,7 @@ tests:
           - exp_labels: {severity: warning, job: raft}
             exp_annotations:
               summary: "raft: the nodes run different versions"
-              runbook: docs/monitoring.md#raftversionsdiffer
+              runbook: docs/reference/monitoring.md#raftversionsdiffer
 
   - name: node a has unusable files for a moment, and node b for good
     interval: 1m
@@ -219,7 +219,7 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
               summary: "raft: node b cannot use its changed certificates or rights"
-              runbook: docs/monitoring.md#rafttlsfilesunusable
+              runbook: docs/reference/monitoring.md#rafttlsfilesunusable
 
   - name: a revocation reaches node a, and node b after five minutes, but never node c of the other cluster
     interval: 1m
@@ -236,7 +236,7 @@ tests:
           - exp_labels: {severity: warning, job: raft-2}
             exp_annotations:
               summary: "raft-2: the nodes give different rights to clients"
-              runbook: docs/monitoring.md#raftrightsdiffer
+              runbook: docs/reference/monitoring.md#raftrightsdiffer
 
   - name: a certificate and an authority expire after ten minutes, and node c does not use TLS
     interval: 1m
@@ -253,11 +253,11 @@ tests:
           - exp_labels: {severity: critical, job: raft, instance: a, of: node}
             exp_annotations:
               summary: "raft: the certificate of node a has expired"
-              runbook: docs/monitoring.md#raftcertificateexpired
+              runbook: docs/reference/monitoring.md#raftcertificateexpired
           - exp_labels: {severity: critical, job: raft, instance: b, of: ca}
             exp_annotations:
               summary: "raft: the authority in ca.crt of node b has expired"
-              runbook: docs/monitoring.md#raftcertificateexpired
+              runbook: docs/reference/monitoring.md#raftcertificateexpired
 
   - name: the certificate of node b expires after 30 days and 2 hours, and node c does not use TLS
     interval: 1h
@@ -272,4 +272,4 @@ tests:
           - exp_labels: {severity: warning, job: raft, instance: b, of: node}
             exp_annotations:
               summary: "raft: the certificate of node b expires in 29d 22h 0m 0s"
-              runbook: docs/monitoring.md#raftcertificateexpires
+              runbook: docs/reference/monitoring.md#raftcertificateexpires

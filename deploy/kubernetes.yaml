@@ -1,4 +1,4 @@
-# A cluster of three nodes for Kubernetes 1.28 or later: docs/kubernetes.md describes its use.
+# A cluster of three nodes for Kubernetes 1.28 or later: docs/guides/helm.md describes its use.
 # scripts/check-chart --write generates this file from the Helm chart.
 ---
 apiVersion: networking.k8s.io/v1

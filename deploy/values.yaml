@@ -1,4 +1,4 @@
-# docs/kubernetes.md describes the chart. The name of the release is the name of the cluster and of its objects.
+# docs/guides/helm.md describes the chart. The name of the release is the name of the cluster and of its objects.
 image: raft:0.1.2
 imagePullSecrets: []
 
@@ -8,7 +8,7 @@ replicas: 3
 # The end of the full host names. With "", the names work only in the namespace of the cluster. Do not change it after the installation.
 clusterDomain: cluster.local
 
-# Further keys of the cluster file (docs/configuration.md), such as `access` or `raft`.
+# Further keys of the cluster file (docs/reference/settings.md), such as `access` or `raft`.
 # For pods with IPv6 addresses only, write `cluster: {listen: "::"}`.
 config: {}
 

@@ -71,6 +71,8 @@ def compare(client: Path, clusters: list[Etcd], args: argparse.Namespace) -> Non
         for row, pair in zip(ROWS, figures, strict=True):
             for at in (number % 2, 1 - number % 2):
                 pair[at].append(measure(client, clusters[at], row, args.seconds))
+    machine = common.machine(clusters[0].place)["cpu"]
+    print(f"Command: `scripts/bench-etcd-api`, {common.today()}; commit {common.commit()}; {machine}; {args.rounds} rounds of {args.seconds} s.\n")
     print("| values of 256 B | this project | etcd | this project / etcd |\n|---|---|---|---|")
     for (name, _, _), (ours, theirs) in zip(ROWS, figures, strict=True):
         ratios = [one / other for one, other in zip(ours, theirs, strict=True)]

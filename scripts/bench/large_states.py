@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import common
-from common import Cluster, Refused, figure, say
+from common import Cluster, Refused, figure
 from goals import MIB
 
 ABOUT = """\
@@ -171,7 +171,7 @@ def run() -> None:
     args = parsed()
     bin_dir = common.programs("raft-server", "raft-client")
     with common.Workplace(args.dir) as place:
-        say(f"{common.today()}, commit {common.commit()}, {common.machine(place)['cpu']}")
+        print(f"Command: `scripts/bench-large-states`, {common.today()}; commit {common.commit()}; {common.machine(place)['cpu']}.\n")
         print("| keys | value | nodes | writes/s | p99, ms | longest pause, ms | peak memory, MiB | best restart, s | worst restart, s | new member, s |")
         print("|---" * 10 + "|", flush=True)
         for name in args.only:

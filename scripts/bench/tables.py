@@ -246,15 +246,15 @@ def headline(run: Run) -> str:
     if not (ours and same and theirs and run.kills):
         return ""
     _, value_bytes, clients = HEADLINE
-    rate = f"writes per second, {clients} clients, values of {common.bytes_in_words(value_bytes)}"
+    rate = f"writes per second by {clients} clients of etcd's API, with values of {common.bytes_in_words(value_bytes)}"
     outages = [f"{figure(run.kills[name]['median_ms'])} ms" for name in ("ours", "etcd")]
     rows: list[list[object]] = [
-        [f"{rate}, the same requests for both", figure(same.median), figure(theirs.median)],
-        ["the same with our client, whose concurrent writes share messages", figure(ours.median), "–"],
+        [rate, figure(same.median), figure(theirs.median)],
+        ["the same with this project's own client", figure(ours.median), "–"],
         ["time without a write after the leader's process is killed", *outages],
     ]
-    where = f"medians; three nodes and their clients on one {run.about['machine']['cores']}-core machine"
-    return table([where, f"this project, profile `{run.about['profile']}`", f"etcd {run.about['etcd']}"], rows)
+    where = f"three nodes and their clients on one machine with {run.about['machine']['cores']} cores"
+    return table([where, "this project", f"etcd {run.about['etcd']}"], rows)
 
 
 def report(run: Run) -> str:

@@ -49,7 +49,7 @@ parts, for --only:
 
 ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
 and builds nothing. A run without options and without RAFT_BIN also writes its figures into docs/measured/etcd.json,
-docs/performance.md and README.md. Do not use the machine during the measurement.
+docs/reference/performance.md and README.md. Do not use the machine during the measurement.
 Compare only figures of the same table.
 """
 

@@ -2792,7 +2792,7 @@ pub mod kv_client {
     /// A request that was not served ends with a gRPC error, never with a response. The trailing metadata
     /// `raft-header-bin` then contains a Header with the reason. UNAVAILABLE with this header means that the
     /// request had no effect. UNKNOWN and DEADLINE_EXCEEDED mean that a write may or may not take effect. See
-    /// docs/api.md.
+    /// docs/reference/api.md.
     #[derive(Debug, Clone)]
     pub struct KvClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -3060,7 +3060,7 @@ pub mod kv_server {
     /// A request that was not served ends with a gRPC error, never with a response. The trailing metadata
     /// `raft-header-bin` then contains a Header with the reason. UNAVAILABLE with this header means that the
     /// request had no effect. UNKNOWN and DEADLINE_EXCEEDED mean that a write may or may not take effect. See
-    /// docs/api.md.
+    /// docs/reference/api.md.
     #[derive(Debug)]
     pub struct KvServer<T> {
         inner: Arc<T>,

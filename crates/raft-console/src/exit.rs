@@ -54,7 +54,7 @@ pub enum ProgramExit {
 }
 
 impl ProgramExit {
-    /// The exit code of the program. `docs/troubleshooting.md` explains the codes.
+    /// The exit code of the program. `docs/reference/programs.md` explains the codes.
     pub fn exit_code(self) -> u8 {
         match self {
             Self::Done => 0,
@@ -209,7 +209,7 @@ mod tests {
     fn exit_codes_match_help_and_manual() {
         let codes = Vec::from_iter(BTreeSet::from(TABLE.map(|(_, it, ..)| it.exit_code())));
         assert_eq!(codes, MEANINGS.map(|(code, _)| code));
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/troubleshooting.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/programs.md");
         let page = std::fs::read_to_string(page).unwrap();
         let rows = page.split_once("## Exit codes").unwrap().1.lines();
         let listed = rows.filter_map(|row| row.split('|').nth(1)?.trim().parse().ok());

@@ -33,7 +33,7 @@
 //! | its clients | [`client::connect`] and [`client::TypedClient`] |
 //! | its tests | [`testing::Cluster`] and [`testing::assert_deterministic`] |
 //!
-//! `docs/guide.md` has complete examples.
+//! `docs/guides/state-machine.md` has complete examples.
 //!
 //! # Inside a node
 //!

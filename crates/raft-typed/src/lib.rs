@@ -51,7 +51,7 @@ use serde::de::DeserializeOwned;
 /// # Encoding
 ///
 /// Commands, replies, queries and answers are JSON, so their maps need strings or integers as keys. Snapshots are
-/// `MessagePack`, which allows any key. Both contain the names of fields and variants. `docs/state-machine.md` lists the
+/// `MessagePack`, which allows any key. Both contain the names of fields and variants. `docs/reference/state-machine.md` lists the
 /// types that these encodings do not keep, and the changes of a type that are safe.
 pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static {
     /// The name of the state machine, which must not be empty. The data contains it, and a program refuses the data and

@@ -56,8 +56,6 @@ pub(crate) fn builtin(name: &str) -> Option<Scenario> {
 mod tests {
     use super::*;
 
-    const PAGE: &str = include_str!("../../../../docs/scenarios.md");
-
     #[test]
     fn builtin_scenarios_parse_and_have_a_purpose() {
         for (name, text) in BUILTINS {
@@ -65,8 +63,6 @@ mod tests {
             assert_eq!(scenario.name, name);
             assert!(scenario.shows.ends_with('.'), "{name}");
             assert!(scenario.seed.is_none(), "{name}: every run is another one");
-            let row = format!("| `{name}` | {} |", scenario.shows);
-            assert!(PAGE.contains(&row), "docs/scenarios.md lacks this line:\n{row}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The file in which a node says why it exits. `docs/operations.md` describes it.
+//! The file in which a node says why it exits. `docs/reference/nodes.md` describes it.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -122,7 +122,9 @@ async fn try_operations(system: &System, id: NodeId, client: &mut Client) -> Res
             None => break,
             Some(what) if deadline < Instant::now() => {
                 let what = format!("without any fault, the client of {id} {what}");
-                return Err(Failure::usage(what).hint("docs/systems.md describes the answers"));
+                return Err(
+                    Failure::usage(what).hint("docs/reference/systems.md describes the answers")
+                );
             }
             Some(_) => sleep(Duration::from_millis(200)).await,
         }

@@ -39,13 +39,14 @@ fn refused(name: &str, args: &[&str]) -> String {
 }
 
 const DATA: &str = "docs/measured/etcd.json";
-const PAGES: [&str; 2] = ["README.md", "docs/performance.md"];
+const PAGES: [&str; 2] = ["README.md", "docs/reference/performance.md"];
 
 /// A copy of the pages and their data, and the data.
 fn copy_of_pages() -> (tempfile::TempDir, Value) {
     let dir = tempfile::tempdir().unwrap();
-    fs::create_dir_all(dir.path().join("docs/measured")).unwrap();
-    for file in PAGES.into_iter().chain([DATA]) {
+    let outputs = ["docs/measured/large-states.txt", "docs/measured/watches.txt"];
+    for file in PAGES.into_iter().chain([DATA]).chain(outputs) {
+        fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
         fs::copy(root().join(file), dir.path().join(file)).unwrap();
     }
     (dir, serde_json::from_slice(&fs::read(root().join(DATA)).unwrap()).unwrap())
@@ -75,14 +76,14 @@ fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
     }
     fs::write(dir.path().join(DATA), data.to_string()).unwrap();
     let said = refused("bench-pages", &["--root", copy, "--check"]);
-    assert!(said.contains("README.md and docs/performance.md"), "{said}");
+    assert!(said.contains("README.md and docs/reference/performance.md"), "{said}");
     assert_eq!(pages(dir.path()), pages(&root()));
 
     printed("bench-pages", &["--root", copy]);
     printed("bench-pages", &["--root", copy, "--check"]);
     let [readme, page] = pages(dir.path());
     assert!(
-        readme.contains("| 2 000 |\n| the same with") && readme.contains("messages | 4 000 |"),
+        readme.contains("| 2 000 |\n| the same with") && readme.contains("client | 4 000 |"),
         "{readme}"
     );
     let row = "| 4 000 (3 000–20 000) | 2 000 (1 000–4 000) | **3.00×** (1.00–10.0) |";

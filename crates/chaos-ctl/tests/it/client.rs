@@ -1,5 +1,5 @@
 //! `raft-client` with real servers: while a server is suspended, and with the commands in
-//! docs/client.md.
+//! docs/guides/command-line.md.
 
 use std::process::{Child, Command, Output};
 
@@ -127,12 +127,12 @@ fn a_bench_says_that_it_missed_the_faults() {
     assert!(!report.contains("no fault"), "{report}");
 }
 
-/// The commands in docs/client.md must succeed.
+/// The commands in docs/guides/command-line.md must succeed.
 #[test]
 fn the_commands_of_the_page_on_the_client_work() {
     let test_dir = up();
     let bin = built("raft-client");
-    let typed = commands("docs/client.md");
+    let typed = commands("docs/guides/command-line.md");
     assert!(typed.len() >= 8, "{typed:?}");
     for command in typed {
         let child: Child = shell(&test_dir, bin.parent().unwrap(), &command);

@@ -1,17 +1,16 @@
-//! The commands on the pages about installation, operations, security and monitoring must succeed, in the given
-//! order.
+//! The commands of the manual must succeed, in the given order. Its links and its generated text must be right.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use test_support::built;
+use test_support::{built, console_commands, installed};
 
 use super::no_file::usual_ports;
 use super::readme::{commands, root};
-use super::test_dir::{TestDir, finish, text};
+use super::test_dir::{Permit, TestDir, finish, text};
 
-/// Stands for what the pages expect around their commands: an operator who stops a node and removes its
-/// data before the node joins again.
+/// Stands for the machines of the guides, and for the steps that the guides describe in words: an operator
+/// adds node 4 to the file, and a node loses its disk before `systemctl start`.
 const MACHINES: &str = r#"
 set -eu
 stop() {
@@ -27,14 +26,58 @@ raft-server() {
         return
     fi
     stop "$2"
-    case "$*" in *--join*) rm -rf "lib/raft/n$2" ;; esac
     command raft-server "$@" 2>> "log$2" &
     echo $! > "pid$2"
 }
 systemctl() {
-    raft-server --id "${2#*@}" --config cluster.yaml
+    local id=${!#}
+    id=${id#*@}
+    stop "$id"
+    [ "$id" != 4 ] || sed -i '/id: 3/{p; s/id: 3/id: 4/; s/3:7001/4:7001/}' cluster.yaml
+    [ "$1" != start ] || rm -r "lib/raft/n$id"
+    : > "log$id"
+    raft-server --id "$id" --config cluster.yaml --join
+    until grep -q ' ready ' "log$id"; do kill -0 $!; sleep 0.02; done
 }
 "#;
+
+fn read(name: &str) -> String {
+    std::fs::read_to_string(root().join(name)).unwrap()
+}
+
+#[test]
+fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
+    let test_dir = TestDir::new();
+    let bin = built("raft-server");
+    built("raft-client");
+    let (bin, scripts) = (bin.parent().unwrap(), root().join("scripts"));
+    let script = [
+        format!("set -e; '{}/check_links.py'", scripts.display()),
+        format!("'{}/write_reference.py' --check '{}'", scripts.display(), bin.display()),
+    ];
+    bash(&test_dir, bin, &script);
+}
+
+/// `chaos-ctl init` prints the defaults, so the reference must name the same values.
+#[test]
+fn the_reference_has_the_defaults_of_the_cluster_file() {
+    let bin = built("raft-server");
+    let file = bash(&TestDir::new(), bin.parent().unwrap(), &["chaos-ctl init".to_owned()]);
+    let page = read("docs/reference/settings.md");
+    let mut compared = 0;
+    for line in file.lines().filter(|line| line.starts_with("  ")) {
+        let setting = line.split('#').next().unwrap().trim().split_once(": ");
+        let Some((key, value)) =
+            setting.filter(|it| !["name", "base_port", "- id"].contains(&it.0))
+        else {
+            continue;
+        };
+        let (key, default) = (format!(".{key}` |"), format!("| `{value}` |"));
+        assert!(page.lines().any(|row| row.contains(&key) && row.ends_with(&default)), "{line}");
+        compared += 1;
+    }
+    assert!(compared >= 15, "{file}");
+}
 
 /// Runs a script in the directory of the test, which is also the home directory.
 fn bash(test_dir: &TestDir, bin: &Path, lines: &[String]) -> String {
@@ -67,15 +110,8 @@ fn the_commands_of_the_installation_page_work() {
         "set -e; trap 'kill $(jobs -p) 2> /dev/null || true' EXIT".to_owned(),
         "rm cluster.yaml; export RAFT_TIMEOUT=50s".to_owned(),
     ];
-    for command in commands("docs/install.md") {
+    for command in commands("docs/start/install.md") {
         script.push(match command.as_str() {
-            // The programs are in PATH already.
-            _ if command.starts_with("cargo ") => continue,
-            // The ports of the sample may be in use on 127.0.0.1.
-            "cp /usr/share/doc/raft-server/cluster.yaml ." => {
-                let sample = root().join("deploy/cluster.yaml");
-                format!("sed s/127.0.0.1/{}9/ '{}' > cluster.yaml", own_network(), sample.display())
-            }
             // A person types more slowly than a node starts and stops.
             "raft-server --dev &" => format!(
                 "{command}\nuntil [ -s .raft/dev-node/state.json ]; do kill -0 $!; sleep 0.02; done"
@@ -86,27 +122,14 @@ fn the_commands_of_the_installation_page_work() {
     }
     let out = bash(&test_dir, bin.parent().unwrap(), &script);
     assert_eq!(out.matches("hello").count(), 2, "{out}");
-    assert!(out.contains("cluster sample, 3 nodes"), "{out}");
+    assert!(out.contains("cluster local, 3 nodes"), "{out}");
 }
 
-/// The commands of a page that stand in indented blocks, and its YAML blocks.
-fn blocks(page: &str) -> (Vec<String>, Vec<String>) {
-    let (mut commands, mut files) = (Vec::new(), Vec::new());
-    let mut is_file = false;
-    for line in page.lines() {
-        let plain = line.trim_start();
-        if plain.starts_with("```") {
-            is_file = plain == "```yaml";
-            files.extend(is_file.then(String::new));
-        } else if is_file {
-            let file = files.last_mut().unwrap();
-            file.push_str(line.strip_prefix("   ").unwrap_or(line));
-            file.push('\n');
-        } else if line.starts_with("    ") {
-            commands.push(plain.to_owned());
-        }
-    }
-    (commands, files)
+/// The YAML blocks of a page, also those in a list.
+fn files(page: &str) -> Vec<String> {
+    let blocks = page.split("```yaml\n").skip(1).map(|rest| rest.split("```").next().unwrap());
+    let unindent = |block: &str| format!("\n{block}").replace("\n   ", "\n");
+    blocks.map(unindent).collect()
 }
 
 /// The first three parts of IP addresses that only this test process uses, so that it can use the ports
@@ -117,38 +140,41 @@ fn own_network() -> String {
 }
 
 #[test]
-fn the_commands_of_the_operations_page_work() {
+fn the_commands_of_the_guides_for_operators_work() {
     let test_dir = TestDir::new();
     let bin = built("raft-server");
     built("raft-client");
-    let network = own_network();
-    let page = std::fs::read_to_string(root().join("docs/operations.md")).unwrap();
-    let page = page
-        .replace("10.0.0.", &network)
-        .replace("127.0.0.1:", &format!("{network}3:"))
+    let guides = ["deploy", "members", "updating", "backups"];
+    let pages = guides.map(|name| read(&format!("docs/guides/{name}.md"))).concat();
+    let pages = pages
+        .replace("10.0.0.", &own_network())
         .replace("/var/lib/", "lib/")
         .replace("/backup", "backup")
-        .replace("prod-7f4074b4-20260101T030000Z", "*");
-    let (commands, files) = blocks(&page);
-    let [cluster, restored] = files.as_slice() else { panic!("the page has two cluster files") };
+        .replace("prod-8bf585d4-20260101T030000Z", "*");
+    let [cluster, restored] = files(&pages).try_into().expect("the guides have two cluster files");
     std::fs::write(test_dir.path("cluster.yaml"), cluster).unwrap();
     std::fs::write(test_dir.path("new.yaml"), restored).unwrap();
-    assert_eq!(commands.len(), 11, "{commands:?}");
 
-    let mut script = vec![MACHINES.to_owned()];
-    script.push("mkdir -p lib backup".to_owned());
-    for id in 1..=3 {
-        script.push(format!("raft-server --id {id} --config cluster.yaml"));
-    }
-    script.push("raft-client --timeout 50s put greeting hello".to_owned());
-    for command in commands {
+    let mut script = vec![
+        MACHINES.to_owned(),
+        "exec 2>&1; mkdir -p lib backup; export RAFT_TIMEOUT=50s".to_owned(),
+    ];
+    for command in console_commands(&pages) {
         script.push(format!("echo '$ {command}'\n{command}"));
     }
-    script.push("for id in 1 2; do stop $id; done".to_owned());
+    script.push("for id in 1 2 4; do stop $id; done".to_owned());
     script.push("raft-server --id 3 --config new.yaml".to_owned());
-    script.push("raft-client --config new.yaml --timeout 50s get greeting".to_owned());
+    script.push("raft-client --config new.yaml get greeting".to_owned());
     let out = bash(&test_dir, bin.parent().unwrap(), &script);
-    assert!(out.contains("the members are n1, n2, n3") && out.contains("n2 can stop"), "{out}");
+    for shown in [
+        "founded the cluster on n1",
+        "the members are n1, n2, n3, n4",
+        "removed n2, to replace a lost data directory",
+        "n2 can stop: the other voters are a healthy majority",
+        "intact: `raft-server restore` makes a new cluster from it",
+    ] {
+        assert!(pages.contains(shown) && out.contains(shown), "{shown}\n{out}");
+    }
     assert!(out.trim_end().ends_with("hello"), "{out}");
 }
 
@@ -156,10 +182,10 @@ fn the_commands_of_the_operations_page_work() {
 fn the_commands_of_the_monitoring_page_work() {
     let test_dir = TestDir::new();
     let bin = built("raft-server");
-    let page = std::fs::read_to_string(root().join("docs/monitoring.md")).unwrap();
+    let page = read("docs/reference/monitoring.md");
     let cluster = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let address = cluster.split("http: ").nth(1).unwrap().split('}').next().unwrap();
-    let (commands, _) = blocks(&page.replace("127.0.0.1:7201", address));
+    let commands = console_commands(&page.replace("127.0.0.1:7201", address));
     assert_eq!(commands.len(), 2, "{commands:?}");
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned()];
     script.push("chaos-ctl up --detach --wait".to_owned());
@@ -169,14 +195,11 @@ fn the_commands_of_the_monitoring_page_work() {
 }
 
 #[test]
-fn the_commands_of_the_security_page_work() {
+fn the_commands_of_the_guide_to_tls_work() {
     let test_dir = TestDir::new();
     let bin = built("raft-server");
-    let page = std::fs::read_to_string(root().join("docs/security.md")).unwrap();
-    // The section on hosts describes another cluster, with the certificates of another program.
-    let (start, rest) = page.split_once("## Certificates that name hosts").unwrap();
-    let rest = rest.split_once("## Rights of clients").unwrap().1;
-    let (commands, files) = blocks(&[start, rest.split("## Firewall").next().unwrap()].concat());
+    let page = read("docs/guides/tls.md");
+    let (commands, files) = (console_commands(&page), files(&page));
     assert_eq!((commands.len(), files.len()), (6, 1), "{commands:?}");
     std::fs::write(test_dir.path("access.yaml"), &files[0]).unwrap();
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];
@@ -191,12 +214,52 @@ fn the_commands_of_the_security_page_work() {
     assert!(out.contains("hello") && out.contains("web may not read"), "{out}");
 }
 
+/// Runs the commands of a guide beside a cluster, with these replacements.
+fn beside_a_cluster(test_dir: &TestDir, page: &str, replacements: &[(&str, &str)]) -> String {
+    let bin = built("raft-server");
+    built("raft-client");
+    let page = replacements.iter().fold(read(page), |page, (old, new)| page.replace(old, new));
+    let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT; chaos-ctl up -d --wait".to_owned()];
+    script.extend(console_commands(&page));
+    bash(test_dir, bin.parent().unwrap(), &script)
+}
+
+#[test]
+fn the_commands_of_the_guide_to_users_work() {
+    if installed("etcdctl").is_none() {
+        return;
+    }
+    let leader = "$(raft-client get-leader -o raw) ETCDCTL_COMMAND_TIMEOUT=50s RAFT_TIMEOUT=50s";
+    let out =
+        beside_a_cluster(&TestDir::new(), "docs/guides/users.md", &[("127.0.0.1:7101", leader)]);
+    assert!(out.contains("Authentication Enabled\nindex "), "{out}");
+}
+
+#[test]
+fn the_commands_of_the_guide_to_measuring_work() {
+    let out = beside_a_cluster(&TestDir::new(), "docs/guides/measure.md", &[("-z 10s", "-z 1s")]);
+    assert!(out.contains("\nrequests per second "), "{out}");
+}
+
+#[test]
+fn the_guide_to_testing_a_system_finds_lost_writes() {
+    let _permit = Permit::acquire();
+    let bin = built("raft-client");
+    let mut script = vec!["set -e".to_owned()];
+    script.extend(commands("docs/guides/test-your-system.md"));
+    script.last_mut().unwrap().push_str(" || echo exit code $?");
+    let out = bash(&TestDir::new(), bin.parent().unwrap(), &script);
+    assert!(
+        out.contains("\nUNSAFE  power-loss on mine") && out.ends_with("exit code 5\n"),
+        "{out}"
+    );
+}
+
 /// The secret of the page must contain all files that the cluster file in the manifest needs.
 #[test]
 fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     let test_dir = TestDir::new();
     let bin = built("raft-server");
-    let read = |name: &str| std::fs::read_to_string(root().join(name)).unwrap();
     let manifest = read("deploy/kubernetes.yaml");
     let lines = manifest.split_once("  cluster.yaml: |\n").unwrap().1.lines();
     let lines: Vec<&str> = lines.map_while(|line| line.strip_prefix("    ")).collect();
@@ -208,7 +271,7 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     std::fs::write(test_dir.path("cluster.yaml"), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;
     let mut script = vec![MACHINES.to_owned(), create_secret.to_owned()];
-    script.extend_from_slice(&blocks(&read("docs/kubernetes.md")).0[1..6]);
+    script.extend_from_slice(&commands("docs/guides/helm.md")[1..6]);
     script.push("sed '/^-/d' secret/n1.crt | base64 -d | tr -c 'a-z.*-' ' '".to_owned());
     script.push("for id in 1 2 3; do raft-server --id $id; done".to_owned());
     script

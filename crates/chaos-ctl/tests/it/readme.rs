@@ -1,11 +1,10 @@
-//! The commands in the README must succeed, in the given order.
+//! The commands in the README and in the experiment must succeed, in the given order.
 
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
-use test_support::built;
+use test_support::{built, console_commands};
 
 use super::test_dir::{Permit, TestDir, finish, signal, text};
 
@@ -13,49 +12,34 @@ pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
 }
 
-/// The lines with a prompt in the console blocks of a document.
-pub(super) fn commands(document: &str) -> Vec<String> {
-    let text = std::fs::read_to_string(root().join(document)).unwrap();
-    let mut commands = Vec::new();
-    let mut inside = false;
-    for line in text.lines() {
-        if line.starts_with("```") {
-            inside = line == "```console";
-        } else if inside && let Some(command) = line.strip_prefix("$ ") {
-            commands.push(command.to_owned());
-        }
-    }
-    commands
+/// The commands of a page.
+pub(super) fn commands(page: &str) -> Vec<String> {
+    console_commands(&std::fs::read_to_string(root().join(page)).unwrap())
 }
 
 /// How the test runs a command. It shortens the command and uses the programs that it has built.
 enum Plan {
     /// Run the command with these replacements.
     Run(String),
-    /// Run the command until the next cluster starts, and then interrupt it.
+    /// Run the command until the page starts a scenario, and then interrupt it.
     Background(String),
-    /// Run the command in the background until all other commands are done, as the shell does with
-    /// `&`.
-    Beside(String),
-    /// Skip the command, because it runs this test.
-    Itself,
+    /// Skip the command, because it runs this test, or because another test runs it for longer.
+    Skip,
 }
 
 fn plan(command: &str) -> Plan {
     match command {
-        "cargo test --workspace" => Plan::Itself,
+        "cargo test --workspace" => Plan::Skip,
+        _ if command.contains("--consistency stale") => Plan::Skip,
         "scripts/local-cluster.sh demo" => Plan::Run(format!("{command} --rounds 2")),
-        _ if command.ends_with(" &") => {
-            // The test has its own cluster file.
-            let command = command.trim_end_matches(" &");
-            Plan::Beside(command.replace("configs/cluster.yaml", "$RAFT_CONFIG"))
-        }
-        // A kill just before the interruption would leave the cluster degraded.
-        _ if command.contains("chaos-ctl up") => Plan::Background(command.replace("15-30s", "1h")),
-        _ if command.contains("chaos-ctl run") && !command.contains(" list") => {
+        _ if command.contains("chaos-ctl up") => Plan::Background(command.to_owned()),
+        _ if command.contains("chaos-ctl run") => {
             Plan::Run(format!("{command} --rounds 1 --dir $RAFT_RUN_DIR"))
         }
-        _ => Plan::Run(command.replace("-z 2m", "-z 2s").replace("-n 10000", "-n 1000")),
+        _ => {
+            let shorter = command.replace("-z 1m", "-z 2s").replace("-n 10000", "-n 1000");
+            Plan::Run(shorter.replace(".raft/run-power-loss", "$RAFT_RUN_DIR"))
+        }
     }
 }
 
@@ -64,9 +48,11 @@ fn plan(command: &str) -> Plan {
 pub(super) fn shell(test_dir: &TestDir, bin: &Path, command: &str) -> Child {
     let command = command.replace("target/release/", &format!("{}/", bin.display()));
     let config = test_dir.path("cluster.yaml");
+    let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
     Command::new("bash")
         .args(["-c", &format!("exec {command}")])
         .current_dir(root())
+        .env("PATH", path)
         .env("RAFT_BIN", bin)
         .env("RAFT_DEMO_DIR", test_dir.path("demo"))
         .env("RAFT_RUN_DIR", test_dir.path("run"))
@@ -79,21 +65,6 @@ pub(super) fn shell(test_dir: &TestDir, bin: &Path, command: &str) -> Child {
         .unwrap()
 }
 
-/// Sets the base port of the cluster. The ports of nodes that are not in the cluster file follow
-/// from it.
-fn give_newcomers_ports(test_dir: &TestDir) {
-    let free = |port: &u16| {
-        [4, 104, 204].iter().all(|more| TcpListener::bind(("127.0.0.1", port + more)).is_ok())
-    };
-    let base = (11_000..12_000).step_by(7).find(free).expect("ports");
-    let file = test_dir.path("cluster.yaml");
-    let yaml = std::fs::read_to_string(&file).unwrap();
-    let named = "cluster: {name: test";
-    let with_ports = yaml.replace(named, &format!("{named}, base_port: {base}"));
-    assert_ne!(yaml, with_ports);
-    std::fs::write(file, with_ports).unwrap();
-}
-
 /// Presses Ctrl-C for a command that runs a cluster.
 fn interrupt(chaos: Child) {
     signal(&chaos, Signal::SIGINT);
@@ -102,38 +73,44 @@ fn interrupt(chaos: Child) {
     assert!(output.status.success(), "{out}{err}{}", output.status);
 }
 
-#[test]
-fn the_commands_of_the_readme_work() {
+fn follow(page: &str) {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let server = built("raft-server");
     built("raft-client");
-    let bin = server.parent().unwrap();
-    give_newcomers_ports(&test_dir);
+    let run = |command: &str| {
+        let output = finish(shell(&test_dir, server.parent().unwrap(), command));
+        let (out, err) = (text(&output.stdout), text(&output.stderr));
+        assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
+    };
+    let typed = commands(page);
+    assert!(typed.len() >= 7, "{page} shows commands");
     let mut background: Option<Child> = None;
-    let mut beside = Vec::new();
-    let mut typed = 0;
-    for command in commands("README.md") {
-        typed += 1;
-        if command == "scripts/local-cluster.sh start" {
-            interrupt(background.take().expect("the README first shows random kills"));
+    for command in typed {
+        if let Some(cluster) = background.take_if(|_| command.contains("chaos-ctl run")) {
+            interrupt(cluster);
         }
         match plan(&command) {
-            Plan::Itself => (),
-            Plan::Beside(command) => beside.push(shell(&test_dir, bin, &command)),
-            Plan::Background(command) => background = Some(shell(&test_dir, bin, &command)),
-            Plan::Run(command) => {
-                let output = finish(shell(&test_dir, bin, &command));
-                let (out, err) = (text(&output.stdout), text(&output.stderr));
-                assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
+            Plan::Skip => (),
+            Plan::Background(command) => {
+                background = Some(shell(&test_dir, server.parent().unwrap(), &command));
             }
+            Plan::Run(command) => run(&command),
+        }
+        // A person waits until the fault is over.
+        if background.is_some() {
+            run("sh -c 'until chaos-ctl status > /dev/null; do sleep 0.1; done'");
         }
     }
-    assert!(typed >= 8, "the README shows commands");
-    for process in beside {
-        signal(&process, Signal::SIGTERM);
-        let output = finish(process);
-        assert!(output.status.success(), "{}", text(&output.stderr));
-    }
-    assert!(background.is_none(), "the README starts a cluster with the script");
+    assert!(background.is_none(), "{page} ends its cluster");
+}
+
+#[test]
+fn the_commands_of_the_readme_work() {
+    follow("README.md");
+}
+
+#[test]
+fn the_commands_of_the_experiment_work() {
+    follow("docs/start/experiment.md");
 }

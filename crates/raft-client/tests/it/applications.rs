@@ -1,4 +1,4 @@
-//! Runs the examples of docs/applications.md, and the worker of docs/guide.md, against real servers.
+//! Runs the examples of docs/guides/applications.md, and the worker of docs/guides/rust-client.md, against real servers.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
@@ -10,7 +10,7 @@ use tokio::sync::watch;
 
 use crate::server_cluster::{Node, ServerCluster};
 
-const PAGE: &str = include_str!("../../../../docs/applications.md");
+const PAGE: &str = include_str!("../../../../docs/guides/applications.md");
 
 async fn follow(kv: &Kv, apply: impl Fn(&Mirror)) -> Result<(), StoreError> {
     let mut config = kv.mirror(Keys::prefix("config/")).await?;

@@ -75,7 +75,7 @@ fn help_lists_the_exit_codes_of_the_manual() {
     let is_code = |word: &&str| word.parse::<u8>().is_ok();
     let mut helped: Vec<&str> = reported.split_whitespace().filter(is_code).collect();
     helped.sort_unstable();
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/troubleshooting.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/programs.md");
     let page = std::fs::read_to_string(page).unwrap();
     let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.split_once(" | "));
     let rows = rows.filter(|(_, meanings)| !meanings.starts_with("- |")).map(|(code, _)| code);

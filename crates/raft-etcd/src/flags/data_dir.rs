@@ -43,7 +43,7 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
         let error = format!("{shown} contains data of etcd, which this program cannot read");
         return Err(Failure::usage(error).hint(format!(
             "move the data into another --data-dir with `etcdctl snapshot save` and `raft-server restore`. \
-             Without a running etcd, restore {}/snap/db: see docs/etcd-migration.md",
+             Without a running etcd, restore {}/snap/db: see docs/reference/etcd.md#snapshots",
             of_etcd.display()
         )));
     }

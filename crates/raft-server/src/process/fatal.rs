@@ -22,7 +22,7 @@ static EXIT_FILE: Mutex<Option<File>> = Mutex::new(None);
 /// Time limit for writing that file. It may be on the disk that hangs.
 const WRITE_MAX: Duration = Duration::from_secs(1);
 
-/// The reason why a node exits or does not start. `docs/operations.md` lists the names.
+/// The reason why a node exits or does not start. `docs/reference/nodes.md` lists the names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cause {
     OpenFiles,

@@ -1,4 +1,4 @@
-//! Executes the examples of docs/api.md and compares their output with the page.
+//! Executes the examples of docs/guides/other-languages.md and compares their output with the page.
 
 use std::process::Command;
 
@@ -8,7 +8,7 @@ use crate::support::Cluster;
 
 /// Returns the page's code blocks of one language, with the addresses of this cluster.
 fn blocks(language: &str, cluster: &Cluster) -> Vec<String> {
-    let mut page = std::fs::read_to_string(root().join("docs/api.md")).unwrap();
+    let mut page = std::fs::read_to_string(root().join("docs/guides/other-languages.md")).unwrap();
     for id in cluster.ids() {
         page = page.replace(&format!("127.0.0.1:710{id}"), &cluster.client_address(id));
     }

@@ -1,8 +1,9 @@
-//! docs/guide.md shows the complete examples, which other tests compile and run.
+//! The guides for Rust show the complete examples, which other tests compile and run.
 
 use test_support::code_blocks;
 
-const GUIDE: &str = include_str!("../../../../docs/guide.md");
+const GUIDE: &str = include_str!("../../../../docs/guides/state-machine.md");
+const CLIENT_GUIDE: &str = include_str!("../../../../docs/guides/rust-client.md");
 
 #[test]
 fn guide_shows_the_examples() {
@@ -11,7 +12,8 @@ fn guide_shows_the_examples() {
     let main = main.replace("#[cfg(test)]\nmod previous;\n#[cfg(test)]\nmod tests;\n", "");
     let worker = include_str!("../../../raft-client/examples/worker.rs");
     let tests = include_str!("../../examples/bank/tests.rs");
-    for file in [worker, previous, &main, tests] {
+    assert!(code_blocks(CLIENT_GUIDE, "rust").contains(&worker));
+    for file in [previous, &main, tests] {
         assert!(code_blocks(GUIDE, "rust").contains(&file), "{file}");
     }
     assert!(code_blocks(GUIDE, "yaml").contains(&include_str!("../../examples/bank/bank.yaml")));

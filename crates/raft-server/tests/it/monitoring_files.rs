@@ -92,7 +92,7 @@ async fn alerts_and_dashboard_use_existing_series() {
 /// Each alert names its section on the page.
 #[test]
 fn every_alert_has_a_runbook() {
-    let page = include_str!("../../../../docs/monitoring.md");
+    let page = include_str!("../../../../docs/reference/monitoring.md");
     let sections: BTreeSet<&str> =
         page.lines().filter_map(|line| line.strip_prefix("### ")).collect();
     let alerts = alerts();
@@ -102,7 +102,8 @@ fn every_alert_has_a_runbook() {
     };
     let names = values("- alert:");
     assert_eq!(names.iter().map(String::as_str).collect::<BTreeSet<_>>(), sections);
-    let links = names.iter().map(|name| format!("docs/monitoring.md#{}", name.to_lowercase()));
+    let links =
+        names.iter().map(|name| format!("docs/reference/monitoring.md#{}", name.to_lowercase()));
     assert_eq!(values("runbook:"), links.collect::<Vec<_>>());
 }
 
@@ -206,7 +207,7 @@ fn prometheus_accepts_the_files() {
     write(dir.path().join("dashboard.yaml"), rules.to_string()).unwrap();
     run(promtool(&["check", "rules", "dashboard.yaml"]).current_dir(dir.path()));
 
-    let page = include_str!("../../../../docs/monitoring.md");
+    let page = include_str!("../../../../docs/reference/monitoring.md");
     let config = code_blocks(page, "yaml")[0];
     write(dir.path().join("prometheus.yml"), config).unwrap();
     write(dir.path().join("alerts.yaml"), alerts()).unwrap();

@@ -38,7 +38,7 @@ const LOOKS: usize = 4;
 const LATER: Duration = Duration::from_millis(300);
 
 const TEMPLATES_HINT: &str = "\
-add `--system FILE`, with a file that names your command and query (see docs/systems.md):
+add `--system FILE`, with a file that names your command and query (see docs/reference/systems.md):
   version: 1
   name: mine
   client:

@@ -64,11 +64,11 @@ impl CertificatesError {
                 )
             }
             _ if matches!(mode, TlsMode::Ports(_)) => {
-                "see \"Certificates that name hosts\" in docs/security.md".to_owned()
+                "see docs/reference/security.md#certificates-that-name-hosts".to_owned()
             }
             _ => format!(
                 "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here. \
-                 For certificates from another source, docs/security.md lists the requirements",
+                 For certificates from another source, docs/reference/security.md lists the requirements",
                 id.0
             ),
         }

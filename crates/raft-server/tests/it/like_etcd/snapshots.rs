@@ -1,4 +1,4 @@
-//! Snapshots of etcd: the procedure of docs/etcd-migration.md, and the files that `restore` refuses.
+//! Snapshots of etcd: the procedure of docs/guides/replace-etcd.md, and the files that `restore` refuses.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use raft_api::etcd::{
 use super::{installed, raft_server};
 use crate::support::{Cluster, connect, until};
 
-const PAGE: &str = include_str!("../../../../../docs/etcd-migration.md");
+const PAGE: &str = include_str!("../../../../../docs/guides/replace-etcd.md");
 
 /// A snapshot of etcd with authentication enabled, 54 keys and two leases, at revision 1012.
 const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
@@ -33,8 +33,7 @@ struct Hosts {
 /// The commands in the section of the page with this title.
 fn commands(title: &str) -> Vec<String> {
     let section = PAGE.split_once(&format!("# {title}\n")).unwrap().1.split("\n#").next().unwrap();
-    let joined = section.replace("\\\n", "");
-    joined.lines().filter(|line| line.starts_with("    ")).map(|it| it.trim().to_owned()).collect()
+    test_support::console_commands(section)
 }
 
 impl Hosts {
@@ -56,7 +55,7 @@ impl Hosts {
 
     /// Runs a command of the page. One that ends with `&` starts a member.
     fn run(&mut self, line: &str) -> String {
-        let variables = commands("Move from etcd and back").join("\n");
+        let variables = commands("The example").join("\n");
         let mut script = format!("{variables}\nexec {}", line.trim_end_matches('&'));
         for id in self.cluster.ids() {
             script = script.replace(&format!("10.0.0.{id}:2379"), &self.cluster.client_address(id));
