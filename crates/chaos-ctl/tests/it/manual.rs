@@ -159,7 +159,9 @@ fn the_commands_of_the_guides_for_operators_work() {
         MACHINES.to_owned(),
         "exec 2>&1; mkdir -p lib backup; export RAFT_TIMEOUT=50s".to_owned(),
     ];
-    for command in console_commands(&pages) {
+    let commands = console_commands(&pages);
+    assert_eq!(commands.len(), 18, "{commands:?}");
+    for command in commands {
         script.push(format!("echo '$ {command}'\n{command}"));
     }
     script.push("for id in 1 2 4; do stop $id; done".to_owned());

@@ -73,7 +73,8 @@ fn interrupt(chaos: Child) {
     assert!(output.status.success(), "{out}{err}{}", output.status);
 }
 
-fn follow(page: &str) {
+/// Runs the commands of a page, which must have this many.
+fn follow(page: &str, count: usize) {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let server = built("raft-server");
@@ -84,7 +85,7 @@ fn follow(page: &str) {
         assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
     };
     let typed = commands(page);
-    assert!(typed.len() >= 7, "{page} shows commands");
+    assert_eq!(typed.len(), count, "{typed:?}");
     let mut background: Option<Child> = None;
     for command in typed {
         if let Some(cluster) = background.take_if(|_| command.contains("chaos-ctl run")) {
@@ -107,10 +108,10 @@ fn follow(page: &str) {
 
 #[test]
 fn the_commands_of_the_readme_work() {
-    follow("README.md");
+    follow("README.md", 7);
 }
 
 #[test]
 fn the_commands_of_the_experiment_work() {
-    follow("docs/start/experiment.md");
+    follow("docs/start/experiment.md", 8);
 }

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use test_support::{code_blocks, installed, root, works};
+use test_support::{code_blocks, console_commands, installed, root, works};
 
 use crate::support::Cluster;
 
@@ -17,9 +17,8 @@ fn blocks(language: &str, cluster: &Cluster) -> Vec<String> {
 
 /// Returns the console commands of the page that contain this word.
 fn commands(word: &str, cluster: &Cluster) -> Vec<String> {
-    let console = blocks("console", cluster).concat();
-    let commands = console.lines().filter_map(|line| line.strip_prefix("$ "));
-    commands.filter(|command| command.contains(word)).map(str::to_owned).collect()
+    let commands = console_commands(&blocks("console", cluster).concat());
+    commands.into_iter().filter(|command| command.contains(word)).collect()
 }
 
 /// Runs a program and returns its output.
