@@ -240,10 +240,22 @@ impl<S: StateMachine> Replica<S> {
         self.refuse_new_writes(now, clock_ms, refused);
     }
 
-    /// Checks a command by the rules that are in use. Internal.
-    #[doc(hidden)]
-    pub fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
+    /// Checks a command by the rules that are in use.
+    fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
         self.state.machine.validate_by_rules(command, self.state.rules)
+    }
+
+    /// Whether a leader has yet to apply the entries of earlier terms, or newer rules. Its state may
+    /// then refuse a command that is valid and fits, so it refuses only as overloaded. Internal.
+    #[doc(hidden)]
+    pub fn has_old_state(&self) -> bool {
+        self.state.applied.term < self.node.term() || self.awaits_rules()
+    }
+
+    /// Whether a leader may refuse this command as invalid, or because of the quota. Internal.
+    #[doc(hidden)]
+    pub fn may_refuse(&self, command: &Bytes) -> bool {
+        self.validate(command).is_err() || self.may_exceed_quota(command)
     }
 
     /// The reason why a request must not enter the log, unless it repeats a write.
@@ -253,19 +265,16 @@ impl<S: StateMachine> Replica<S> {
         if !self.is_leader() {
             return None;
         }
-        if let Err(Invalid(text)) = self.validate(command) {
-            return Some(if self.awaits_rules() {
-                Refused::Overloaded
-            } else {
-                Refused::Invalid(text)
-            });
-        }
-        if self.exceeds_memory(command) {
-            return Some(Refused::Overloaded);
-        }
-        growth
-            .is_some_and(|growth| self.exceeds_quota(command, growth))
-            .then_some(Refused::DiskFull)
+        let why = if let Err(Invalid(text)) = self.validate(command) {
+            Refused::Invalid(text)
+        } else if self.exceeds_memory(command) {
+            Refused::Overloaded
+        } else if growth.is_some_and(|growth| self.exceeds_quota(command, growth)) {
+            Refused::DiskFull
+        } else {
+            return None;
+        };
+        Some(if self.has_old_state() { Refused::Overloaded } else { why })
     }
 
     /// Encodes a request in the format of the log's level.

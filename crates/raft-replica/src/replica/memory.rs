@@ -74,8 +74,10 @@ pub(super) struct Memory<S> {
     history_saved: u64,
     /// The first revision that the node's watchers have yet to read.
     unread_from: i64,
-    /// For each batch of a leader's entries that is not applied yet: its last index, and the most bytes
-    /// by which it can enlarge any state.
+    /// The most bytes by which all entries that this node has had as a leader can enlarge any state.
+    growth_sum: u64,
+    /// For each batch of a leader's entries that is not applied yet: its last index, and `growth_sum`
+    /// before it.
     unapplied: VecDeque<(Index, u64)>,
     frozen: Option<Frozen>,
     /// The largest size of the state since the newest snapshot. A restart reaches it again, with the whole log
@@ -130,6 +132,7 @@ impl<S> Default for Memory<S> {
             history: HISTORY_DEFAULT,
             history_saved: 0,
             unread_from: i64::MAX,
+            growth_sum: 0,
             unapplied: VecDeque::new(),
             frozen: None,
             state_peak: 0,
@@ -137,6 +140,13 @@ impl<S> Default for Memory<S> {
             has_reloaded: false,
             empty: None,
         }
+    }
+}
+
+impl<S> Memory<S> {
+    fn note_batch(&mut self, last: Index, growth_max: u64) {
+        self.unapplied.push_back((last, self.growth_sum));
+        self.growth_sum += growth_max;
     }
 }
 
@@ -148,7 +158,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Sets the maximum number of bytes of [`MemoryUse::state`]. A leader refuses a command that
     /// would exceed it with [`crate::Refused::DiskFull`], and accepts every command that frees
-    /// space. There is no limit by default.
+    /// space. Until a new leader has applied the entries of earlier terms, it refuses a command that
+    /// may exceed the quota with [`crate::Refused::Overloaded`]. There is no limit by default.
     pub fn set_quota(&mut self, bytes: u64) {
         self.memory.quota = bytes;
     }
@@ -380,7 +391,7 @@ impl<S: StateMachine> Replica<S> {
         let batches = &mut self.memory.unapplied;
         while batches.pop_front_if(|(last, _)| *last <= applied).is_some() {}
         if before < last {
-            batches.push_back((last, growth_max));
+            self.memory.note_batch(last, growth_max);
         }
     }
 
@@ -389,15 +400,27 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn note_inherited_entries(&mut self) {
         let batch =
             |(index, command): (Index, Bytes)| (index, self.growth_max_of_command(&command));
-        self.memory.unapplied = self.unapplied_commands().map(batch).collect();
+        let batches: Vec<_> = self.unapplied_commands().map(batch).collect();
+        self.memory.unapplied.clear();
+        for (last, growth_max) in batches {
+            self.memory.note_batch(last, growth_max);
+        }
     }
 
     /// The growth through the log, if requests with this [`Replica::growth_max`] could exceed the quota
     /// of a leader. Other nodes refer the client to the leader instead.
     pub(super) fn growth_before(&self, requests: u64) -> Option<u64> {
-        let most =
-            self.is_leader().then(|| self.state_bytes() + self.growth_max_of_log() + requests)?;
-        (self.memory.quota < most).then(|| self.growth_of_log())
+        (self.is_leader() && !self.surely_fits(requests)).then(|| self.growth_of_log())
+    }
+
+    /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read the log.
+    pub(super) fn may_exceed_quota(&self, command: &Bytes) -> bool {
+        !self.surely_fits(self.growth_max_of_command(command))
+            && self.state.machine.growth(command) != 0
+    }
+
+    fn surely_fits(&self, growth_max: u64) -> bool {
+        self.state_bytes() + self.growth_max_of_log() + growth_max <= self.memory.quota
     }
 
     /// Whether a command would exceed the quota after the state has grown by `growth`. Otherwise,
@@ -424,8 +447,9 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn growth_max_of_log(&self) -> u64 {
-        let batches = self.memory.unapplied.iter();
-        batches.filter(|(last, _)| self.state.applied.index < *last).map(|(_, bytes)| bytes).sum()
+        let Memory { growth_sum, unapplied, .. } = &self.memory;
+        let first = unapplied.partition_point(|(last, _)| *last <= self.state.applied.index);
+        unapplied.get(first).map_or(0, |(_, before)| growth_sum - before)
     }
 
     fn unapplied_commands(&self) -> impl Iterator<Item = (Index, Bytes)> {

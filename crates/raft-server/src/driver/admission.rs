@@ -1,7 +1,6 @@
 //! Decides when the request of a client reaches the replica: at once, when there is a leader, or when
 //! the log may grow.
 
-use bytes::Bytes;
 use raft_api::contact::keep_details;
 use raft_core::{Index, MembershipChange, Token};
 use raft_replica::{Consistency, Refused, Request, StateMachine};
@@ -50,15 +49,14 @@ impl<S: StateMachine> Driver<S> {
         matches!(request.operation, Operation::Propose(..))
             && self.is_leader()
             && (self.delayed.must_delay(request, self.requests.large_bytes())
-                || self.waits_for_rules(request))
+                || self.waits_for_state(request))
     }
 
-    /// Whether a write may need the rules that the leader is about to apply, or follows such a write.
-    fn waits_for_rules(&self, request: &ClientRequest) -> bool {
+    /// Whether the leader's state is too old to judge a write, or an earlier write that waits.
+    fn waits_for_state(&self, request: &ClientRequest) -> bool {
         let Operation::Propose(writes) = &request.operation else { return false };
-        let is_invalid = |command: &Bytes| self.replica.validate(command).is_err();
-        let must_wait = |command| !self.delayed.is_empty() || is_invalid(command);
-        self.replica.awaits_rules() && writes.iter().filter_map(Write::command).any(must_wait)
+        let must_wait = |command| !self.delayed.is_empty() || self.replica.may_refuse(command);
+        self.replica.has_old_state() && writes.iter().filter_map(Write::command).any(must_wait)
     }
 
     /// Submits the delayed writes that the leader can append now. A node that no longer leads
@@ -66,7 +64,7 @@ impl<S: StateMachine> Driver<S> {
     /// any.
     pub(super) fn submit_delayed(&mut self) -> bool {
         self.delayed.begin_turn(self.clock.now(), &self.outputs.budget);
-        if self.is_leader() && self.replica.awaits_rules() {
+        if self.is_leader() && self.replica.has_old_state() {
             return false;
         }
         let mut any = false;

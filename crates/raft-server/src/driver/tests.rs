@@ -8,7 +8,7 @@ use bytes::Bytes;
 use raft_api::cluster::ClusterSpec;
 use raft_core::{Config, Heartbeat, Incarnation, LogId, Membership, Term, VoteRequest};
 use raft_replica::{
-    Consistency, Disk, KvStore, MemoryUse, Opened, Options, RealDisk, RequestKind, Wal,
+    Consistency, Disk, KvStore, MemoryUse, Opened, Options, Outcome, RealDisk, RequestKind, Wal,
 };
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
@@ -218,22 +218,54 @@ async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
 async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
     let dir = tempfile::tempdir().unwrap();
     for start in 1..=2 {
-        let (mut driver, mut wal) = with_log(dir.path(), Membership::of_voters([NodeId(1)]));
-        let mut write_log = |driver: &mut Driver<KvStore>| {
-            let persists: Vec<_> = driver.unwritten.drain(..).map(|(persist, _)| persist).collect();
-            if !persists.is_empty() {
-                driver.replica.persisted(driver.clock.now(), wal.run(persists).unwrap().seq);
-            }
-        };
-        while driver.view.leader.is_none() {
-            write_log(&mut driver);
-            driver.turn();
-        }
+        let (mut driver, mut wal) = new_leader(dir.path());
         let (query, health) = oneshot::channel();
         driver.on_health_query(query);
         let health = health.await.unwrap();
         assert!(health.status.applied < Index(start), "the leader's entry is not durable");
         assert!(Index(start) <= health.committed, "start {start}: {health:?}");
-        write_log(&mut driver);
+        write_log(&mut driver, &mut wal);
+    }
+}
+
+/// In its second start, the leader has an empty state, and the key only in its log. It delays a write
+/// that may exceed the quota, and appends any other write at once.
+#[tokio::test]
+async fn new_leader_applies_its_log_before_it_refuses_a_write() {
+    let dir = tempfile::tempdir().unwrap();
+    for (quota, is_delayed) in [(u64::MAX, false), (1, true), (1 << 20, false)] {
+        let (mut driver, mut wal) = new_leader(dir.path());
+        driver.replica.set_quota(quota);
+        let command = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
+        let write = RequestKind::Command { session: None, command };
+        let write = Operation::write(write, Owner::ANONYMOUS);
+        let (answer, ended) = oneshot::channel();
+        driver.on_request(ClientRequest::new(write, ReplyChannel::Waits(answer)));
+        let was_delayed = !driver.delayed.is_empty();
+        while ended.is_empty() {
+            driver.submit_delayed();
+            driver.turn();
+            write_log(&mut driver, &mut wal);
+        }
+        let ended = ended.await.unwrap().ended;
+        assert!(matches!(ended, Ok(Outcome::Applied { .. })), "quota {quota}: {ended:?}");
+        assert_eq!(was_delayed, is_delayed, "quota {quota}");
+    }
+}
+
+/// Starts the only member of a cluster. It leads, but the first entry of its term is not durable.
+fn new_leader(dir: &Path) -> (Driver<KvStore>, Wal) {
+    let (mut driver, mut wal) = with_log(dir, Membership::of_voters([NodeId(1)]));
+    while driver.view.leader.is_none() {
+        write_log(&mut driver, &mut wal);
+        driver.turn();
+    }
+    (driver, wal)
+}
+
+fn write_log(driver: &mut Driver<KvStore>, wal: &mut Wal) {
+    let persists: Vec<_> = driver.unwritten.drain(..).map(|(persist, _)| persist).collect();
+    if !persists.is_empty() {
+        driver.replica.persisted(driver.clock.now(), wal.run(persists).unwrap().seq);
     }
 }

@@ -3,13 +3,14 @@
 use raft_core::Token;
 use raft_kv::messages::{CompactionRequest, DeleteRangeRequest, LeaseKeepAliveRequest};
 use raft_kv::request::{Request, Revoke};
-use raft_replica::{Consistency, LEVEL_MAX, MemoryUse, Outcome, Refused, Relief};
+use raft_replica::{Consistency, LEVEL_MAX, MemoryUse, Outcome, Refused, Relief, RequestKind};
 
 use super::{KvNode, command, grant, new_leader, put, start_at, txn};
 use crate::mem_disk::MemDisk;
 
 const MIB: u64 = 1 << 20;
 const FULL: Outcome = Outcome::Refused(Refused::DiskFull);
+const BUSY: Outcome = Outcome::Refused(Refused::Overloaded);
 
 /// Proposes a request, and does not let the replica apply it.
 fn propose(node: &mut KvNode, request: &Request) {
@@ -54,9 +55,31 @@ fn inherited_transactions_count_in_the_quota() {
     node.replica.set_quota(120_000);
     node.lead_without_applying();
     assert_eq!(node.store().len(), 0);
-    propose(&mut node, &txn(1, 100, 0));
-    node.settle();
-    assert_eq!((refusals(&node), node.store().len()), (1, 700));
+    assert_eq!(node.request(command(&txn(1, 100, 0))), BUSY);
+    assert_eq!(node.request(command(&txn(1, 100, 0))), FULL);
+    assert_eq!(node.store().len(), 700);
+}
+
+/// Compared with the old state, each inherited write of the key would add a key. Clients do not repeat
+/// a write that the quota has refused.
+#[test]
+fn new_leader_reports_no_full_quota_before_it_has_applied_its_log() {
+    for has_snapshot in [false, true] {
+        let disk = MemDisk::new();
+        let mut node = start_at(&disk, LEVEL_MAX).lead();
+        if has_snapshot {
+            node.back_up();
+        }
+        (0..20).for_each(|_| node.run(&put("key", 1000)));
+        drop(node);
+        let mut node = start_at(&disk, LEVEL_MAX);
+        node.replica.set_quota(10_000);
+        node.lead_without_applying();
+        let write = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
+        let write = RequestKind::Command { session: None, command: write };
+        assert_eq!(node.request(write), BUSY);
+        node.run(&put("other", 1000));
+    }
 }
 
 #[test]
@@ -162,7 +185,7 @@ fn relief_gives_up_history_log_and_growth_in_turn() {
         let MemoryUse { history, log, .. } = node.replica.memory_use();
         let has_room = node.replica.room() > 0;
         let grows = node.request(command(&put(&format!("{relief:?}"), 1)));
-        let grows = grows != Outcome::Refused(Refused::Overloaded);
+        let grows = grows != BUSY;
         node.run(&put("key", 100_000));
         [history > 2 * MIB, log > 2 * MIB, grows, has_room]
     };
