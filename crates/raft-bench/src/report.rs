@@ -26,7 +26,7 @@ use self::verdict::show_lost_entries;
 use crate::measure::failover::Failover;
 use crate::target::cpu::NodeCpu;
 use raft_console::numbers::{
-    as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
+    as_float, counted, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
 };
 
 pub use brief::brief;
@@ -146,14 +146,14 @@ fn load(out: &mut String, load: &Load) -> fmt::Result {
     let keys = if load.writes_once() {
         "a new key for each write".to_owned()
     } else {
-        format!("{} keys of {key_bytes} B, {key_choice}", grouped(load.keys))
+        format!("{} of {key_bytes} B, {key_choice}", counted(load.keys, "key"))
     };
     if load.has_clients() {
         let keys = if load.mix == "append" { "one list" } else { &keys };
         return writeln!(out, "load        {keys}  values {sizes} B");
     }
-    let plural = if *connections == 1 { "" } else { "s" };
-    writeln!(out, "load        {keys}  values {sizes} B  {connections} connection{plural}")?;
+    let connections = counted(*connections, "connection");
+    writeln!(out, "load        {keys}  values {sizes} B  {connections}")?;
     if load.consistency != "linearizable" || load.read_from != "leader" {
         writeln!(out, "reads       {}, from {}", load.consistency, load.read_from)?;
     }

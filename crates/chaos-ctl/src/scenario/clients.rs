@@ -55,7 +55,7 @@ fn workers(plan: &LoadPlan, system: &System, nodes: usize) -> [usize; 2] {
 
 /// Describes what the clients do.
 pub(super) fn load_text(plan: &LoadPlan, system: &System, nodes: usize) -> String {
-    let (keys, mix) = (plan.keys.0, plan.mix_text());
+    let (keys, mix) = (counted(plan.keys.0, "key"), plan.mix_text());
     let [shared, others] = workers(plan, system, nodes);
     let writes =
         if system.features().has_sessions { "append to lists" } else { "write each key once" };
@@ -63,10 +63,10 @@ pub(super) fn load_text(plan: &LoadPlan, system: &System, nodes: usize) -> Strin
         format!("{} append to one list", counted(shared, "client"))
     } else if system.features().has_user_client {
         let clients = counted(shared + others, "client");
-        format!("{clients}: {shared} use {keys} keys ({mix}), {others} {writes}")
+        format!("{clients}: {shared} use {keys} ({mix}), {others} {writes}")
     } else {
         let clients = counted(plan.concurrency, "client");
-        format!("{clients}: half use {keys} keys ({mix}), half {writes}")
+        format!("{clients}: half use {keys} ({mix}), half {writes}")
     }
 }
 

@@ -99,7 +99,7 @@ fn only_a_whole_backup_is_restored_from_a_pipe() {
 
     assert!(server(&["inspect", "-"], &whole).status.success());
     let output = server(&restore("/dev/stdin"), &whole);
-    assert!(text(&output.stdout).contains("1 items"), "{output:?}");
+    assert!(text(&output.stdout).contains("1 item,"), "{output:?}");
     for dir in [real.dir.path().to_owned(), real.dir.path().join("next/n4")] {
         assert!(names(&dir).iter().all(|name| !name.starts_with("backup-")), "{:?}", names(&dir));
     }

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use raft_api::cluster::{ClusterSpec, TlsMode};
+use raft_console::numbers::counted;
 use raft_core::{LogId, NodeId};
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
@@ -155,8 +156,7 @@ fn describe(
     let Recovered { state, data_dir, backup } = recovered;
     format!(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
-         It has all writes up to entry {index} of term {term} of the old log: {items} items, {sessions} client \
-         sessions, state hash {hash:016x}.\n\
+         It has all writes up to entry {index} of term {term} of the old log: {items}, {sessions}, state hash {hash:016x}.\n\
          Its data directory is {dir}\n\
          The old data directory is kept as {backup}\n\
          \n\
@@ -166,8 +166,8 @@ fn describe(
         name = config.name,
         index = state.last.index,
         term = state.last.term,
-        items = state.items,
-        sessions = state.sessions,
+        items = counted(state.items, "item"),
+        sessions = counted(state.sessions, "client session"),
         hash = state.state_hash,
         backup = backup.display(),
     )

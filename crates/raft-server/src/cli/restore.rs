@@ -182,15 +182,14 @@ fn describe(
                     format!(".\nIt has {}, and authentication is {state}", users_in_words(auth))
                 }
             };
-            format!(
-                "the {items} keys and {leases} leases that etcd had at revision {revision}{users}"
-            )
+            let (keys, leases) = (counted(items, "key"), counted(*leases, "lease"));
+            format!("the {keys} and {leases} that etcd had at revision {revision}{users}")
         }
         None => format!(
-            "all writes up to entry {} of the old cluster: {items} items, {} client sessions, \
-             state hash {:016x}{}",
+            "all writes up to entry {} of the old cluster: {}, {}, state hash {:016x}{}",
             state.last.index,
-            state.sessions,
+            counted(items, "item"),
+            counted(state.sessions, "client session"),
             state.state_hash,
             if drops_auth {
                 ".\nIt keeps any users: --without-auth applies only to a snapshot of etcd"

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use raft_console::numbers::counted;
 use raft_replica::{BackupError, BackupInspection, StateMachine, StorageError, inspect_backup};
 use serde_json::json;
 
@@ -39,7 +40,7 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
     format!(
         "{path}: a backup of the cluster with the id {cluster_id:016x}\n\
          contains    all writes up to entry {index} of term {term}\n\
-         state       {items} items, {size} bytes, state hash {state_hash:016x}\n\
+         state       {items}, {size} bytes, state hash {state_hash:016x}\n\
          sessions    {sessions}\n\
          members     {members}\n\
          level       {level}\n\
@@ -50,6 +51,7 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
         program = program::name(),
         index = meta.last.index,
         term = meta.last.term,
+        items = counted(*items, "item"),
         size = meta.size,
         rules = backup.rules,
         members = Members(&meta.membership),

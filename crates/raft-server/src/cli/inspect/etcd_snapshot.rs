@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use raft_console::numbers::counted;
 use raft_etcd::snapshot::{Imported, Importer, SnapshotError};
 use raft_replica::DiskFile;
 use serde_json::json;
@@ -61,14 +62,14 @@ fn text(name: &Path, Imported { store, auth }: &Imported, quota: u64) -> String 
     format!(
         "{name}: a snapshot of etcd\n\
          revision    {revision}\n\
-         state       {keys} keys, {bytes} bytes, {leases} leases\n\
+         state       {keys}, {bytes} bytes, {leases}\n\
          quota       at least {mib} MiB, and three times as much memory\n\
          auth        {state}, {users}\n\n",
         name = name.display(),
         revision = store.revision(),
-        keys = store.len(),
+        keys = counted(store.len(), "key"),
         bytes = store.bytes(),
-        leases = store.lease_count(),
+        leases = counted(store.lease_count(), "lease"),
         mib = quota.div_ceil(1 << 20),
         state = if auth.is_enabled { "enabled" } else { "off" },
         users = super::super::restore::users_in_words(auth),

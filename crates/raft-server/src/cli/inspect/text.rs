@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Write as _};
 use std::path::Path;
 
+use raft_console::numbers::counted;
 use raft_core::{Membership, NodeId, SnapshotMeta};
 use raft_replica::disk::DirUser;
 use raft_replica::{Identity, Inspection, LogInspection, SegmentInspection, SnapshotInspection};
@@ -91,19 +92,19 @@ fn write_log(out: &mut String, log: &LogInspection) -> fmt::Result {
     match (log.entries.first(), log.entries.last()) {
         (Some(first), Some(last)) => writeln!(
             out,
-            "log         {stale}{} entries, {} to {}; {} frames in {}",
-            log.entries.len(),
+            "log         {stale}{}, {} to {}; {} in {}",
+            counted(log.entries.len(), "entry"),
             first.id,
             last.id,
-            log.frames,
-            count(log.segments.len(), "segment")
+            counted(log.frames, "frame"),
+            counted(log.segments.len(), "segment")
         )?,
         _ => writeln!(
             out,
-            "log         {stale}no entries after {}; {} frames in {}",
+            "log         {stale}no entries after {}; {} in {}",
             log.base,
-            log.frames,
-            count(log.segments.len(), "segment")
+            counted(log.frames, "frame"),
+            counted(log.segments.len(), "segment")
         )?,
     }
     for SegmentInspection { path, number: _, bytes, used, entries } in &log.segments {
@@ -213,11 +214,6 @@ impl<'a, I: Iterator<Item = &'a NodeId> + Clone> Display for List<I> {
         }
         Ok(())
     }
-}
-
-fn count(number: usize, what: &str) -> String {
-    let plural = if number == 1 { "" } else { "s" };
-    format!("{number} {what}{plural}")
 }
 
 fn name(path: &Path) -> String {

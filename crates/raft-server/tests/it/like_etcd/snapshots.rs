@@ -141,7 +141,7 @@ async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back(
     }
     let restored =
         hosts.run("raft-server restore a.etcd/member/snap/db --skip-hash-check --name c");
-    let expected = format!("the 122 keys and 1 leases that etcd had at revision {revision}.");
+    let expected = format!("the 122 keys and 1 lease that etcd had at revision {revision}.");
     assert!(restored.contains(&expected), "{restored}");
 
     write(&hosts.cluster, -2).await;
