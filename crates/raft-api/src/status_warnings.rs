@@ -3,8 +3,8 @@
 use crate::pb::{DiskSpace, StatusResponse};
 
 /// The advice for a node that other machines can reach without TLS.
-pub const USE_TLS: &str = "`raft-server certs` switches TLS on, and `tls: off` in the cluster file \
-                           confirms that it is not needed";
+pub const USE_TLS: &str = "docs/guides/tls.md shows how to switch TLS on, and `tls: off` in a \
+                           cluster file confirms that it is not needed";
 
 /// The advice for such a node if TLS is optional.
 pub const REQUIRE_TLS: &str = "when all nodes and clients use TLS, remove `optional: true` from the \

@@ -93,11 +93,9 @@ impl Backup {
             None => working.await,
             Some(within) => timeout(within, working).await.unwrap_or_else(|_elapsed| {
                 let message = "the backup was not complete in time, so there is none".to_owned();
-                Err(Failure::new(
-                    ProgramExit::TimedOut,
-                    message,
-                    Some("use a longer --timeout, or none"),
-                ))
+                let hint = "use a longer --timeout, or none. `raft-client status` shows the nodes, and \
+                            whether a disk is full";
+                Err(Failure::new(ProgramExit::TimedOut, message, Some(hint)))
             }),
         }?;
         let shown = report.shown(context.format);

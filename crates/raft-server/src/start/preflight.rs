@@ -17,7 +17,6 @@ use tokio::time::{Instant, sleep, timeout};
 use super::addresses;
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
-use crate::program;
 use crate::service::Services;
 use crate::transport::security::Security;
 use crate::transport::{LocalNode, copies};
@@ -125,8 +124,7 @@ pub(super) async fn warn_of_ports(
     identity.note_open();
     tracing::warn!(
         node = %node.id, %address,
-        "other machines can connect without a certificate, and change all data: {}",
-        program::named(advice)
+        "other machines can connect without a certificate, and change all data: {advice}"
     );
 }
 
