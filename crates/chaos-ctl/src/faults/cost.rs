@@ -143,7 +143,7 @@ impl FaultInjector {
             Err(failure) => return self.answer(pending, Answer::of(Err(failure))).await,
         };
         match self.execute(command).await {
-            Ok(lines) => match self.measure(before, verb, command.to_string()) {
+            Ok(lines) => match self.measure(before, verb, format!("`{command}` began")) {
                 Some(fault) => fault.command = Some((pending, lines)),
                 None => self.answer(pending, Answer::Done { lines }).await,
             },
