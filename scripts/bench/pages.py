@@ -49,6 +49,9 @@ def generate(root: Path, figures: Run, page: str, text: str) -> str:
     parts = {name: (DATA, write(figures)) for name, write in PAGES[page].items()}
     if page == PERFORMANCE:
         parts |= {name: (file, read(root / file).strip()) for name, file in OUTPUTS.items()}
+    for name in re.findall("<!-- figures: (.*?) -->", text):
+        if name not in parts:
+            raise Refused(f"{page} has the unknown part `{name}`, whose figures nothing would update")
     for name, (source, part) in parts.items():
         begin, end = f"<!-- figures: {name} -->", "<!-- end of figures -->"
         # A part ends at the next comment, so that a missing end cannot remove the text up to the end of the next part.

@@ -100,6 +100,7 @@ fn incomplete_data_or_markers_change_no_page() {
         (DATA, without_kills.to_string(), "no figures for the part `headline`"),
         (DATA, "{}".to_owned(), "is not the data of a run"),
         (PAGES[1], without_end, "must contain `<!-- figures: setup -->` once"),
+        (PAGES[1], format!("{page}<!-- figures: other -->"), "the unknown part `other`"),
     ] {
         let (dir, _) = copy_of_pages();
         fs::write(dir.path().join(file), content).unwrap();
