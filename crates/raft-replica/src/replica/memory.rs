@@ -158,8 +158,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Sets the maximum number of bytes of [`MemoryUse::state`]. A leader refuses a command that
     /// would exceed it with [`crate::Refused::DiskFull`], and accepts every command that frees
-    /// space. Until a new leader has applied the entries of earlier terms, it refuses a command that
-    /// may exceed the quota with [`crate::Refused::Overloaded`]. There is no limit by default.
+    /// space. A new leader first applies the entries of earlier terms. If the state may exceed the quota
+    /// meanwhile, it refuses any command with [`crate::Refused::Overloaded`]. There is no limit by default.
     pub fn set_quota(&mut self, bytes: u64) {
         self.memory.quota = bytes;
     }
@@ -416,7 +416,6 @@ impl<S: StateMachine> Replica<S> {
     /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read the log.
     pub(super) fn may_exceed_quota(&self, command: &Bytes) -> bool {
         !self.surely_fits(self.growth_max_of_command(command))
-            && self.state.machine.growth(command) != 0
     }
 
     fn surely_fits(&self, growth_max: u64) -> bool {
@@ -427,7 +426,9 @@ impl<S: StateMachine> Replica<S> {
     /// adds its own growth.
     pub(super) fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
         let own = self.state.machine.growth(command);
-        let exceeds = own != 0 && self.memory.quota < self.state_bytes() + *growth + own;
+        // An old state may contain a key that the log deletes, and whose space other keys have taken.
+        let may_grow = own != 0 || self.has_old_state();
+        let exceeds = may_grow && self.memory.quota < self.state_bytes() + *growth + own;
         if !exceeds {
             *growth += own;
         }

@@ -82,6 +82,24 @@ fn new_leader_reports_no_full_quota_before_it_has_applied_its_log() {
     }
 }
 
+/// The old state still has the first key, so a write of it seems to need no space.
+#[test]
+fn new_leader_does_not_use_the_space_of_a_deleted_key_twice() {
+    let disk = MemDisk::new();
+    let mut node = start_at(&disk, LEVEL_MAX).lead();
+    node.run(&put("first", 6000));
+    node.back_up();
+    let key = "first".into();
+    node.run(&Request::DeleteRange(DeleteRangeRequest { key, ..DeleteRangeRequest::default() }));
+    node.run(&put("second", 6000));
+    drop(node);
+    let mut node = start_at(&disk, LEVEL_MAX);
+    node.replica.set_quota(10_000);
+    node.lead_without_applying();
+    assert_eq!(node.request(command(&put("first", 6000))), BUSY);
+    assert_eq!(node.request(command(&put("first", 6000))), FULL);
+}
+
 #[test]
 fn full_quota_refuses_leases_and_accepts_what_needs_no_space() {
     let mut node = new_leader();
