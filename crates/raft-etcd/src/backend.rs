@@ -28,9 +28,6 @@ use crate::{Freshness, Node, NodeError, Settings, View};
 /// short election ends no call.
 const LEADERLESS_TIMEOUTS: u32 = 3;
 
-/// The maximum number of medium reads that wait for a thread, and of long reads.
-const READS_WAITING_MAX: usize = 1024;
-
 /// A medium read takes a few milliseconds at most, and never waits for a long read.
 const MEDIUM: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
@@ -69,10 +66,10 @@ impl Backend {
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = (cores / 2).clamp(1, MEDIUM_THREADS_MAX);
-        let medium_reads = Worker::start("reads", threads, READS_WAITING_MAX, || ())?;
-        let long_reads = Worker::start("long-reads", 1, READS_WAITING_MAX, || ())?;
-        let passwords = Passwords::start(settings.bcrypt_cost, settings.lower_priority)?;
-        let tokens = Tokens::start(Arc::clone(&settings.token_key), settings.token_ttl)?;
+        let medium_reads = Worker::start("reads", threads, settings.call_bytes_max)?;
+        let long_reads = Worker::start("long-reads", 1, settings.call_bytes_max)?;
+        let passwords = Passwords::start(settings.bcrypt_cost, settings.call_bytes_max / 2)?;
+        let tokens = Tokens::start(&settings)?;
         let awaited_root = watch::Sender::new(settings.root_password_file.is_some());
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
@@ -382,7 +379,8 @@ impl Backend {
         }
     }
 
-    async fn leader_lost(&self) -> NodeError {
+    /// Waits until the node has had no leader for longer than a short election.
+    pub(crate) async fn leader_lost(&self) -> NodeError {
         let mut view = self.node().view().clone();
         loop {
             let since = view.borrow_and_update().leader.err();

@@ -190,8 +190,6 @@ pub struct Settings {
     pub response_bytes_max: u64,
     /// The cost of the hashes of new passwords.
     pub bcrypt_cost: u32,
-    /// Lowers the priority of the thread that calls it.
-    pub lower_priority: fn(),
     /// The key that signs tokens.
     pub token_key: Arc<SigningKey>,
     /// How long a token lasts.

@@ -258,7 +258,6 @@ impl Fixture {
             stream_bytes_max: 64 << 20,
             response_bytes_max: 64 << 20,
             bcrypt_cost: 4,
-            lower_priority: || (),
             token_key: SigningKey::new(None).unwrap().into(),
             token_ttl: Duration::from_mins(5),
             root_password_file: None,

@@ -3,10 +3,11 @@
 use std::sync::{Arc, mpsc};
 
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot};
 use tokio::time::{Instant, timeout_at};
 
 use crate::NodeError;
+use crate::kv::CALL_BYTES;
 
 type Job = Box<dyn FnOnce() + Send>;
 
@@ -25,30 +26,34 @@ pub(crate) struct Worker {
 pub(crate) struct JobPermit(OwnedSemaphorePermit);
 
 impl Worker {
-    /// At most `waiting_max` jobs wait, and further jobs are refused as overloaded. `prepare` runs on each new thread.
+    /// The calls that wait may have `waiting_bytes_max` together. Further calls are refused as overloaded.
     pub(crate) fn start(
         name: &str,
         threads: usize,
-        waiting_max: usize,
-        prepare: fn(),
+        waiting_bytes_max: usize,
     ) -> std::io::Result<Self> {
         let (jobs, queue) = mpsc::channel::<Job>();
         for queue in std::iter::repeat_n(Arc::new(Mutex::new(queue)), threads) {
             let next = move || queue.lock().recv().ok();
             std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-                prepare();
                 while let Some(job) = next() {
                     job();
                 }
             })?;
         }
         let running = Arc::new(Semaphore::new(threads));
-        Ok(Self { jobs, running, waiting: Semaphore::new(waiting_max) })
+        Ok(Self { jobs, running, waiting: Semaphore::new(waiting_bytes_max.max(CALL_BYTES)) })
+    }
+
+    /// Reserves the memory of a call that waits with this number of bytes.
+    pub(crate) fn admit(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
+        let bytes = u32::try_from(CALL_BYTES + bytes).or(Err(NodeError::Overloaded))?;
+        self.waiting.try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
     /// Waits until all earlier jobs have begun, and a thread is free.
     pub(crate) async fn permit(&self, until: Instant) -> Result<JobPermit, NodeError> {
-        let _place = self.waiting.try_acquire().or(Err(NodeError::Overloaded))?;
+        let _place = self.admit(0)?;
         let permit = timeout_at(until, Arc::clone(&self.running).acquire_owned()).await;
         let permit = permit.or(Err(NodeError::TimedOut))?;
         Ok(JobPermit(permit.expect("the semaphore is never closed")))

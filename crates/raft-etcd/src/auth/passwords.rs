@@ -17,9 +17,6 @@ use crate::worker::Worker;
 /// bcrypt ignores the rest of a longer password.
 pub(super) const PASSWORD_BYTES_MAX: usize = 72;
 
-/// The maximum number of passwords that wait for the thread. Further logins are refused as overloaded.
-const WAITING_MAX: usize = 128;
-
 pub(crate) struct Passwords {
     worker: Worker,
     cost: u32,
@@ -30,9 +27,9 @@ pub(crate) struct Passwords {
 }
 
 impl Passwords {
-    /// `lower_priority` runs on the new thread.
-    pub(crate) fn start(cost: u32, lower_priority: fn()) -> io::Result<Self> {
-        let worker = Worker::start("passwords", 1, WAITING_MAX, lower_priority)?;
+    /// The calls that wait for the thread may have `waiting_bytes_max` together.
+    pub(crate) fn start(cost: u32, waiting_bytes_max: usize) -> io::Result<Self> {
+        let worker = Worker::start("passwords", 1, waiting_bytes_max)?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
         Ok(Self { worker, cost, matched: Arc::default(), key })
     }
@@ -115,7 +112,7 @@ mod tests {
 
     #[tokio::test]
     async fn cancelled_check_serves_the_next_login() {
-        let (passwords, stored) = (Passwords::start(4, || ()).unwrap(), Some(hash(b"pw", 8)));
+        let (passwords, stored) = (Passwords::start(4, 1 << 20).unwrap(), Some(hash(b"pw", 8)));
         let until = Instant::now() + Duration::from_mins(1);
         passwords.matches("pw", stored.clone(), until).now_or_never();
         passwords.hash("the next job", until).await.unwrap();

@@ -24,13 +24,10 @@ use super::key::{SigningKey, verify_drawn};
 use crate::caller::TIME_LIMIT;
 use crate::errors::CallError;
 use crate::worker::Worker;
-use crate::{Backend, NodeError};
+use crate::{Backend, NodeError, Settings};
 
 /// The number of tokens whose last use a node remembers. Any other token ends at the time in its claims.
 const REMEMBERED_MAX: usize = 16_384;
-
-/// The maximum number of signatures that wait for the thread.
-const WAITING_MAX: usize = 4096;
 
 /// How long a login waits for another attempt to append the node's key.
 const RETRY_WAIT: Duration = Duration::from_millis(100);
@@ -89,10 +86,11 @@ struct Unverified {
 }
 
 impl Tokens {
-    pub(crate) fn start(key: Arc<SigningKey>, ttl: Duration) -> io::Result<Self> {
-        let worker = Worker::start("tokens", 1, WAITING_MAX, || ())?;
+    pub(crate) fn start(settings: &Settings) -> io::Result<Self> {
+        let worker = Worker::start("tokens", 1, settings.call_bytes_max)?;
+        let key = Arc::clone(&settings.token_key);
         let (verified, needs_key, is_unpublished) = Default::default();
-        Ok(Self { key, ttl, worker, verified, needs_key, is_unpublished })
+        Ok(Self { key, ttl: settings.token_ttl, worker, verified, needs_key, is_unpublished })
     }
 
     fn remember(&self, token: TokenHash, Claims { username, revision, exp }: Claims) {

@@ -24,7 +24,6 @@ use super::forwarding::{ForwardError, Forwarder};
 use super::owners::NODES;
 use super::{ServiceContext, members, peer};
 use crate::handle::{Handle, OperationKind, Rejection, SharedInspection};
-use crate::process::background::lower_priority;
 
 /// The pause before a refused read is tried again. It ends early when the leader changes.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -98,7 +97,6 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
         stream_bytes_max: budget.for_buffers() / 2,
         response_bytes_max: RESPONSE_BYTES_MAX.min(budget.bytes / 4),
         bcrypt_cost: config.auth.bcrypt_cost,
-        lower_priority,
         token_key: token_key.into(),
         token_ttl: config.auth.token_ttl,
         root_password_file: config.auth.root_password_file.clone(),
