@@ -3,6 +3,8 @@
 //! An announcement is a heartbeat of the current round. It leaves later than the first heartbeat of
 //! this round, so its answer confirms no read too early. It changes no state of the protocol, and the
 //! driver decides when it is worth a message.
+//!
+//! A follower can also learn of a commit from the leader's answer to a write that it has forwarded.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -10,7 +12,7 @@ use alloc::vec::Vec;
 use crate::message::{Body, Heartbeat, Message};
 use crate::node::Node;
 use crate::role::Role;
-use crate::types::{Index, NodeId};
+use crate::types::{Index, NodeId, Term};
 
 /// Remembers the commit index that a node has sent to each peer. Internal.
 #[derive(Clone, Debug, Default)]
@@ -64,5 +66,19 @@ impl CommitAnnouncer {
             leader.peers.iter().map(|(id, peer)| (id, leader.round, peer.matched.min(node.commit)))
         });
         all.filter(|(id, _, commit)| self.sent.get(id).copied().unwrap_or_default() < *commit)
+    }
+}
+
+impl Node {
+    /// Takes the word of a node in `term` that the log is committed up to `index`.
+    ///
+    /// The leaders of that term and of all later terms have these entries (leader completeness, §5.4.3). A log that
+    /// ends with an entry of such a leader is a part of this leader's log (log matching, §5.3). Any other log may
+    /// have different entries at the same indexes. A leader commits only by counting replicas.
+    pub(crate) fn learn_commit(&mut self, index: Index, term: Term) {
+        let last = self.log.last();
+        if !self.failed && !matches!(self.role, Role::Leader(_)) && term <= last.term {
+            self.commit = self.commit.max(index.min(last.index));
+        }
     }
 }

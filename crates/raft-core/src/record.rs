@@ -14,6 +14,7 @@
 //! start      format u32 · version (len u32 · text) · now u64 · configuration · what the disk held
 //! step       now u64 · input
 //! keep       limit for the entries that a snapshot leaves in the log u64
+//! commit     committed index u64 · term of the node that has reported it u64
 //! turn       digest of the effects u64 · digest of the state's outline u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
@@ -40,11 +41,11 @@ use crate::effects::Effects;
 use crate::error::RestoreError;
 use crate::input::Input;
 use crate::node::Node;
-use crate::types::Instant;
+use crate::types::{Index, Instant, Term};
 
 /// The version of the recording format. It grows with every change of the format. Format 1 has no
-/// frame `keep`.
-const FORMAT: u32 = 2;
+/// frame `keep`, and format 2 no frame `commit`.
+const FORMAT: u32 = 3;
 
 /// The number of turns between two digests of the whole state without the log's entries.
 const TURNS_BETWEEN_STATES: u64 = 1024;
@@ -186,6 +187,19 @@ impl<S: Sink> Recorded<S> {
             recorder.write(frame::KEEP, |out| out.extend_from_slice(&bytes.to_le_bytes()));
         }
         self.node.kept_bytes_max = bytes;
+    }
+
+    /// Tells the node that the log is committed up to `index`, as a node in `term` has reported. This has no
+    /// effect unless the node's log ends with an entry of that term or a later term. Internal.
+    #[doc(hidden)]
+    pub fn learn_commit(&mut self, index: Index, term: Term) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.write(frame::COMMIT, |out| {
+                out.extend_from_slice(&index.0.to_le_bytes());
+                out.extend_from_slice(&term.0.to_le_bytes());
+            });
+        }
+        self.node.learn_commit(index, term);
     }
 
     /// Like [`Node::take_effects`].

@@ -12,6 +12,7 @@ pub(super) const TURN: u8 = 2;
 pub(super) const STATE: u8 = 3;
 pub(super) const END: u8 = 4;
 pub(super) const KEEP: u8 = 5;
+pub(super) const COMMIT: u8 = 6;
 
 /// Length, inverted length and checksum.
 const HEAD: usize = 16;

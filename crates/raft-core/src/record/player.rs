@@ -14,7 +14,7 @@ use crate::effects::Effects;
 use crate::error::RestoreError;
 use crate::input::Input;
 use crate::node::Node;
-use crate::types::Instant;
+use crate::types::{Index, Instant, Term};
 
 /// An event of a replay.
 #[derive(Debug)]
@@ -208,6 +208,12 @@ impl Player {
             frame::KEEP => {
                 let bytes = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
                 self.node.as_mut().ok_or(ReplayError::Empty)?.kept_bytes_max = bytes;
+            }
+            frame::COMMIT => {
+                let index = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
+                let term = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
+                let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
+                node.learn_commit(Index(index), Term(term));
             }
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;

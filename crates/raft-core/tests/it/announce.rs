@@ -1,6 +1,12 @@
-//! A leader can announce a commit between its heartbeats.
+//! A follower can learn of a commit between the leader's heartbeats.
 
-use raft_core::{CommitAnnouncer, Input, NodeId, Proposal, Token};
+use std::cell::RefCell;
+
+use raft_core::record::{Recorded, replay};
+use raft_core::{
+    ClusterId, CommitAnnouncer, Config, Entry, HardState, Incarnation, Index, Input, Instant,
+    LogId, Membership, NodeId, Payload, Proposal, Restored, Term, Token,
+};
 
 use crate::cluster::Cluster;
 
@@ -68,4 +74,37 @@ fn answer_to_an_announcement_confirms_no_later_read() {
     cluster.cuts.clear();
     cluster.live(100_000);
     assert!(cluster.take_output().contains("read #2"));
+}
+
+/// The commit index of a follower in term 3, whose entries have these terms, after the leader of term 2
+/// has answered a write with this index. The replay of the follower's recording must agree.
+fn commit_after_answer(terms: &[u64], index: u64) -> u64 {
+    let entry = |(index, &term)| Entry {
+        id: LogId::new(Term(term), Index(index)),
+        payload: Payload::Data("x".into()),
+    };
+    let restored = Restored {
+        hard_state: HardState { term: Term(3), ..HardState::default() },
+        bootstrap: Membership::of_voters([N1, N2, N3]),
+        entries: (1..).zip(terms).map(entry).collect(),
+        ..Restored::default()
+    };
+    let (config, tape) = (Config::new(ClusterId(1), N2, Incarnation(2)), RefCell::default());
+    let mut node = Recorded::restore(config, restored, Instant(0), Some(&tape)).unwrap();
+    node.learn_commit(Index(index), Term(2));
+    let commit = node.commit_index();
+    assert_eq!(node.take_effects().apply.is_empty(), commit == Index(0));
+    drop(node);
+    let replayed = replay(&tape.take(), |_| ()).unwrap();
+    assert_eq!(replayed.node.commit_index(), commit);
+    commit.0
+}
+
+#[test]
+fn answer_of_the_leader_commits_only_entries_that_the_leader_has() {
+    assert_eq!(commit_after_answer(&[1, 2, 2], 2), 2);
+    assert_eq!(commit_after_answer(&[1, 2, 2], 1), 1, "a repeated write has its first entry");
+    assert_eq!(commit_after_answer(&[1, 2, 3], 2), 2, "a later leader has the entry too");
+    assert_eq!(commit_after_answer(&[1, 2], 3), 2, "the entry has not arrived");
+    assert_eq!(commit_after_answer(&[1, 1, 1], 2), 0, "the leader may have replaced the entry");
 }
