@@ -11,15 +11,18 @@
 //!   round.
 //! * A new leader releases no read before it has committed an entry of its own term. Until then, its commit index may
 //!   be too low.
-//! * A follower's read never shares a `ReadIndex` request that left before the read arrived.
+//! * Only the answer to a `ReadIndex` request that left after a follower's read arrived can release this read.
 //! * Safety depends on no clock.
 
 use crate::effects::{DropReason, ReadReady, Refusal};
 use crate::message::{Body, ReadId};
 use crate::node::Node;
 use crate::quorum;
-use crate::role::{Asked, Follower, Reader, Role};
+use crate::role::{Asked, Reader, Role};
 use crate::types::{Index, NodeId, Token};
+
+/// A read waits for the round under way for at most one part in this many of a heartbeat interval.
+const GATHERING_PART: u32 = 50;
 
 /// The leader's part of a read.
 impl Node {
@@ -52,14 +55,19 @@ impl Node {
         leader.reads.push_back((leader.round.saturating_add(1), reader));
     }
 
-    /// Starts a round for waiting reads, unless an earlier round still waits for answers. Reads
-    /// that arrive in the meantime share the next round. If answers are lost, the next regular
-    /// heartbeat follows soon.
+    /// Starts a round for waiting reads. If an earlier round still waits for answers, the reads wait
+    /// for a moment, so that many reads share a round. They do not wait for the answers of distant
+    /// peers, which would cost them a second round trip.
     pub(crate) fn start_read_round(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
-        let waiting = leader.reads.back().is_some_and(|(round, _)| leader.round < *round);
-        if waiting && leader.round <= self.confirmed_round() {
+        if leader.reads.back().is_none_or(|(round, _)| *round <= leader.round) {
+            return;
+        }
+        if leader.round <= self.confirmed_round() {
             self.broadcast_heartbeat();
+        } else if let Role::Leader(leader) = &mut self.role {
+            let gathering = self.config.heartbeat.checked_div(GATHERING_PART).unwrap_or_default();
+            leader.heartbeat_due = leader.heartbeat_due.min(self.now.after(gathering));
         }
     }
 
@@ -107,37 +115,42 @@ impl Node {
     /// Asks the leader for the read index, once for all reads of this turn. Each request has a
     /// number of its own, so that a read never joins a request that left before the read began.
     pub(crate) fn ask_for_reads(&mut self) {
-        let (now, start) = (self.now, self.start);
+        let number = self.questions.saturating_add(1);
         let Role::Follower(follower) = &mut self.role else { return };
         let Some(leader) = follower.leader else { return };
-        if follower.reads.is_empty() {
-            return;
-        }
-        self.questions = self.questions.saturating_add(1);
-        let (number, tokens) = (self.questions, core::mem::take(&mut follower.reads));
-        follower.asked.push_back(Asked { number, at: now, tokens });
-        self.send(leader, Body::ReadIndex(ReadId { start, number }));
-    }
-
-    /// Repeats requests that the leader has not answered within a heartbeat interval, although it
-    /// has sent a message since: the request or its reply was lost. The new request has a new
-    /// number, so that a late reply to the old request does not count for it.
-    pub(crate) fn ask_again(&mut self) {
-        let (now, timeout) = (self.now, self.config.heartbeat);
-        let Role::Follower(Follower { reads, asked, .. }) = &mut self.role else { return };
-        while let Some(lost) = asked.pop_front_if(|asked| asked.at.after(timeout) <= now) {
-            reads.extend(lost.tokens);
+        if !follower.reads.is_empty() {
+            let tokens = core::mem::take(&mut follower.reads);
+            follower.asked.push_back(Asked { number, at: self.now, tokens });
+            self.ask(leader);
         }
     }
 
-    pub(crate) fn on_read_index_reply(&mut self, from: NodeId, id: ReadId, index: Index) {
-        let start = self.start;
+    /// Sends a further request if the leader has not answered the last request within a heartbeat
+    /// interval, although it has sent a message since. The request or its reply may be lost. They
+    /// may also be on their way, so the reads still accept the earlier reply.
+    pub(crate) fn ask_again(&mut self, leader: NodeId) {
         let Role::Follower(follower) = &mut self.role else { return };
-        if follower.leader != Some(from) || id.start != start {
+        if let Some(last) = follower.asked.back_mut()
+            && last.at.after(self.config.heartbeat) <= self.now
+        {
+            last.at = self.now;
+            self.ask(leader);
+        }
+    }
+
+    fn ask(&mut self, leader: NodeId) {
+        self.questions = self.questions.saturating_add(1);
+        self.send(leader, Body::ReadIndex(ReadId { start: self.start, number: self.questions }));
+    }
+
+    /// Releases the reads of the answered request and of all earlier requests. All of them began
+    /// before the answered request left.
+    pub(crate) fn on_read_index_reply(&mut self, from: NodeId, id: ReadId, index: Index) {
+        let Role::Follower(follower) = &mut self.role else { return };
+        if follower.leader != Some(from) || id.start != self.start || self.questions < id.number {
             return;
         }
-        let answered = follower.asked.iter().position(|asked| asked.number == id.number);
-        if let Some(asked) = answered.and_then(|position| follower.asked.remove(position)) {
+        while let Some(asked) = follower.asked.pop_front_if(|asked| asked.number <= id.number) {
             let ready = |token| ReadReady { token, index };
             self.effects.reads.extend(asked.tokens.into_iter().map(ready));
         }

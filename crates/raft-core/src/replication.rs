@@ -448,7 +448,7 @@ impl Node {
         self.commit = self.commit.max(heartbeat.commit);
         let matched = received.min(self.disk.durable());
         let reply = self.heartbeat_reply(heartbeat.round, received, matched);
-        self.ask_again();
+        self.ask_again(from);
         // The reply does not wait for the disk. The entries up to `matched` are durable already.
         // The reply also says that this node has not left the term, which stays true even if a
         // crash makes the node forget the term.

@@ -54,6 +54,7 @@ pub(crate) struct Incoming {
 #[derive(Clone, Debug)]
 pub(crate) struct Asked {
     pub(crate) number: u64,
+    /// The time at which the follower last asked for these reads.
     pub(crate) at: Instant,
     /// The reads that began before the request.
     pub(crate) tokens: Vec<Token>,
