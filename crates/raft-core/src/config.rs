@@ -89,7 +89,7 @@ impl Config {
             failover_stagger: Duration::from_millis(20),
             append_bytes_max: 1 << 20,
             append_entries_max: 4096,
-            inflight_messages_max: 8,
+            inflight_messages_max: 512,
             inflight_bytes_max: 8 << 20,
             uncommitted_bytes_max: 64 << 20,
             apply_bytes_max: 1 << 20,
