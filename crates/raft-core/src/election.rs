@@ -292,7 +292,7 @@ impl Node {
     fn draw_decision_deadline(&mut self) -> Instant {
         let timeout = self.config.election_timeout;
         let doubled = timeout.saturating_mul((1 << self.undecided.min(DOUBLED_MAX)) - 1);
-        let slack = self.time_for_writes().max(doubled);
+        let slack = self.time_for_writes().max(doubled).max(self.time_for_distant_votes());
         self.draw_campaign_deadline().after(slack)
     }
 

@@ -71,6 +71,14 @@ impl Node {
         }
     }
 
+    /// The time that the votes of a failover may need for their way. The pre-votes have made the same
+    /// round trip since the leader's process was found gone. A candidate that gave up earlier would
+    /// discard votes that are on their way from distant nodes.
+    pub(crate) fn time_for_distant_votes(&self) -> Duration {
+        let lost = self.failed_leader.filter(|_| self.leader_is_lost());
+        lost.map_or(Duration::ZERO, |(_, at)| self.now.since(at).saturating_mul(2))
+    }
+
     /// The time between two turns. If two nodes vote for themselves at the same time, the next
     /// election begins several writes later. So the turns are further apart on a slow disk.
     fn stagger(&self) -> Duration {
