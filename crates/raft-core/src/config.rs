@@ -36,9 +36,10 @@ pub struct Config {
     pub append_bytes_max: usize,
     /// The maximum number of entries in an append.
     pub append_entries_max: usize,
-    /// The maximum number of appends under way to a peer.
+    /// The maximum number of appends, or chunks of a snapshot, under way to a peer.
     pub inflight_messages_max: usize,
-    /// The maximum number of bytes of entries under way to a peer (a single message always fits).
+    /// The number of bytes of entries, or of a snapshot, under way to a peer at which the leader sends
+    /// no further message.
     pub inflight_bytes_max: usize,
     /// The number of bytes of uncommitted entries at which the leader refuses proposals.
     pub uncommitted_bytes_max: usize,

@@ -87,8 +87,6 @@
 //!   bootstrap membership, it would consider itself an initial member.
 //! * The log since the last snapshot is in memory. A driver that makes no snapshots runs out of
 //!   memory.
-//! * The leader sends each peer a single chunk of a snapshot at a time, so the round-trip time
-//!   limits the speed over long distances.
 //! * If no node notices that the leader's process ended, the followers notice only its silence,
 //!   after an election timeout.
 //! * There are no reads by a leader's lease, because a lease depends on clocks. A read needs a
@@ -111,6 +109,7 @@ extern crate std;
 
 mod announce;
 mod change;
+mod chunk_flow;
 pub mod codec;
 mod config;
 mod display;

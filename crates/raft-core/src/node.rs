@@ -17,6 +17,7 @@
 
 mod view;
 
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use crate::config::{Config, Restored};
@@ -65,8 +66,8 @@ pub struct Node {
     pub(crate) snapshot: Option<SnapshotMeta>,
     /// The maximum number of bytes of entries that stay in the log after the next snapshot covers them.
     pub(crate) kept_bytes_max: u64,
-    /// Whether a chunk of a snapshot is being written to the staging file.
-    pub(crate) staging: bool,
+    /// The sizes of the chunks of a snapshot that are being written to the staging file, oldest first.
+    pub(crate) staging: VecDeque<usize>,
     /// The last entry known to be committed.
     pub(crate) commit: Index,
     /// The last entry that was delivered to the state machine.
@@ -163,7 +164,7 @@ impl Node {
             verified_senders: VerifiedSenders::default(),
             snapshot: restored.snapshot,
             kept_bytes_max: u64::MAX,
-            staging: false,
+            staging: VecDeque::new(),
             commit: since.index,
             applying: since.index,
             applied: since.index,

@@ -3,6 +3,7 @@
 use alloc::collections::VecDeque;
 use core::time::Duration;
 
+use crate::chunk_flow::ChunkFlow;
 use crate::types::{Index, Instant, SnapshotMeta};
 
 /// The progress of a peer, as the leader knows it. `matched` never decreases within a term and an
@@ -50,29 +51,9 @@ pub(crate) enum Progress {
     Snapshot {
         /// The snapshot that the peer receives instead.
         meta: SnapshotMeta,
-        /// The position of the next byte that the peer needs, as far as the leader knows.
-        offset: u64,
-        /// The message without an answer, or `None` while the leader reads the chunk at `offset`.
-        sent: Option<SentPiece>,
+        /// Its chunks that are under way.
+        flow: ChunkFlow,
     },
-}
-
-/// A message about a snapshot without an answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct SentPiece {
-    pub(crate) kind: PieceKind,
-    /// The time at which the message left.
-    pub(crate) at: Instant,
-    /// The latest heartbeat round before the message.
-    pub(crate) round: u64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum PieceKind {
-    /// An empty chunk, which asks the peer how much of the snapshot it has.
-    Question,
-    /// A chunk with data.
-    Data,
 }
 
 /// An append without an answer.

@@ -5,12 +5,13 @@ use alloc::vec::Vec;
 
 use bytes::Bytes;
 
+use crate::chunk_flow::{ChunkFlow, Departure, Next};
 use crate::effects::{Apply, Compact, DropReason, Event, SnapshotCommand};
 use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
 use crate::message::{Body, SnapshotChunk, SnapshotReply};
 use crate::node::Node;
-use crate::progress::{PieceKind, Progress, SentPiece};
+use crate::progress::Progress;
 use crate::role::{Incoming, Role};
 use crate::types::{Index, LogId, NodeId, SnapshotMeta};
 
@@ -72,7 +73,7 @@ impl Node {
         };
         let peers = leader.into_iter().flat_map(|leader| leader.peers.iter());
         peers.filter_map(|(id, peer)| match &peer.progress {
-            Progress::Snapshot { meta, offset, .. } => Some((id, meta, *offset)),
+            Progress::Snapshot { meta, flow } => Some((id, meta, flow.confirmed())),
             Progress::Probe { .. } | Progress::Replicate { .. } => None,
         })
     }
@@ -139,7 +140,7 @@ impl Node {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(to) else { return };
         let last = meta.last;
-        peer.progress = Progress::Snapshot { meta, offset: 0, sent: None };
+        peer.progress = Progress::Snapshot { meta, flow: ChunkFlow::default() };
         self.effects.events.push(Event::SnapshotStarted { to, last });
         self.request_snapshot_offset(to);
     }
@@ -147,32 +148,46 @@ impl Node {
     /// Sends a chunk without bytes. Every recipient answers it with the number of bytes that it
     /// has.
     fn request_snapshot_offset(&mut self, to: NodeId) {
-        let now = self.now;
         let Role::Leader(leader) = &mut self.role else { return };
-        let round = leader.round;
+        let departure = Departure { at: self.now, round: leader.round };
         if let Some(peer) = leader.peers.get_mut(to)
-            && let Progress::Snapshot { meta, offset, sent } = &mut peer.progress
+            && let Progress::Snapshot { meta, flow } = &mut peer.progress
         {
-            *sent = Some(SentPiece { kind: PieceKind::Question, at: now, round });
-            let (meta, offset) = (meta.clone(), *offset);
+            flow.on_question(departure);
+            let meta = meta.clone();
+            let offset = flow.confirmed();
             let met = self.known_incarnations();
             let nothing = SnapshotChunk { meta, offset, data: Bytes::new(), checksum: 0, met };
             self.send(to, Body::SnapshotChunk(Box::new(nothing)));
         }
     }
 
+    /// Reads the next chunk for a peer, if it may leave now.
+    fn read_chunk(&mut self, to: NodeId) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        if let Some(peer) = leader.peers.get_mut(to)
+            && let Progress::Snapshot { meta, flow } = &mut peer.progress
+            && let Some(offset) = flow.begin_read(meta.size, &self.config)
+        {
+            let meta = meta.clone();
+            let len = self.config.snapshot_chunk_bytes;
+            self.effects.snapshots.push(SnapshotCommand::Read { to, meta, offset, len });
+        }
+    }
+
     /// Sends a chunk that was read from the snapshot file.
     pub(crate) fn on_snapshot_read(&mut self, to: NodeId, chunk: SnapshotChunk) {
-        let now = self.now;
         let Role::Leader(leader) = &mut self.role else { return };
-        let round = leader.round;
+        let departure = Departure { at: self.now, round: leader.round };
+        let end = chunk.offset.saturating_add(u64::try_from(chunk.data.len()).unwrap_or(u64::MAX));
         if let Some(peer) = leader.peers.get_mut(to)
-            && let Progress::Snapshot { meta, offset, sent: sent @ None } = &mut peer.progress
-            && (&*meta, *offset) == (&chunk.meta, chunk.offset)
+            && let Progress::Snapshot { meta, flow } = &mut peer.progress
+            && *meta == chunk.meta
+            && flow.on_read(chunk.offset, end, departure)
         {
-            *sent = Some(SentPiece { kind: PieceKind::Data, at: now, round });
             self.send(to, Body::SnapshotChunk(Box::new(chunk)));
         }
+        self.read_chunk(to);
     }
 
     pub(crate) fn on_snapshot_reply(&mut self, from: NodeId, reply: &SnapshotReply) {
@@ -189,29 +204,17 @@ impl Node {
         }
     }
 
-    /// Handles the answer of a peer that has received a part of the snapshot. An answer does not
-    /// name the message that it answers. So an answer that was overtaken must not cause bytes to be
-    /// sent twice.
+    /// Handles the answer of a peer that has received a part of the snapshot.
     fn on_snapshot_progress(&mut self, from: NodeId, last: LogId, next_offset: u64) {
-        let len = self.config.snapshot_chunk_bytes;
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(from) else { return };
-        let Progress::Snapshot { meta, offset, sent } = &mut peer.progress else { return };
-        let Some(kind) = sent.as_ref().map(|sent| sent.kind) else { return };
+        let Progress::Snapshot { meta, flow } = &mut peer.progress else { return };
         if meta.last != last || meta.size < next_offset {
             return;
         }
-        match kind {
-            // Either the peer sent this answer before the chunk arrived, or the chunk arrived
-            // damaged. The question after the next heartbeat will tell.
-            PieceKind::Data if next_offset == *offset => {}
-            // Either the peer has lost bytes, or the answer is old.
-            PieceKind::Data if next_offset < *offset => self.request_snapshot_offset(from),
-            PieceKind::Data | PieceKind::Question => {
-                (*offset, *sent) = (next_offset, None);
-                let (meta, offset) = (meta.clone(), next_offset);
-                self.effects.snapshots.push(SnapshotCommand::Read { to: from, meta, offset, len });
-            }
+        match flow.on_answer(next_offset, self.now, &self.config) {
+            Next::Continue => self.read_chunk(from),
+            Next::Ask => self.request_snapshot_offset(from),
         }
     }
 
@@ -228,16 +231,13 @@ impl Node {
         }
     }
 
-    /// Asks the peer again how much it has, if it has answered heartbeat `round` but not a chunk
-    /// that left before that round. The chunk was lost with a connection or in a restart, or is
-    /// still on its way to the disk. The question costs little.
+    /// Asks the peer again how much it has, if it has answered heartbeat `round`, but an answer about
+    /// the snapshot is overdue. The question costs little.
     pub(crate) fn check_lost_chunk(&mut self, to: NodeId, round: u64) {
-        let (now, timeout) = (self.now, self.config.heartbeat);
         let Role::Leader(leader) = &self.role else { return };
         if let Some(peer) = leader.peers.get(to)
-            && let Progress::Snapshot { sent: Some(sent), .. } = &peer.progress
-            && sent.round < round
-            && sent.at.after(timeout) <= now
+            && let Progress::Snapshot { flow, .. } = &peer.progress
+            && flow.is_overdue(round, self.now, &self.config)
         {
             self.request_snapshot_offset(to);
         }
@@ -246,7 +246,7 @@ impl Node {
     /// Begins again with the newest snapshot, because the file of this snapshot is gone or cannot
     /// be used.
     pub(crate) fn on_snapshot_failed(&mut self, last: LogId) {
-        self.staging = false;
+        self.staging.clear();
         match &mut self.role {
             Role::Leader(leader) => {
                 for (_, peer) in leader.peers.iter_mut() {
@@ -293,14 +293,19 @@ impl Node {
             }
             follower.incoming = Some(Incoming { meta: meta.clone(), met });
         }
-        // The node stages a single chunk at a time, so that a sender of many chunks cannot fill the
-        // disk's queue. The leader sends the next chunk after the answer to this chunk, and repeats
-        // its questions.
-        if self.staging {
-            return;
+        if self.may_stage(&data) {
+            self.staging.push_back(data.len());
+            self.effects.snapshots.push(SnapshotCommand::Stage { meta, offset, data, checksum });
         }
-        self.staging = true;
-        self.effects.snapshots.push(SnapshotCommand::Stage { meta, offset, data, checksum });
+    }
+
+    /// Whether a chunk may wait for the disk. The node takes as many chunks as it would send, so that
+    /// no sender can fill the disk's queue. It drops a question while other chunks wait, because their
+    /// answers say the same.
+    fn may_stage(&self, data: &Bytes) -> bool {
+        let has_room = self.staging.len() < self.config.inflight_messages_max
+            && self.staging.iter().sum::<usize>() < self.config.inflight_bytes_max;
+        self.staging.is_empty() || has_room && !data.is_empty()
     }
 
     /// Handles a chunk in the staging file. After the last chunk, the snapshot replaces this node's
@@ -311,7 +316,7 @@ impl Node {
         next_offset: u64,
         complete: bool,
     ) {
-        self.staging = false;
+        self.staging.pop_front();
         let Role::Follower(follower) = &mut self.role else { return };
         let Some(leader) = follower.leader else { return };
         if follower.incoming.as_ref().is_none_or(|incoming| incoming.meta != *meta) {

@@ -1,0 +1,90 @@
+//! The window of a snapshot transfer.
+
+use alloc::vec::Vec;
+
+use super::*;
+use crate::types::{ClusterId, Incarnation, NodeId};
+
+const CHUNK: u64 = 80;
+
+struct Transfer {
+    flow: ChunkFlow,
+    config: Config,
+    now: Instant,
+}
+
+impl Transfer {
+    /// A transfer that may have 16 chunks under way.
+    fn new() -> Self {
+        let usual = Config::new(ClusterId(1), NodeId(1), Incarnation(1));
+        let config = Config { inflight_bytes_max: 16 * 80, ..usual };
+        Self { flow: ChunkFlow::default(), config, now: Instant(0) }
+    }
+
+    /// Sends as many chunks as the window allows, and returns their ends.
+    fn send(&mut self) -> Vec<u64> {
+        let mut ends = Vec::new();
+        while let Some(offset) = self.flow.begin_read(u64::MAX, &self.config) {
+            assert!(self.flow.on_read(offset, offset + CHUNK, self.departure()));
+            ends.push(offset + CHUNK);
+        }
+        ends
+    }
+
+    fn departure(&self) -> Departure {
+        Departure { at: self.now, round: 0 }
+    }
+
+    fn answer(&mut self, confirmed: u64) -> Next {
+        self.flow.on_answer(confirmed, self.now, &self.config)
+    }
+
+    /// Returns the number of chunks in each of these round trips.
+    fn run(&mut self, round_trips_ms: &[u64]) -> Vec<usize> {
+        let round_trip = |&ms: &u64| {
+            let ends = self.send();
+            self.now = self.now.after(Duration::from_millis(ms));
+            for &end in &ends {
+                assert_eq!(self.answer(end), Next::Continue);
+            }
+            ends.len()
+        };
+        round_trips_ms.iter().map(round_trip).collect()
+    }
+}
+
+#[test]
+fn window_doubles_up_to_its_limit() {
+    assert_eq!(Transfer::new().run(&[100; 7]), [1, 2, 4, 8, 16, 16, 16]);
+}
+
+#[test]
+fn window_shrinks_while_chunks_take_an_election_timeout() {
+    assert_eq!(Transfer::new().run(&[100, 100, 100, 400, 400, 100, 100]), [1, 2, 4, 8, 1, 1, 2]);
+}
+
+/// A question does not give up chunks that still arrive.
+#[test]
+fn late_chunks_are_not_sent_twice() {
+    let mut transfer = Transfer::new();
+    transfer.run(&[100]);
+    assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
+    transfer.flow.on_question(transfer.departure());
+    transfer.answer(2 * CHUNK);
+    assert_eq!(transfer.send(), [4 * CHUNK, 5 * CHUNK]);
+    transfer.answer(3 * CHUNK);
+    transfer.answer(3 * CHUNK); // The answer to the question.
+    assert_eq!(transfer.send(), [6 * CHUNK, 7 * CHUNK]);
+}
+
+/// After a loss, the leader goes back to the first missing byte, and the window grows slowly.
+#[test]
+fn lost_chunks_are_sent_again() {
+    let mut transfer = Transfer::new();
+    transfer.run(&[100]);
+    assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
+    transfer.flow.on_question(transfer.departure());
+    transfer.answer(CHUNK);
+    assert_eq!(transfer.run(&[100; 9]), [1, 1, 1, 1, 1, 1, 1, 1, 2]);
+    assert_eq!(transfer.flow.confirmed(), 11 * CHUNK);
+}
