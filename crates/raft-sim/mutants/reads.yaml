@@ -50,3 +50,29 @@
             self.effects.reads.push(ReadReady { token, index: self.commit });
         }
         Role::Follower(follower) if follower.leader.is_some() => follower.reads.push(token),
+
+- name: an answer releases the reads of later requests
+  found_by:
+    - script read/late_answer_serves_only_earlier_reads
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: follower.asked.pop_front_if(|asked| asked.number <= id.number)
+      replace: follower.asked.pop_front()
+
+- name: a follower ignores the answer to a request that it has repeated
+  found_by:
+    - simulation
+    - script read/lost_question_is_asked_again
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: self.questions < id.number
+      replace: self.questions != id.number
+
+- name: a read waits for the answers to the round under way
+  found_by:
+    - simulation
+    - script read/read_does_not_join_a_round_under_way
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: leader.heartbeat_due.min(self.now.after(gathering))
+      replace: leader.heartbeat_due.max(self.now.after(gathering))

@@ -182,3 +182,19 @@
     - file: crates/raft-core/src/election.rs
       find: self.append_own(Payload::Noop);
       replace: ''
+
+- name: a leader sends one chunk of a snapshot in each round trip
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/chunk_flow.rs
+      find: offset < size && has_room;
+      replace: offset < size && has_room && false;
+
+- name: the ninth append waits for a second round trip
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-core/src/replication.rs
+      find: self.config.inflight_messages_max <= inflight.len()
+      replace: self.config.inflight_messages_max.min(8) <= inflight.len()

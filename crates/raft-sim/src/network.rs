@@ -12,6 +12,12 @@ use crate::sometimes::{Mark, Sometimes};
 /// A link from a sender to a recipient.
 pub type Path = (NodeId, NodeId);
 
+/// The longest delay of a message beyond the distance that [`Network::set_distance`] has set.
+pub(crate) const NEAR_US: u64 = 400;
+
+/// Some messages take this multiple of the usual longest delay.
+const LATE_FACTOR: u64 = 4;
+
 /// All links.
 pub struct Network {
     seed: u64,
@@ -21,6 +27,8 @@ pub struct Network {
     /// For each clogged node, the time until which its messages in both directions wait.
     clogged_until: BTreeMap<NodeId, u64>,
     delay_us: (u64, u64),
+    /// The time that every message takes in addition.
+    distance_us: u64,
     loss_permille: u64,
     reorders: bool,
 }
@@ -51,6 +59,7 @@ impl Network {
             cut: BTreeMap::new(),
             clogged_until: BTreeMap::new(),
             delay_us: scenario.delay_us,
+            distance_us: 0,
             loss_permille: if scenario.has(Fault::Loss) { scenario.loss_permille } else { 0 },
             reorders: scenario.has(Fault::Reorder),
         }
@@ -84,8 +93,8 @@ impl Network {
         for _ in 0..copies {
             let (low, high) = self.delay_us;
             // Most messages are fast, and some are very late.
-            let high = if link.rng.chance(100) { high * 4 } else { high };
-            let mut at = now_us.max(passes_us) + link.rng.between(low, high);
+            let high = if link.rng.chance(100) { high * LATE_FACTOR } else { high };
+            let mut at = now_us.max(passes_us) + self.distance_us + link.rng.between(low, high);
             if self.reorders {
                 if at < link.last_us {
                     sometimes.hit(Mark::MessageReordered);
@@ -131,6 +140,12 @@ impl Network {
     pub fn clog(&mut self, id: NodeId, until_us: u64) {
         let until = self.clogged_until.entry(id).or_default();
         *until = until_us.max(*until);
+    }
+
+    /// From now on, every message takes this time, and at most [`NEAR_US`] more.
+    pub(crate) fn set_distance(&mut self, distance_us: u64) {
+        self.distance_us = distance_us;
+        self.delay_us = (1, NEAR_US / LATE_FACTOR);
     }
 
     /// Ends all faults: from now on, no message is lost, delayed or overtaken.

@@ -45,6 +45,7 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
     let ran = catch_unwind(AssertUnwindSafe(|| {
         world.run()?;
         judge_history(&mut world)?;
+        world.serve_under_conditions()?;
         world.empty_the_founders()
     }));
     let violation = match ran {

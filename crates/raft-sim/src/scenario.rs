@@ -2,6 +2,7 @@
 //! classes of faults. Every seed draws its own settings and leaves out some classes of faults,
 //! because a fault that is always present can hide other bugs.
 
+pub(crate) mod conditions;
 mod settings;
 mod workload;
 
@@ -12,6 +13,7 @@ use raft_core::{ClusterId, Config, Incarnation, Membership, NodeId};
 use raft_replica::{KvStore, LEVEL_MAX, Options, StateMachine as _};
 
 use crate::rng::Rng;
+use conditions::Conditions;
 pub(crate) use workload::Workload;
 
 /// The time within which all members must agree after all faults and all client operations have ended.
@@ -172,6 +174,8 @@ pub struct Scenario {
     pub slow_machine: u64,
     /// Whether at the end a majority of the initial members start with empty disks beside a survivor.
     pub(crate) has_empty_founders: bool,
+    /// The distance and the slow disks under which the cluster must serve at the end.
+    pub(crate) conditions: Conditions,
     /// The maximum time that a client waits between two operations.
     pub think_us: u64,
     /// The shortest and the longest delay of a message.
@@ -234,6 +238,7 @@ impl Scenario {
         scenario.draw_quota();
         scenario.draw_slow_machine();
         scenario.draw_level();
+        scenario.draw_conditions();
         if !scenario.is_fit_for_many() {
             scenario.clients.retain(|&number| number <= 4);
         }
@@ -354,6 +359,7 @@ impl Scenario {
             quota: u64::MAX,
             slow_machine: 0,
             has_empty_founders: false,
+            conditions: Conditions::default(),
             think_us: 20_000,
             delay_us: (100, 300),
             loss_permille: 0,

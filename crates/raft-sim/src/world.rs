@@ -5,6 +5,7 @@ mod arrivals;
 mod empty_founders;
 mod faults;
 mod forced_recovery;
+mod lasting_conditions;
 mod operator;
 mod recovery;
 mod streams;
@@ -39,6 +40,8 @@ enum Asker {
     Upgrader,
     /// An application, or a node that works for applications.
     Application(Origin),
+    /// The check that the cluster serves under lasting conditions.
+    Probe,
 }
 
 /// The world of a seed.
@@ -60,6 +63,8 @@ pub struct World {
     /// The sender of each request without a reply.
     tokens: BTreeMap<Token, Asker>,
     tokens_given: u64,
+    /// The answers to probes, each with its time.
+    probed: BTreeMap<Token, (u64, Outcome)>,
     acts: Vec<Planned>,
     recovery: Recovery,
     /// For each client and for the operator (`None`), decides how long requests travel and which
@@ -117,6 +122,7 @@ impl World {
             operator: Operator::new(scenario.seed),
             tokens: BTreeMap::new(),
             tokens_given: 0,
+            probed: BTreeMap::new(),
             acts,
             recovery,
             roads,
@@ -248,6 +254,10 @@ impl World {
                 }
                 Ok(())
             }
+            Some(Asker::Probe) => {
+                self.probed.insert(token, (self.env.now_us, outcome));
+                Ok(())
+            }
             Some(Asker::Client(client, step)) => self.reply(client, step, party, token, outcome),
         }
     }
@@ -366,7 +376,7 @@ impl World {
         self.note_asked(token, &ask);
         let road = match asker {
             Asker::Client(client, _) => Some(client),
-            Asker::Operator | Asker::Upgrader | Asker::Application(_) => None,
+            Asker::Operator | Asker::Upgrader | Asker::Application(_) | Asker::Probe => None,
         };
         let road = self.roads.get_mut(&road).expect("everybody who asks has a road");
         let delay = road.within(self.env.scenario.delay_us);

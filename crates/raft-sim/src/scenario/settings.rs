@@ -67,6 +67,8 @@ impl Scenario {
             ("padding", &mut self.padding),
             ("quota", &mut self.quota),
             ("empty_founders", &mut self.has_empty_founders),
+            ("lasting_distance_us", &mut self.conditions.distance_us),
+            ("lasting_slowness_us", &mut self.conditions.slowness_us),
             ("slow_machine", &mut self.slow_machine),
             ("think_us", &mut self.think_us),
             ("delay_us", &mut self.delay_us),
@@ -155,6 +157,9 @@ impl Scenario {
         }
         if self.clients.is_empty() || self.keys == 0 || self.think_us == 0 {
             return Err("clients, keys and think_us must not be 0".to_owned());
+        }
+        if self.has_empty_founders && self.conditions.exist() {
+            return Err("a run ends with empty founders or with lasting conditions".to_owned());
         }
         let Workload { writers, watchers, holders, .. } = self.workload;
         if APPLICATIONS_MAX < writers.max(watchers).max(holders) {

@@ -162,7 +162,7 @@ impl World {
     }
 
     /// The state of every node in words.
-    fn show(&self) -> String {
+    pub(super) fn show(&self) -> String {
         let show = |(id, host): (&NodeId, &Host)| {
             let Some(replica) = host.replica() else { return format!("{id} is down") };
             let status = replica.status(Instant(0));

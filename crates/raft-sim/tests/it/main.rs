@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod conditions;
 mod disk;
 mod explore;
 mod opening;

@@ -1,0 +1,87 @@
+//! Harmless conditions that begin after the faults, and last until the end of a run.
+
+use raft_core::Config;
+
+use super::Scenario;
+use crate::network::NEAR_US;
+use crate::rng::Rng;
+
+/// The duration of a write to a disk that is not slow, and the time until a replica hears of it.
+const FAST_US: u64 = 100;
+
+/// The number of entries between two snapshots while the conditions last.
+pub(crate) const SNAPSHOT_ENTRIES: u64 = 30;
+
+/// Distance and slow disks. By default, a run has neither.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Conditions {
+    /// The time that every message between two nodes takes in addition.
+    pub(crate) distance_us: u64,
+    /// The time that every write to a disk takes in addition.
+    pub(crate) slowness_us: u64,
+}
+
+impl Conditions {
+    /// Whether the run has a condition.
+    pub(crate) fn exist(self) -> bool {
+        self != Self::default()
+    }
+
+    /// The longest round trip between two nodes.
+    pub(crate) fn round_trip_us(self) -> u64 {
+        2 * (self.distance_us + NEAR_US)
+    }
+
+    /// The longest time until a replica hears that a write is done, if the disk was idle.
+    pub(crate) fn sync_us(self) -> u64 {
+        self.slowness_us + 2 * FAST_US
+    }
+}
+
+impl Scenario {
+    /// Draws the conditions. The election timeout is at least three round trips. A sync may take
+    /// much longer than an election timeout.
+    pub(super) fn draw_conditions(&mut self) {
+        let mut rng = Rng::stream(self.seed, "conditions");
+        if self.has_empty_founders || !rng.chance(400) {
+            return;
+        }
+        let election_us = self.election_us();
+        let farthest_us = election_us / 6 - NEAR_US;
+        let distance_us = rng.pick(&[farthest_us, farthest_us, farthest_us / 3]);
+        let slowness_us = rng.between(election_us / 4, 4 * election_us);
+        self.conditions = rng.pick(&[
+            Conditions { distance_us, slowness_us: 0 },
+            Conditions { distance_us, slowness_us: 0 },
+            Conditions { distance_us: 0, slowness_us },
+            Conditions { distance_us, slowness_us },
+        ]);
+    }
+
+    /// Changes the settings so that only the conditions delay a request. Nodes that start from now on
+    /// have the default limits of a server, and send snapshots in chunks of this size.
+    pub(crate) fn begin_conditions(&mut self, snapshot_chunk_bytes: usize) {
+        let slowness_us = self.conditions.slowness_us;
+        self.write_us = (slowness_us / 10 * 9, slowness_us + FAST_US);
+        self.notice_us = (1, FAST_US);
+        self.delay_us = (1, 1);
+        self.quota = u64::MAX;
+        self.template.snapshot_entries = SNAPSHOT_ENTRIES;
+        let drawn = &self.template.core;
+        self.template.core = Config {
+            heartbeat: drawn.heartbeat,
+            election_timeout: drawn.election_timeout,
+            election_jitter: drawn.election_jitter,
+            fast_failover: drawn.fast_failover,
+            failover_stagger: drawn.failover_stagger,
+            snapshot_chunk_bytes,
+            trailing_entries: 0,
+            ..Config::new(drawn.cluster, drawn.id, drawn.incarnation)
+        };
+    }
+
+    /// The interval between a leader's heartbeats, in microseconds.
+    pub(crate) fn heartbeat_us(&self) -> u64 {
+        u64::try_from(self.template.core.heartbeat.as_micros()).unwrap_or(u64::MAX)
+    }
+}

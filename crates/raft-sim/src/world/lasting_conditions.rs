@@ -1,0 +1,227 @@
+//! The cluster must serve while distance or slow disks last. Such a condition may cost a request
+//! round trips and syncs, but nothing else.
+//!
+//! All nodes restart under the conditions, and must elect a leader. The cluster must then answer
+//! each request at its first attempt. Finally it must replace its leader, and send a snapshot to the
+//! former leader. This comes after all other checks of a run.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use raft_core::{NodeId, Token};
+use raft_kv::{Command, Query};
+use raft_replica::{Outcome, RequestKind};
+
+use super::{Asker, World};
+use crate::agenda::{Arrival, Event, Party};
+use crate::client::Ask;
+use crate::host::{End, Host};
+use crate::invariants::Violation;
+use crate::scenario::conditions::SNAPSHOT_ENTRIES;
+
+/// The number of writes that independent clients send within a round trip.
+const WRITES: u64 = 3 * SNAPSHOT_ENTRIES;
+
+/// The clients at each node read once for this number of writes.
+const WRITES_PER_READ: u64 = 15;
+
+const VALUE_BYTES: u64 = 100;
+
+/// The number of chunks of a snapshot, if the disks are fast and if they are slow.
+const CHUNKS: u64 = 100;
+const SLOW_CHUNKS: u64 = 2;
+
+/// The time in which a node must answer.
+#[derive(Clone, Copy, Debug, Default)]
+struct Bound {
+    round_trips: u64,
+    syncs: u64,
+    heartbeats: u64,
+    election_timeouts: u64,
+}
+
+const AT_ONCE: Bound = Bound { round_trips: 0, syncs: 0, heartbeats: 0, election_timeouts: 0 };
+
+/// A write waits for the sync under way, and for its own sync.
+const WRITE: Bound = Bound { round_trips: 1, syncs: 2, ..AT_ONCE };
+
+const READ_AT_LEADER: Bound = Bound { round_trips: 1, ..AT_ONCE };
+
+/// A follower asks the leader, and must then learn that its own copy of the last write is committed.
+const READ_AT_FOLLOWER: Bound = Bound { round_trips: 2, syncs: 2, heartbeats: 1, ..AT_ONCE };
+
+/// Elections are random, and several may end without a winner.
+const ELECTION: Bound = Bound { round_trips: 40, syncs: 60, election_timeouts: 60, ..AT_ONCE };
+
+/// The leader finds out what the follower lacks, doubles the number of chunks in each round trip, and
+/// finds the follower's last entry. Each chunk adds its disk operations.
+const CATCH_UP: Bound = Bound { round_trips: 20, syncs: 12, heartbeats: 4, ..AT_ONCE };
+
+/// A request that must succeed in time.
+struct Probe {
+    token: Token,
+    at: NodeId,
+    what: &'static str,
+    sent_us: u64,
+    bound: Bound,
+}
+
+impl World {
+    /// Runs the cluster under the conditions of the scenario, if it has any.
+    pub(crate) fn serve_under_conditions(&mut self) -> Result<(), Violation> {
+        if !self.env.scenario.conditions.exist() {
+            return Ok(());
+        }
+        let chunk_bytes = self.begin_conditions()?;
+        let mut members = self.env.witness.ledger.membership().members();
+        let leader = self.demand_election(&members)?;
+        self.demand_first_attempts(leader, &members)?;
+        if !self.can_do_without(&BTreeSet::from([leader])) {
+            return Ok(());
+        }
+        self.on_host(leader, |host, env| host.end(env, End::Kill));
+        members.remove(&leader);
+        let successor = self.demand_election(&members)?;
+        self.demand_first_attempts(successor, &members)?;
+        self.demand(leader, Host::start)?;
+        let snapshot = self.hosts[&successor].replica().and_then(|it| it.node().snapshot());
+        let chunks = snapshot.map_or(0, |meta| meta.size.div_ceil(chunk_bytes));
+        let bound = Bound { syncs: CATCH_UP.syncs + 2 * chunks, ..CATCH_UP };
+        self.demand_read(leader, self.env.now_us, bound)
+    }
+
+    /// Restarts all nodes under the conditions. Returns the size of their chunks of snapshots.
+    fn begin_conditions(&mut self) -> Result<u64, Violation> {
+        let conditions = self.env.scenario.conditions;
+        self.env.witness.trace.note(self.env.now_us, format_args!("{conditions:?} begin"));
+        let replicas = self.hosts.values().filter_map(Host::replica);
+        let size = replicas.filter_map(|it| it.node().snapshot()).map(|meta| meta.size).max();
+        let size = size.unwrap_or_default() + WRITES * VALUE_BYTES;
+        let chunk_bytes = size / if conditions.slowness_us == 0 { CHUNKS } else { SLOW_CHUNKS };
+        self.env.scenario.begin_conditions(usize::try_from(chunk_bytes).unwrap_or(usize::MAX));
+        self.env.network.set_distance(conditions.distance_us);
+        let runs = |host: &&Host| host.party == Party::Cluster && host.replica().is_some();
+        let running: Vec<NodeId> = self.hosts.values().filter(runs).map(|host| host.at).collect();
+        for id in running {
+            self.on_host(id, |host, env| host.end(env, End::Kill));
+            self.demand(id, Host::start)?;
+        }
+        Ok(chunk_bytes)
+    }
+
+    /// Checks that these members find a leader, and that each of them then answers a read. Returns the
+    /// leader.
+    fn demand_election(&mut self, members: &BTreeSet<NodeId>) -> Result<NodeId, Violation> {
+        let since_us = self.env.now_us;
+        loop {
+            let leadership = self.leadership();
+            for &id in members {
+                self.demand_read(id, since_us, ELECTION)?;
+            }
+            // A new leader transfers its leadership once if it does not know yet that all disks are slow.
+            self.run_until(self.env.now_us + self.duration_us(WRITE), |_| false)?;
+            if let Some((leader, _)) = leadership.filter(|_| leadership == self.leadership()) {
+                return Ok(leader);
+            }
+            if since_us + self.duration_us(ELECTION) < self.env.now_us {
+                return Err(self.too_slow("the leader keeps changing", ELECTION));
+            }
+        }
+    }
+
+    /// The leader and its term, unless it is transferring its leadership.
+    fn leadership(&self) -> Option<(NodeId, raft_core::Term)> {
+        let node = self.hosts.get(&self.leader()?)?.replica()?.node();
+        node.successor().is_none().then(|| (node.id(), node.term()))
+    }
+
+    /// Checks that a node answers a read in time. The client repeats a read that the node refuses.
+    fn demand_read(&mut self, at: NodeId, since_us: u64, bound: Bound) -> Result<(), Violation> {
+        let until_us = since_us + self.duration_us(bound);
+        while self.env.now_us < until_us {
+            let token = self.probe(at, read(), 0);
+            self.run_until(until_us, |world| world.probed.contains_key(&token))?;
+            if let Some((_, Outcome::Read { .. })) = self.probed.remove(&token) {
+                return Ok(());
+            }
+            self.run_until(self.env.now_us + self.env.scenario.heartbeat_us(), |_| false)?;
+        }
+        Err(self.too_slow(&format!("{at} has answered no read"), bound))
+    }
+
+    /// Sends writes to the leader and reads to all members, and checks that each succeeds in time.
+    fn demand_first_attempts(
+        &mut self,
+        leader: NodeId,
+        members: &BTreeSet<NodeId>,
+    ) -> Result<(), Violation> {
+        let apart_us = self.env.scenario.conditions.round_trip_us() / WRITES;
+        let mut probes = Vec::new();
+        for number in 0..WRITES {
+            let delay_us = number * apart_us;
+            let sent_us = self.env.now_us + delay_us;
+            let token = self.probe(leader, write(number), delay_us);
+            probes.push(Probe { token, at: leader, what: "write", sent_us, bound: WRITE });
+            for &at in members.iter().filter(|_| number.is_multiple_of(WRITES_PER_READ)) {
+                let token = self.probe(at, read(), delay_us);
+                let bound = if at == leader { READ_AT_LEADER } else { READ_AT_FOLLOWER };
+                probes.push(Probe { token, at, what: "read", sent_us, bound });
+            }
+        }
+        for Probe { token, at, what, sent_us, bound } in probes {
+            let until_us = sent_us + self.duration_us(bound);
+            self.run_until(until_us, |world| world.probed.contains_key(&token))?;
+            match self.probed.remove(&token).filter(|(at_us, _)| *at_us <= until_us) {
+                Some((_, Outcome::Applied { .. } | Outcome::Read { .. })) => (),
+                Some((_, outcome)) => {
+                    let what = format!("{at} has answered a {what} with {outcome:?}");
+                    return Err(self.too_slow(&what, bound));
+                }
+                None => {
+                    return Err(self.too_slow(&format!("{at} has not answered a {what}"), bound));
+                }
+            }
+        }
+        // The leader's last snapshot needs its disk.
+        self.run_until(self.env.now_us + 2 * self.duration_us(WRITE), |_| false)?;
+        Ok(())
+    }
+
+    /// Sends a request that reaches a node after `delay_us`.
+    fn probe(&mut self, at: NodeId, ask: Ask, delay_us: u64) -> Token {
+        let token = self.next_token();
+        self.tokens.insert(token, Asker::Probe);
+        self.env.after(delay_us, Event::Arrive(at, Arrival::Ask(token, ask)));
+        token
+    }
+
+    /// The time that a bound allows. It includes a tenth of a heartbeat, in which a node may gather
+    /// several requests.
+    fn duration_us(&self, bound: Bound) -> u64 {
+        let scenario = &self.env.scenario;
+        bound.round_trips * scenario.conditions.round_trip_us()
+            + bound.syncs * scenario.conditions.sync_us()
+            + bound.heartbeats * scenario.heartbeat_us()
+            + bound.election_timeouts * scenario.election_us()
+            + scenario.heartbeat_us() / 10
+    }
+
+    fn too_slow(&self, what: &str, bound: Bound) -> Violation {
+        let conditions = self.env.scenario.conditions;
+        let what = format!("{what} within {bound:?}, under {conditions:?}; {}", self.show());
+        Violation::named("nodes serve despite distance and slow disks")(what)
+    }
+}
+
+fn read() -> Ask {
+    Ask::Read(Query::Get { key: Bytes::from_static(b"probe-0") }.encode())
+}
+
+fn write(number: u64) -> Ask {
+    let key = Bytes::from(format!("probe-{number}"));
+    let value = (0..VALUE_BYTES).map(|_| b'v').collect();
+    Ask::Write(RequestKind::Command {
+        session: None,
+        command: Command::Put { key, value }.encode(),
+    })
+}

@@ -1,0 +1,34 @@
+//! A cluster serves while distance or slow disks last.
+
+use raft_sim::{Plan, run};
+
+/// Runs a quiet cluster with a server's default timeouts, and with these further settings.
+fn serves(settings: &str) {
+    for seed in 1..=3 {
+        let text = format!(
+            "raft-sim plan 1\nseed {seed}\nfaults_us 500000\nhints_permille 1000\n{settings}\nrecover all"
+        );
+        let plan: Plan = text.parse().unwrap();
+        let report = run(plan, None);
+        if let Some(violation) = &report.violation {
+            panic!("seed {seed} violates {violation}\n{}", report.recent.join("\n"));
+        }
+    }
+}
+
+/// A round trip takes two heartbeats.
+#[test]
+fn distant_nodes_serve() {
+    serves("lasting_distance_us 49000");
+}
+
+#[test]
+fn five_distant_nodes_serve() {
+    serves("nodes 5\nlasting_distance_us 49000");
+}
+
+/// Each sync takes 10 s, which is 33 election timeouts.
+#[test]
+fn nodes_with_very_slow_disks_serve() {
+    serves("lasting_slowness_us 10000000");
+}
