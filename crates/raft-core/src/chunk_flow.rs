@@ -44,15 +44,6 @@ pub(crate) struct ChunkFlow {
     has_lost: bool,
 }
 
-/// The result of an answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Next {
-    /// The transfer continues.
-    Continue,
-    /// The leader must send a question.
-    Ask,
-}
-
 impl ChunkFlow {
     /// The number of bytes that the peer has, as far as the leader knows.
     pub(crate) fn confirmed(&self) -> u64 {
@@ -97,7 +88,7 @@ impl ChunkFlow {
     }
 
     /// Handles the answer that the peer has `confirmed` bytes.
-    pub(crate) fn on_answer(&mut self, confirmed: u64, now: Instant, config: &Config) -> Next {
+    pub(crate) fn on_answer(&mut self, confirmed: u64, now: Instant, config: &Config) {
         let was_asked = self.question.take().is_some();
         if self.confirmed < confirmed {
             let took = self.on_progress(confirmed, now, config);
@@ -110,11 +101,7 @@ impl ChunkFlow {
             self.inflight.clear();
             self.confirmed = confirmed;
             self.window = 0;
-        } else if confirmed < self.confirmed {
-            // Either the peer has lost bytes, or the answer is old.
-            return Next::Ask;
         }
-        Next::Continue
     }
 
     /// Adjusts the window to the confirmed chunks. Returns the time that the last of them has taken.

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use bytes::Bytes;
 
-use crate::chunk_flow::{ChunkFlow, Departure, Next};
+use crate::chunk_flow::{ChunkFlow, Departure};
 use crate::effects::{Apply, Compact, DropReason, Event, SnapshotCommand};
 use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
@@ -212,10 +212,8 @@ impl Node {
         if meta.last != last || meta.size < next_offset {
             return;
         }
-        match flow.on_answer(next_offset, self.now, &self.config) {
-            Next::Continue => self.read_chunk(from),
-            Next::Ask => self.request_snapshot_offset(from),
-        }
+        flow.on_answer(next_offset, self.now, &self.config);
+        self.read_chunk(from);
     }
 
     fn finish_snapshot(&mut self, from: NodeId, last: LogId) {

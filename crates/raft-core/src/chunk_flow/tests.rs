@@ -35,8 +35,8 @@ impl Transfer {
         Departure { at: self.now, round: 0 }
     }
 
-    fn answer(&mut self, confirmed: u64) -> Next {
-        self.flow.on_answer(confirmed, self.now, &self.config)
+    fn answer(&mut self, confirmed: u64) {
+        self.flow.on_answer(confirmed, self.now, &self.config);
     }
 
     /// Returns the number of chunks in each of these round trips.
@@ -45,7 +45,7 @@ impl Transfer {
             let ends = self.send();
             self.now = self.now.after(Duration::from_millis(ms));
             for &end in &ends {
-                assert_eq!(self.answer(end), Next::Continue);
+                self.answer(end);
             }
             ends.len()
         };
@@ -74,6 +74,7 @@ fn late_chunks_are_not_sent_twice() {
     assert_eq!(transfer.send(), [4 * CHUNK, 5 * CHUNK]);
     transfer.answer(3 * CHUNK);
     transfer.answer(3 * CHUNK); // The answer to the question.
+    transfer.answer(CHUNK); // An answer that was overtaken.
     assert_eq!(transfer.send(), [6 * CHUNK, 7 * CHUNK]);
 }
 
