@@ -39,14 +39,18 @@ def parsed() -> argparse.Namespace:
 
 
 def client_in(bin_dir: Path) -> Path:
-    """Builds the client, unless RAFT_BIN is set."""
+    return example_in(bin_dir, "etcd_load")
+
+
+def example_in(bin_dir: Path, name: str) -> Path:
+    """Builds an example, unless RAFT_BIN is set."""
     if not os.environ.get("RAFT_BIN"):
-        build = ["cargo", "build", "--profile", "dist", "--locked", "--workspace", "--example", "etcd_load"]
+        build = ["cargo", "build", "--profile", "dist", "--locked", "--workspace", "--example", name]
         subprocess.run([*build, "--target-dir", str(bin_dir.parent)], cwd=common.ROOT, check=False)
-    client = bin_dir / "examples/etcd_load"
-    if not client.is_file():
-        raise Refused(f"{client} does not exist")
-    return client
+    example = bin_dir / "examples" / name
+    if not example.is_file():
+        raise Refused(f"{example} does not exist")
+    return example
 
 
 def measure(client: Path, cluster: Etcd, row: Row, seconds: int) -> float:

@@ -13,7 +13,11 @@ from tables import Run
 DATA = "docs/measured/etcd.json"
 
 # The saved output of other scripts, which the page on performance shows unchanged.
-OUTPUTS = {"large states": "docs/measured/large-states.txt", "watches": "docs/measured/watches.txt"}
+OUTPUTS = {
+    "distance": "docs/measured/distance.txt",
+    "large states": "docs/measured/large-states.txt",
+    "watches": "docs/measured/watches.txt",
+}
 
 PERFORMANCE = "docs/reference/performance.md"
 

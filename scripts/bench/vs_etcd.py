@@ -14,6 +14,7 @@ from pathlib import Path
 
 import common
 import costs
+import distance
 import etcd_api
 import failover
 import pages
@@ -43,12 +44,16 @@ parts, for --only:
   memory     memory of a server after its first write. The other parts report the memory under load
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
+  distance   puts and linearizable gets at the leader and at a follower, by 1 and 100 clients of etcd's API, with a
+             delay between the members
+  join       time until a new member serves, with a round trip of 60 ms between the members
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 15 minutes
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 30 minutes
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
+  scripts/bench-vs-etcd.sh --only "distance join" --rounds 5   ten minutes
 
 ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
-and builds nothing. A run without options and without RAFT_BIN also writes its figures into docs/measured/etcd.json,
+and builds nothing. A run without options and without RAFT_BIN also writes its figures into docs/measured,
 docs/reference/performance.md and README.md. Do not use the machine during the measurement.
 Compare only figures of the same table.
 """
@@ -60,8 +65,8 @@ LOADS = {
     "stale": ["--mix", "get", "--consistency", "stale"],
     "mixed": ["--mix", "get=90,put=10"],
 }
-PARTS_ALL = [*LOADS, "api", "threads", "costs", "streams", "keys", "large", "long", "memory", "kills"]
-PARTS_DEFAULT = ["writes", "api", "reads", "threads", "costs", "streams", "keys", "large", "memory", "kills"]
+PARTS_ALL = [*LOADS, "api", "threads", "costs", "streams", "keys", "large", "long", "memory", "kills", *distance.PARTS]
+PARTS_DEFAULT = ["writes", "api", "reads", "threads", "costs", "streams", "keys", "large", "memory", "kills", *distance.PARTS]
 
 # The part `large`: size of a value, number of clients, and the maximum number of keys.
 LARGE_BYTES, LARGE_CLIENTS, LARGE_KEYS = 64 << 10, 100, 3000
@@ -93,10 +98,13 @@ def parsed():
         help="numbers of concurrent writes over one stream [1000]")
     add("--long", dest="long_s", type=common.seconds, default=600, metavar="10m", help="duration of the part `long`")
     add("--kills", type=common.number, default=15, metavar="15", help="number of leaders to kill in each system")
+    add("--round-trips", type=common.listed(common.number), default=[2, 60, 130], metavar='"2 60"',
+        help="round trips between the members in the part `distance`, in ms [2 60 130]")
+    add("--join-size", type=common.size, default=1 << 30, metavar="1GiB", help="size of the data in the part `join`")
     add("--other-build", type=Path, metavar="DIR", help="also measure the part `writes` with the programs in DIR, such as target/release")
     add("--dir", default=common.ROOT / ".raft/vs-etcd", metavar="DIR",
         help="directory for the data of the clusters, on a real disk [.raft/vs-etcd in the project]")
-    add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON")
+    add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON, except those of `distance` and `join`")
     return parser.parse_args()
 
 
@@ -131,7 +139,10 @@ def run():
     other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server", "raft-client"])
     bin_dir = common.programs("raft-server", "raft-client", *(["chaos-ctl"] if kills else []))
     client = "costs" in args.only and etcd_api.client_in(bin_dir)
-    say(f"this takes about {max(1, minutes(args)):.0f} min")
+    far = distance.Options([part for part in distance.PARTS if part in args.only], args.round_trips, args.rounds, args.measured_s, args.join_size)
+    far_programs = far.parts and distance.programs_in(bin_dir, etcd)
+    command = shlex.join(["scripts/bench-vs-etcd.sh", *sys.argv[1:]])
+    say(f"this takes about {max(1, minutes(args) + distance.estimated_s(far) / 60):.0f} min")
     results, before, commit = Results(), common.load(), common.commit()
     with common.Workplace(args.dir) as place:
         machine = common.machine(place)
@@ -157,8 +168,9 @@ def run():
             results.long = long_run(args, systems[OURS]())
         if kills:
             results.kills = kill_leaders(args, bin_dir, etcd, place / "kills")
+        far_report = distance.report(far, far_programs, place, command, etcd_version) if far.parts else ""
     about = {
-        "command": shlex.join(["scripts/bench-vs-etcd.sh", *sys.argv[1:]]),
+        "command": command,
         "date": common.today(), "machine": machine, "load": [before, common.load()],
         "commit": commit, "etcd": etcd_version,
         # Cargo names the directory of the programs after their profile.
@@ -168,9 +180,11 @@ def run():
     told = data(about, results)
     if args.out:
         write(args.out, told)
-    print(tables.report(tables.Run(told)), flush=True)
+    near_report = "" if set(args.only) == set(far.parts) else tables.report(tables.Run(told))
+    print(tables.paragraphs(near_report, far_report), flush=True)
     if not sys.argv[1:] and not os.environ.get("RAFT_BIN"):
         write(common.ROOT / pages.DATA, told)
+        pages.replace(common.ROOT / pages.OUTPUTS["distance"], far_report + "\n")
         pages.update(common.ROOT, check=False)
 
 

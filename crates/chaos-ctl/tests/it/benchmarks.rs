@@ -44,7 +44,11 @@ const PAGES: [&str; 2] = ["README.md", "docs/reference/performance.md"];
 /// A copy of the pages and their data, and the data.
 fn copy_of_pages() -> (tempfile::TempDir, Value) {
     let dir = tempfile::tempdir().unwrap();
-    let outputs = ["docs/measured/large-states.txt", "docs/measured/watches.txt"];
+    let outputs = [
+        "docs/measured/distance.txt",
+        "docs/measured/large-states.txt",
+        "docs/measured/watches.txt",
+    ];
     for file in PAGES.into_iter().chain([DATA]).chain(outputs) {
         fs::create_dir_all(dir.path().join(file).parent().unwrap()).unwrap();
         fs::copy(root().join(file), dir.path().join(file)).unwrap();
@@ -149,6 +153,29 @@ fn benchmark_compares_with_etcd() {
         assert!(rates.len() == 2 && rates[0].as_f64().unwrap() > 0.0, "{cell:#}");
         assert_eq!(cell["figures"]["other build"].is_null(), cell["what"] != "writes", "{cell:#}");
         assert_eq!(cell["figures"]["etcd"].is_null(), cell["what"] == "streams", "{cell:#}");
+    }
+    assert!(!place.exists());
+}
+
+/// The output becomes a part of a page, so it must have nothing of the other parts.
+#[test]
+fn distant_members_are_measured_alone() {
+    let _permit = Permit::acquire();
+    if installed("etcd").is_none() {
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let place = place(&dir);
+    let mut args = vec!["--only", "distance join", "--round-trips", "20", "--join-size", "64k"];
+    args.extend(["-z", "10ms", "--rounds", "1", "--dir", place.to_str().unwrap()]);
+    let shown = printed("bench-vs-etcd.sh", &args);
+    assert!(shown.starts_with("Command: ") && !shown.contains("###"), "{shown}");
+    assert_eq!(shown.matches("\n| 20 ms, ").count(), 8, "{shown}");
+    assert!(shown.contains("\n| 60 ms, 64 KiB in values of 4 KiB | "), "{shown}");
+    // Each put needs a round trip. A busy machine only lowers the rates.
+    let row = shown.lines().find(|line| line.contains("puts at the leader, 1 client")).unwrap();
+    for rate in row.split(" | ").skip(1).take(2) {
+        assert!(rate.parse::<f64>().unwrap() <= 50.0, "{row}");
     }
     assert!(!place.exists());
 }

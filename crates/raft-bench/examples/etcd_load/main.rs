@@ -1,8 +1,9 @@
-//! Measures the puts or the watches of any cluster with etcd's API, without TLS, and prints the result
-//! as JSON. The program fails if a put fails, if a watcher misses or repeats an event, or if the term
+//! Measures the puts, gets or watches of any cluster with etcd's API, without TLS, and prints the result
+//! as JSON. The program fails if a request fails, if a watcher misses or repeats an event, or if the term
 //! changes. It also measures the CPU time that a member needs for requests on a large store.
 
 mod costs;
+mod member;
 
 use std::error::Error;
 use std::pin::pin;
@@ -52,9 +53,9 @@ struct Arguments {
     /// The number of keys.
     #[arg(long, global = true, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
     keys: u32,
-    /// The duration of the puts.
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
-    seconds: u32,
+    /// The duration of the load, such as 10 or 0.5.
+    #[arg(long = "seconds", default_value = "10", value_parser = seconds)]
+    duration: Duration,
     /// The size of a value in bytes. It begins with the time of its put.
     #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(8..))]
     value_size: u32,
@@ -71,6 +72,8 @@ enum Load {
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
         clients: u32,
     },
+    /// Measures the rate of puts or of linearizable gets at one member, and counts the errors.
+    Member(member::MemberLoad),
     /// Puts at the leader at a fixed rate, and measures the time until the events reach the watchers at
     /// the followers.
     Watches(WatchLoad),
@@ -112,6 +115,11 @@ struct Reader {
     missing: u64,
     /// The microseconds from a put to its event.
     latency: Histogram<u64>,
+}
+
+fn seconds(text: &str) -> Result<Duration, &'static str> {
+    let number = text.parse::<f64>().ok().filter(|it| (0.001..=1e6).contains(it));
+    number.map(Duration::from_secs_f64).ok_or("expected a number from 0.001 to 1000000")
 }
 
 async fn connect(endpoint: &str) -> Result<Channel, Failure> {
@@ -166,7 +174,7 @@ impl Run {
     }
 
     fn puts(&self, load: WatchLoad) -> u64 {
-        u64::from(load.rate) * u64::from(self.arguments.seconds)
+        (self.arguments.duration * load.rate).as_secs()
     }
 
     fn micros(&self) -> u64 {
@@ -252,6 +260,7 @@ impl Run {
         let mut result = match self.arguments.load {
             Load::Cost { pid, operation } => costs::measure(&endpoints[at], pid, operation).await?,
             Load::Puts { clients } => self.measure_puts(clients, endpoints).await?,
+            Load::Member(load) => self.measure_member(load, &endpoints[at]).await?,
             Load::Watches(load) => self.measure_watches(load, &endpoints[at]).await?,
         };
         let term = |all: &[StatusResponse]| all.iter().map(|status| status.raft_term).max();
@@ -272,7 +281,7 @@ impl Run {
         let (mut latency, start) = (histogram(), Instant::now());
         while let Some(micros) = open.next().await {
             latency.record(micros?)?;
-            if start.elapsed().as_secs() < self.arguments.seconds.into() {
+            if start.elapsed() < self.arguments.duration {
                 open.extend(puts.next());
             }
         }
@@ -341,7 +350,7 @@ async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
 async fn main() -> ExitCode {
     let prefix = format!("etcd-load/{:016x}/", rand::random::<u64>());
     let run = Run { arguments: Arguments::parse(), prefix, origin: Instant::now() };
-    let limit = Duration::from_secs(run.arguments.seconds.into()) + 3 * TIME_LIMIT;
+    let limit = run.arguments.duration + 3 * TIME_LIMIT;
     match timeout(limit, run.measure()).await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
         Ok(result) => {
             println!("{result}");

@@ -1,0 +1,206 @@
+"""The parts `distance` and `join` of scripts/bench-vs-etcd.sh: both systems with a delay between their members."""
+
+import contextlib
+import itertools
+import json
+import subprocess
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+import common
+import distant_cluster
+import etcd_api
+import goals
+import tables
+from common import Refused, Spread, figure, say
+from distant_cluster import DistantCluster
+from tables import ETCD, OURS
+
+PARTS = ["distance", "join"]
+
+REQUESTS = {"put": "puts", "get": "linearizable gets"}
+ROLES = {"leader": "the leader", "follower": "a follower"}
+CLIENTS = [1, 100]
+# The minimum and the goal of a rate, divided by that of etcd.
+RATE_MINIMUM, RATE_GOAL = 0.95, 1.0
+
+JOIN_ROUND_TRIP_MS = 60
+JOIN_VALUE_BYTES = 4 << 10
+FILL_CLIENTS = 64
+# The minimum and the goal of the time until a new member serves, divided by that of etcd.
+JOIN_MINIMUM, JOIN_GOAL = 1.0, 0.5
+# The script gives up on a new member after this time.
+JOIN_LIMIT_S = 300
+JOIN_POLL_S = 0.05
+
+# Estimated duration of the overhead of a load, and of the part `join` for each GiB.
+OVERHEAD_S, JOIN_GIB_S = 0.5, 180
+
+
+class Options(NamedTuple):
+    parts: list[str]
+    round_trips_ms: list[int]
+    rounds: int
+    measured_s: float
+    join_bytes: int
+
+
+class Programs(NamedTuple):
+    bin_dir: Path
+    # The server of each system.
+    servers: dict[str, Path]
+    client: Path
+    relay: Path
+
+
+class Cell(NamedTuple):
+    round_trip_ms: int
+    request: str
+    role: str
+    clients: int
+
+    def __str__(self) -> str:
+        return f"{self.round_trip_ms} ms, {REQUESTS[self.request]} at {ROLES[self.role]}, {tables.counted(self.clients, 'client')}"
+
+
+@dataclass
+class Rounds:
+    """The figures of one system in one cell."""
+
+    per_s: list[float] = field(default_factory=list)
+    errors: int = 0
+
+
+def programs_in(bin_dir: Path, etcd: str) -> Programs:
+    servers = {OURS: bin_dir / "raft-server", ETCD: Path(etcd)}
+    return Programs(bin_dir, servers, etcd_api.client_in(bin_dir), etcd_api.example_in(bin_dir, "delay_relay"))
+
+
+def cells_of(options: Options) -> list[Cell]:
+    return [Cell(*parts) for parts in itertools.product(options.round_trips_ms, REQUESTS, ROLES, CLIENTS)]
+
+
+def estimated_s(options: Options) -> float:
+    each_part = {
+        "distance": 2 * options.rounds * len(cells_of(options)) * (options.measured_s + OVERHEAD_S),
+        "join": JOIN_GIB_S * options.join_bytes / (1 << 30),
+    }
+    return sum(each_part[part] for part in options.parts)
+
+
+def add_round(rounds: Rounds, client: Path, cluster: DistantCluster, cell: Cell, load_s: float) -> None:
+    """Runs a load. An election counts as an error, and so does a failure before or after the load."""
+    command = [str(client), cluster.endpoints, "--seconds", str(load_s), "member", cell.role, cell.request, "--clients", str(cell.clients)]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    server = Path(cluster.etcd).name
+    if not done.stdout:
+        rounds.per_s.append(0)
+        rounds.errors += 1
+        say(f"{server} at `{cell}`: {done.stderr.strip()}")
+        return
+    result = json.loads(done.stdout)
+    rounds.per_s.append(result["per_second"])
+    rounds.errors += result["errors"] + int(result.get("term_changed", False))
+    if not result["passed"]:
+        say(f"{server} at `{cell}`: {result['first_error'] or 'the term has changed'}")
+
+
+def measure_rates(options: Options, programs: Programs, place: Path) -> dict[Cell, dict[str, Rounds]]:
+    """Both clusters keep running, and get each load directly after each other."""
+    figures = {cell: {name: Rounds() for name in programs.servers} for cell in cells_of(options)}
+    with contextlib.ExitStack() as stack:
+        systems = {
+            name: stack.enter_context(distant_cluster.running(place / f"distant-{name}", programs.bin_dir, server, programs.relay))
+            for name, server in programs.servers.items()
+        }
+        for number in range(1, options.rounds + 1):
+            say(f"round {number} of {options.rounds}: distant members")
+            for cell, rounds in figures.items():
+                for name in systems if number % 2 else reversed(systems):
+                    cluster, relay = systems[name]
+                    relay.set_round_trip(cell.round_trip_ms)
+                    add_round(rounds[name], programs.client, cluster, cell, options.measured_s)
+                    cluster.settle()
+    return figures
+
+
+def rate_row(cell: Cell, ours: Rounds, theirs: Rounds) -> list[object]:
+    values = [one / other for one, other in zip(ours.per_s, theirs.per_s, strict=True) if other]
+    ratios = Spread(values) if values else None
+    reached = goals.reached(ratios.median, RATE_MINIMUM, RATE_GOAL) if ratios else None
+    errors = f"{ours.errors} / {theirs.errors}"
+    return [cell, Spread(ours.per_s), Spread(theirs.per_s), tables.times(ratios), errors, "**no**" if ours.errors else reached]
+
+
+def rates(options: Options, programs: Programs, place: Path) -> str:
+    real_ms = [figure(distant_cluster.measured_round_trip_ms(programs.relay, it)) for it in options.round_trips_ms]
+    rows = [rate_row(cell, it[OURS], it[ETCD]) for cell, it in measure_rates(options, programs, place).items()]
+    return tables.paragraphs(
+        f"{tables.counted(options.rounds, 'round')} of {options.measured_s:g} s, with values of 256 B. Without load, a round trip through the "
+        f"relay took {', '.join(real_ms)} ms. The minimum is {RATE_MINIMUM:g} × etcd without an error, and the goal is to be ahead.",
+        tables.table(["requests per second, by round trip", "this project", "etcd", "this project / etcd", "errors of each", "reached"], rows),
+    )
+
+
+def fill(cluster: DistantCluster, total_bytes: int) -> int:
+    """Writes the data, and returns the number of keys."""
+    keys = max(1, total_bytes // JOIN_VALUE_BYTES)
+    # Each client has its own share of the keys. It must not come to their end, even if it sends all puts.
+    values = ["--keys", FILL_CLIENTS * keys, "--key-dist", "seq", "--value-size", JOIN_VALUE_BYTES]
+    # The client does not repeat a put that times out.
+    cluster.bench("--put", "-c", FILL_CLIENTS, "-n", keys, *values, "--attempt-timeout", f"{common.READY_S}s")
+    cluster.settle()
+    if (found := cluster.count_keys(1)) < keys:
+        raise Refused(f"{Path(cluster.etcd).name} has stored only {found} of {keys} keys")
+    return found
+
+
+def measure_join(options: Options, programs: Programs, place: Path, name: str) -> float | None:
+    """The seconds from the start of a new member until it answers a linearizable get. Nothing after the time limit."""
+    server = programs.servers[name]
+    say(f"a new member with {common.bytes_in_words(options.join_bytes)}: {server.name}")
+    with distant_cluster.running(place / f"join-{name}", programs.bin_dir, server, programs.relay) as (cluster, relay):
+        keys = fill(cluster, options.join_bytes)
+        relay.set_round_trip(JOIN_ROUND_TRIP_MS)
+        member = cluster.add_member()
+        began = time.monotonic()
+        cluster.start(member)
+        while not cluster.serves(member):
+            if cluster.servers[member].poll() is not None:
+                raise cluster.has_ended(member)
+            if time.monotonic() - began > JOIN_LIMIT_S:
+                return None
+            time.sleep(JOIN_POLL_S)
+        took_s = time.monotonic() - began
+        if (found := cluster.count_keys(member)) != keys:
+            raise Refused(f"the new member of {server.name} serves {found} of {keys} keys")
+    return took_s
+
+
+def join(options: Options, programs: Programs, place: Path) -> str:
+    ours, theirs = (measure_join(options, programs, place, name) for name in (OURS, ETCD))
+    ratio = ours / theirs if ours and theirs else None
+    reached = goals.reached(ratio, JOIN_MINIMUM, JOIN_GOAL) if ratio else None
+    row: list[object] = [
+        f"{JOIN_ROUND_TRIP_MS} ms, {common.bytes_in_words(options.join_bytes)} in values of {common.bytes_in_words(JOIN_VALUE_BYTES)}",
+        *(figure(took_s) if took_s else f"more than {JOIN_LIMIT_S}" for took_s in (ours, theirs)),
+        tables.times(Spread([ratio])) if ratio else None,
+        reached if ours else "**no**",
+    ]
+    return tables.paragraphs(
+        "Each system adds one member. The minimum is the time of etcd, and the goal is half of it.",
+        tables.table(["seconds until a new member serves", "this project", "etcd", "this project / etcd", "reached"], [row]),
+    )
+
+
+def report(options: Options, programs: Programs, place: Path, command: str, etcd_version: str) -> str:
+    """Measures the parts, and returns their tables in the form that the page on performance shows."""
+    machine = common.machine(place)
+    setup = (
+        f"Command: `{command}`, {common.today()}; commit {common.commit()}, profile `{programs.bin_dir.name}`; etcd {etcd_version}; "
+        f"{tables.counted(machine['cores'], 'core')} ({machine['cpu']}), with a load average of {common.load()} at the start."
+    )
+    measure = {"distance": rates, "join": join}
+    return tables.paragraphs(setup, *(measure[part](options, programs, place) for part in options.parts))
