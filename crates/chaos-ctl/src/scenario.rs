@@ -151,8 +151,13 @@ impl Run {
         let supervisor = &mut faults.supervisor;
         self.announce(supervisor, took);
         let plan = self.scenario.load.clone();
-        let setup_clients =
-            ClientSetup { program: bench, plan, seed: self.seed, dir: dir.join("load") };
+        let setup_clients = ClientSetup {
+            program: bench,
+            plan,
+            answers_within: self.scenario.expect.answers_within.map(|it| it.0),
+            seed: self.seed,
+            dir: dir.join("load"),
+        };
         let states = supervisor.record_states(&dir.join("states.jsonl"));
         states.context("could not write the states of the nodes")?;
         let clients = match setup_clients.start(supervisor, &dir).await {

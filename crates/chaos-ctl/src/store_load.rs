@@ -1,17 +1,19 @@
 //! A light load of transactions, watches, compactions, leases and locks, through etcd's API at all members.
 //!
 //! It runs beside the two bench processes, on its own keys, and writes `store.jsonl`. Its last record
-//! is a stable period in which all leases ended. A history without this record is unfinished.
+//! is a stable period in which all leases ended. A history without this record is unfinished. If the
+//! scenario expects an answer to every request, the [`patient`] clients run on the same thread.
 
 mod calls;
 mod clients;
+pub(crate) mod patient;
 mod wire;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{OptionFuture, join, join_all};
 use lin_check::store::{Action, Keys, Step, Tolerance, Txn};
 use raft_api::NodeId;
 use raft_api::cluster::ClusterSpec;
@@ -20,6 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use self::calls::{Caller, LoadPhase, LoadState};
+use self::patient::{PatientClients, RequestLog};
 
 /// The name of the history in the directory of a run.
 pub(crate) const FILE_NAME: &str = "store.jsonl";
@@ -53,6 +56,7 @@ pub(crate) enum StoreHistory {
 #[derive(Debug)]
 pub(crate) struct StoreLoad {
     state: Arc<LoadState>,
+    patient: Option<Arc<PatientClients>>,
     /// At most one task. It returns whether the cluster offers the API.
     task: JoinSet<bool>,
     is_offered: bool,
@@ -61,12 +65,14 @@ pub(crate) struct StoreLoad {
 
 impl StoreLoad {
     /// Starts the load, which waits for [`StoreLoad::begin`]. `dir` is the directory of the run.
+    /// With `answers_within`, the load includes the [`patient`] clients.
     pub(crate) fn start(
         promises: crate::system::adapter::StorePromises,
         config: &ClusterSpec,
         members: &[NodeId],
         seed: u64,
         dir: &Path,
+        answers_within: Option<Duration>,
     ) -> Result<Self, Failure> {
         let state = Arc::new(LoadState::new(promises, config, seed)?);
         state.set_members(members);
@@ -75,10 +81,15 @@ impl StoreLoad {
             let what = format!("could not start the load for etcd's API: {error}");
             Failure::new(ProgramExit::Internal, what)
         })?;
-        let (shared, mut task) = (Arc::clone(&state), JoinSet::new());
+        let patient = answers_within.map(|deadline| Arc::new(PatientClients::new(deadline)));
+        let shared_state = Arc::clone(&state);
+        let shared_patient = patient.clone();
+        let mut task = JoinSet::new();
         // On its own thread, the load does not delay the faults and the proxies.
-        task.spawn_blocking(move || runtime.block_on(run_until_aborted(&shared)));
-        Ok(Self { state, task, is_offered: true, path: dir.join(FILE_NAME) })
+        task.spawn_blocking(move || {
+            runtime.block_on(run_until_aborted(&shared_state, shared_patient.as_deref()))
+        });
+        Ok(Self { state, patient, task, is_offered: true, path: dir.join(FILE_NAME) })
     }
 
     /// Directs later calls to these nodes.
@@ -111,6 +122,11 @@ impl StoreLoad {
         }
     }
 
+    /// The requests of the [`patient`] clients. `None` without them, or if the cluster lacks the API.
+    pub(crate) fn requests(&self) -> Option<RequestLog> {
+        self.patient.as_ref().filter(|_| self.is_offered).map(|patient| patient.log())
+    }
+
     /// Writes the history. The load must have ended.
     pub(crate) fn save(&self) -> StoreHistory {
         if !self.is_offered {
@@ -130,13 +146,14 @@ impl Drop for StoreLoad {
 }
 
 /// Returns whether the cluster may offer the API.
-async fn run_until_aborted(state: &LoadState) -> bool {
+async fn run_until_aborted(state: &LoadState, patient: Option<&PatientClients>) -> bool {
+    let all_clients = join(run(state), OptionFuture::from(patient.map(|it| it.run(state))));
     let time_is_over = async {
         state.reached(LoadPhase::Finishing).await;
         sleep(ENDING_MAX).await;
     };
     tokio::select! {
-        is_offered = Box::pin(run(state)) => is_offered,
+        (is_offered, _) = Box::pin(all_clients) => is_offered,
         () = state.reached(LoadPhase::Aborted) => true,
         () = time_is_over => true,
     }

@@ -19,6 +19,7 @@ mod partial_history;
 mod promises;
 pub(crate) mod recheck;
 pub(crate) mod results;
+mod served;
 pub(crate) mod store;
 mod suspects;
 pub(crate) mod text;

@@ -19,6 +19,7 @@ named_enum! {
         FaultsTookEffect = "the faults bit",
         EnoughLoad = "there was load before the faults",
         ShortOutages = "gaps as short as expected",
+        Served = "every request served",
         Transactions = "atomic transactions",
         Watches = "complete watches",
         Leases = "leases end on time",
@@ -91,7 +92,7 @@ impl Check {
     pub fn new(id: CheckId, verdict: CheckResult, how: &str, evidence: String) -> Self {
         let code = match id {
             CheckId::NoCrash => ProgramExit::Crashed,
-            CheckId::Recovered => ProgramExit::NotRecovered,
+            CheckId::Recovered | CheckId::Served => ProgramExit::NotRecovered,
             CheckId::FaultsTookEffect | CheckId::EnoughLoad => ProgramExit::Inconclusive,
             CheckId::ShortOutages => ProgramExit::TooSlow,
             _ => ProgramExit::Unsafe,

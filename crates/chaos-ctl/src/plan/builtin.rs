@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and the file of each scenario, in the order of the listing.
-pub(crate) const BUILTINS: [(&str, &str); 34] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 36] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
@@ -24,7 +24,9 @@ pub(crate) const BUILTINS: [(&str, &str); 34] = builtins![
     "majority-ring",
     "one-way-leader",
     "flaky-link",
+    "distant-nodes",
     "gray-leader",
+    "paused-disks",
     "power-loss",
     "power-loss-all",
     "slow-power",

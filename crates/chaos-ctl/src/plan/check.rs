@@ -96,6 +96,10 @@ impl Scenario {
             );
             return flaw("nodes", &what);
         }
+        if self.expect.answers_within.is_some_and(|it| it.0.is_zero() || WAIT_MAX < it.0) {
+            let at = [Key("expect"), Key("answers_within")];
+            return Err(ScenarioError::new(at, "the deadline must be above 0, and at most a year"));
+        }
         self.check_steps()?;
         self.check_needs()?;
         self.load.check()
@@ -223,6 +227,7 @@ mod tests {
             ("nodes: 5", "nodes: 5\nload: {mix: {append: 1}}", "append"),
             ("nodes: 5", "nodes: 5\nload: {mix: {put: 1000001}}", "the share of put"),
             ("nodes: 5", "nodes: 5\nload: {value: 8B}", "are too short to be unique"),
+            ("nodes: 5", "nodes: 5\nexpect: {answers_within: 0s}", "the deadline must be above 0"),
             ("nodes: 5", "nodes: 5\nneeds: {faults: [clock]}", "no fault of kind `clock`"),
             ("nodes: 5", "nodes: 5\nneeds: {checks: [votes]}", "one leader per term"),
             ("at: 10s, ", "at: 10s, then: [{wait: 999999999s, kill: {}}], ", "more than a year"),

@@ -185,7 +185,10 @@ impl Default for LoadPlan {
 /// Expected times. They are checked in addition to the guarantees that always apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, expecting = "a mapping: median_gap, longest_gap, recovered_within")]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a mapping: median_gap, longest_gap, recovered_within, answers_within"
+)]
 pub(crate) struct Expect {
     /// The maximum of the median time without an acknowledged write, over all faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -196,6 +199,10 @@ pub(crate) struct Expect {
     /// The maximum time until the cluster is healthy again after a fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) recovered_within: Option<HumanDuration>,
+    /// The deadline of further clients, which read and write at every node through etcd's API. The run
+    /// fails if one of their requests fails.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) answers_within: Option<HumanDuration>,
 }
 
 fn three() -> u16 {
@@ -290,7 +297,8 @@ impl Scenario {
             random: None,
             schedule: Vec::new(),
             needs: Needs::default(),
-            expect: Expect::default(),
+            // This expectation has its own clients, which are a part of the load.
+            expect: Expect { answers_within: self.expect.answers_within, ..Expect::default() },
             ..self.clone()
         }
     }

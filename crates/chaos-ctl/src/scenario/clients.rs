@@ -36,6 +36,8 @@ pub(crate) struct ClientSetup {
     /// The path of the client program.
     pub(crate) program: PathBuf,
     pub(crate) plan: LoadPlan,
+    /// The deadline of the clients whose requests must all succeed. `None` without such clients.
+    pub(crate) answers_within: Option<Duration>,
     pub(crate) seed: u64,
     /// The directory for the files of the clients.
     pub(crate) dir: PathBuf,
@@ -84,7 +86,9 @@ impl ClientSetup {
         let (cluster, members) = (supervisor.cluster(), supervisor.members());
         let (config, system) = (cluster.config(), cluster.system());
         let store = system.features().store;
-        let store = store.map(|it| StoreLoad::start(it, config, &members, self.seed, run_dir));
+        let store = store.map(|it| {
+            StoreLoad::start(it, config, &members, self.seed, run_dir, self.answers_within)
+        });
         let (store, target) =
             (store.transpose()?, system.file.adapter().bench_args(system, config)?);
         let start = async |name: &str, concurrency: usize, args: Vec<OsString>| {
@@ -234,7 +238,8 @@ impl Clients {
         let (registers, no_registers) = self.registers.as_ref().map(result).unwrap_or_default();
         let (lists, no_lists) = result(&self.lists);
         let store = self.store.as_ref().map(StoreLoad::save);
+        let requests = self.store.as_ref().and_then(StoreLoad::requests);
         let failure = no_lists.into_iter().chain(no_registers).max_by_key(|it| it.code);
-        (ClientResults { registers, lists, store }, failure)
+        (ClientResults { registers, lists, store, requests }, failure)
     }
 }

@@ -147,6 +147,11 @@ impl LoadState {
         format!("chaos-{:x}/{name}", self.run)
     }
 
+    /// The full name of a key of this run that the history does not concern.
+    pub(super) fn unwatched_key(&self, name: &str) -> String {
+        format!("chaos-{:x}-unwatched/{name}", self.run)
+    }
+
     /// Whether the history has reached its limit.
     pub(super) fn is_full(&self) -> bool {
         let recording = self.recording.lock();
@@ -158,7 +163,7 @@ impl LoadState {
     }
 
     /// The member at this position, counted round the members.
-    fn member(&self, position: usize) -> Member {
+    pub(super) fn member(&self, position: usize) -> Member {
         let members = &mut self.recording.lock().members;
         let position = position % members.len();
         let member = members.iter_mut().nth(position).expect("the position is below the length");

@@ -12,7 +12,7 @@ use raft_console::units::HumanDuration;
 use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
-use super::{coverage, load};
+use super::{coverage, load, served};
 use crate::events::{HumanMicros, Summary, counted, grouped, micros};
 use crate::exit::ProgramExit;
 use crate::supervisor::HashComparison;
@@ -32,6 +32,7 @@ pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<C
         coverage::faults_took_effect(evidence),
         load::enough_load(evidence),
     ];
+    checks.extend(served::every_request_served(evidence));
     checks.extend(load::fast_enough(evidence, pauses));
     checks
 }

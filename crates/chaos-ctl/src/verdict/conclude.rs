@@ -267,7 +267,11 @@ fn verdict(
     let halts = halts.iter().map(|halt| (halt.code, format!("{:#}", halt.error)));
     let described = |it: &Check| match it.id {
         // The evidence says what went wrong, and the title would say the opposite.
-        CheckId::NoWriteLost | CheckId::OneLeader | CheckId::EqualStates | CheckId::NoCrash
+        CheckId::NoWriteLost
+        | CheckId::OneLeader
+        | CheckId::EqualStates
+        | CheckId::NoCrash
+        | CheckId::Served
             if it.has_failed() =>
         {
             it.evidence.clone()

@@ -15,6 +15,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::FaultRecord;
 use crate::plan::Scenario;
 use crate::store_load::StoreHistory;
+use crate::store_load::patient::RequestLog;
 use crate::supervisor::HashComparison;
 use crate::system::raft::contents::Contents;
 use crate::system::{Operation, System};
@@ -27,6 +28,8 @@ pub(crate) struct ClientResults {
     pub(crate) lists: Option<LoadReport>,
     /// `None` if the client is a script, which has no transactions, watches or leases.
     pub(crate) store: Option<StoreHistory>,
+    /// The requests that must all succeed. `None` if no client has sent such requests.
+    pub(crate) requests: Option<RequestLog>,
 }
 
 impl ClientResults {

@@ -23,6 +23,7 @@ pub(super) fn rank(id: CheckId) -> u8 {
         CheckId::Linearizable => 3,
         CheckId::NoCrash => 4,
         CheckId::Recovered => 5,
+        CheckId::Served => 6,
         _ => 2,
     }
 }

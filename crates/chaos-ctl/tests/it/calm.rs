@@ -138,7 +138,9 @@ fn an_interrupted_calm_run_is_no_pass() {
 fn a_scenario_without_faults_passes() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
-    let said = expect(0, start_run(&test_dir, "duration: 100ms\n", &[]));
+    let yaml = "duration: 100ms\nexpect: {answers_within: 1m}\n";
+    let said = expect(0, start_run(&test_dir, yaml, &[]));
+    assert!(said.contains("every request served"), "{said}");
     let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";
     assert!(said.contains(skipped), "{said}");
     assert!(said.ends_with("the load ran without faults, and all checks passed\n"), "{said}");

@@ -67,11 +67,12 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
 }
 
 /// Runs stale reads while a follower is cut off. With only two keys, even a slow load changes each key that the
-/// follower then reads.
+/// follower then reads. The follower cannot serve the requests that must succeed.
 fn run_stale_reads(system: &str) -> (Output, Value) {
     let test_dir = TestDir::new();
     let file = test_dir.path("stale.yaml");
-    let yaml = "version: 1\nname: stale\nshows: Stale reads are caught.\nload: {keys: 2}\nschedule:\n\
+    let yaml = "version: 1\nname: stale\nshows: Stale reads are caught.\nload: {keys: 2}\n\
+                expect: {answers_within: 500ms}\nschedule:\n\
                 - {at: 0s, partition: {shape: isolate, target: follower, for: 3s}}\n";
     std::fs::write(&file, yaml).unwrap();
     run(&test_dir, &[file.to_str().unwrap(), "--system", system, "--consistency", "stale"])
@@ -104,5 +105,8 @@ fn stale_reads_of_raft_server_are_caught() {
     let (output, results) = run_stale_reads("raft");
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(claim(&results, "linearizable")["verdict"], "fail", "{results:#}");
+    let served = claim(&results, "every request served");
+    assert_eq!(served["verdict"], "fail", "{results:#}");
+    assert!(served["evidence"].as_str().unwrap().contains(" that was sent at "), "{served:#}");
     assert_eq!(claim(&results, "no acknowledged write lost")["verdict"], "pass", "{results:#}");
 }

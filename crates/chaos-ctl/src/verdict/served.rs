@@ -1,0 +1,119 @@
+//! The check for `expect.answers_within`: every node must serve every request, also during the faults.
+
+use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::outage::Window;
+
+use super::findings::Evidence;
+use crate::events::{HumanMicros, counted, grouped};
+use crate::store_load::patient::RequestLog;
+
+/// `None` if the scenario does not expect answers.
+pub(super) fn every_request_served(evidence: &Evidence<'_>) -> Option<Check> {
+    let run = &evidence.findings.run;
+    run.scenario.expect.answers_within?;
+    let how = "clients at every node send linearizable gets, small puts and large puts with a long \
+               deadline, and repeat none; each request must succeed";
+    let (result, words) = match &evidence.findings.clients.requests {
+        Some(log) => judge(log, &tested_times(evidence), run.begun_us),
+        None => (CheckResult::Unknown, "the clients of this check need etcd's API".to_owned()),
+    };
+    Some(Check::new(CheckId::Served, result, how, words))
+}
+
+/// The times of the faults that took effect, or the whole of a calm run.
+fn tested_times(evidence: &Evidence<'_>) -> Vec<Window> {
+    let run = &evidence.findings.run;
+    if evidence.is_calm() {
+        return vec![Window { from_us: run.begun_us, to_us: run.ended_us }];
+    }
+    let effective = evidence.lines.iter().filter(|fault| fault.took_effect());
+    let times = effective.map(|fault| Window {
+        from_us: fault.at_mono_us,
+        to_us: fault.until_mono_us.unwrap_or(run.ended_us),
+    });
+    times.collect()
+}
+
+/// A pass needs a request of each client that was under way in one of the `tested` times.
+fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, String) {
+    let answered = || log.answered.values().flatten();
+    let count = answered().count() as u64;
+    if let Some(first) = &log.first_failed {
+        let sent = HumanMicros(first.sent_us.saturating_sub(begun_us));
+        let words = format!(
+            "{} failed a {} that was sent at {sent}: {}; {} of {} failed",
+            first.node,
+            first.kind,
+            first.error,
+            grouped(log.failed),
+            counted(count + log.failed, "request"),
+        );
+        return (CheckResult::Fail, words);
+    }
+    if !log.is_complete || log.answered.is_empty() {
+        return (CheckResult::Unknown, "the clients did not finish".to_owned());
+    }
+    let is_tested = |request: &Window| {
+        tested.iter().any(|time| request.from_us < time.to_us && time.from_us < request.to_us)
+    };
+    let untested = log.answered.iter().find(|(_, requests)| !requests.iter().any(is_tested));
+    if let Some(((node, kind), _)) = untested {
+        let words = format!("{node} got no {kind} during a fault that took effect");
+        return (CheckResult::Unknown, words);
+    }
+    let slowest = answered().map(|request| request.length_us()).max().unwrap_or(0);
+    let words = format!("{}; the slowest took {}", counted(count, "request"), HumanMicros(slowest));
+    (CheckResult::Pass, words)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::NodeId;
+    use crate::store_load::patient::{FailedRequest, RequestKind};
+
+    const FAULT: Window = Window { from_us: 2_000_000, to_us: 8_000_000 };
+    const BEFORE: Window = Window { from_us: 1_000_000, to_us: 1_001_000 };
+    /// A request that waits for the end of the fault.
+    const WAITING: Window = Window { from_us: 2_100_000, to_us: 8_100_000 };
+
+    fn log_of_two_nodes() -> RequestLog {
+        let clients = [1, 2].map(|id| RequestKind::ALL.map(|kind| (NodeId(id), kind)));
+        let answered = clients.into_iter().flatten().map(|it| (it, vec![BEFORE, WAITING]));
+        RequestLog { answered: answered.collect(), is_complete: true, ..RequestLog::default() }
+    }
+
+    #[test]
+    fn one_failed_request_fails_the_check_even_if_the_clients_did_not_finish() {
+        let first_failed = Some(FailedRequest {
+            node: NodeId(2),
+            kind: RequestKind::LargePut,
+            sent_us: 3_500_000,
+            error: "too many requests".to_owned(),
+        });
+        let log = RequestLog { failed: 1, first_failed, is_complete: false, ..log_of_two_nodes() };
+        let words = "n2 failed a put of 384KiB that was sent at 2.50 s: too many requests; 1 of 13 \
+                     requests failed";
+        assert_eq!(judge(&log, &[FAULT], 1_000_000), (CheckResult::Fail, words.to_owned()));
+    }
+
+    #[test]
+    fn pass_needs_a_request_of_each_client_during_a_fault() {
+        let mut log = log_of_two_nodes();
+        let words = "12 requests; the slowest took 6.00 s".to_owned();
+        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Pass, words));
+        assert_eq!(judge(&log, &[], 0).0, CheckResult::Unknown, "no fault took effect");
+        log.answered.insert((NodeId(2), RequestKind::Get), vec![BEFORE]);
+        let words = "n2 got no linearizable get during a fault that took effect".to_owned();
+        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Unknown, words));
+    }
+
+    #[test]
+    fn unfinished_or_absent_requests_are_no_pass() {
+        let aborted = RequestLog { is_complete: false, ..log_of_two_nodes() };
+        let empty = RequestLog { is_complete: true, ..RequestLog::default() };
+        for log in [aborted, empty] {
+            assert_eq!(judge(&log, &[FAULT], 0).0, CheckResult::Unknown);
+        }
+    }
+}
