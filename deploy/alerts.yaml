@@ -81,6 +81,12 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} is full"
           runbook: docs/reference/monitoring.md#raftdiskfull
+      - alert: RaftDiskStalled
+        expr: raft_disk_wait_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} finishes no writes"
+          runbook: docs/reference/monitoring.md#raftdiskstalled
       - alert: RaftQuota
         expr: max by (job) (raft_state_bytes / raft_state_quota_bytes) > 0.8
         for: 10m

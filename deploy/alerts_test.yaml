@@ -176,6 +176,21 @@ tests:
               summary: "raft: the disk of node b is full"
               runbook: docs/reference/monitoring.md#raftdiskfull
 
+  - name: the disk of node a pauses for a moment, and the disk of node b stalls
+    interval: 1m
+    input_series:
+      - {series: 'raft_disk_wait_seconds{job="raft", instance="a"}', values: '0 9 0'}
+      - {series: 'raft_disk_wait_seconds{job="raft", instance="b"}', values: '0 9 69'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: RaftDiskStalled}
+      - eval_time: 2m
+        alertname: RaftDiskStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raft, instance: b}
+            exp_annotations:
+              summary: "raft: the disk of node b finishes no writes"
+              runbook: docs/reference/monitoring.md#raftdiskstalled
+
   - name: the data fills the quota
     interval: 1m
     input_series:

@@ -14,8 +14,8 @@
 //!   synced their data.
 //! * The driver publishes members, users and the applied index before the answers of a turn, because another thread
 //!   completes each answer with these data.
-//! * A leader with a slow disk transfers leadership. A write that takes 5 s ends the process, unless the disk is full.
-//!   So does a state that differs from the leader's state.
+//! * A leader with a slow disk transfers leadership. The node waits for its disk without a time limit.
+//! * A state that differs from the leader's state ends the process.
 
 mod admission;
 mod announce;
@@ -53,7 +53,8 @@ use self::inspections::StoreGauges;
 use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
 use self::trace::StepRecorder;
-use self::watchdog::{STALL_MAX, Watchdog};
+pub(crate) use self::watchdog::STALLED_AFTER;
+use self::watchdog::Watchdog;
 use crate::handle::{DriverChannels, Inquiry, NodeView, Rejection};
 use crate::identity::{ClusterIdentity, used};
 use crate::latency::{StdInstant, WriteLatency};
@@ -151,8 +152,7 @@ pub(crate) struct Outputs<S: StateMachine> {
 const ARRIVALS_MAX: usize = 1024;
 
 /// When the log's writer has this number of unfinished jobs, the driver accepts no requests from
-/// clients. It still accepts messages from peers, because the protocol's flow control limits their
-/// number and heartbeats must continue.
+/// clients. Messages from peers have higher limits: see [`Watchdog::admits`].
 const BACKLOG_MAX: usize = 1024;
 
 /// The interval at which the driver looks whether the log has room for delayed writes and appends.
@@ -319,11 +319,7 @@ impl<S: StateMachine> Driver<S> {
         let now = self.clock.now();
         self.requests.expire(now);
         self.delayed.expire(now);
-        if self.watchdog.is_stalled(now) {
-            let limit = STALL_MAX.as_secs();
-            let what = format_args!("the disk has not finished a write in {limit} s");
-            fatal::end(Cause::DiskStalled, what);
-        }
+        self.watch_disk(now);
         self.replica.set_relief(self.outputs.budget.relief(self.replica.is_loading()));
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
@@ -427,10 +423,10 @@ impl<S: StateMachine> Driver<S> {
             tokio::task::yield_now().await;
         }
         for (persist, origin) in self.unwritten.drain(..) {
-            if self.outputs.jobs.push(writer::Job::Persist(persist, origin)).is_err() {
-                let what = "the disk is too far behind: the queue of the log's writer is full";
-                fatal::end(Cause::DiskStalled, what);
-            }
+            assert!(
+                self.outputs.jobs.push(writer::Job::Persist(persist, origin)).is_ok(),
+                "the driver accepts no requests and messages long before the writer's queue is full"
+            );
         }
     }
 
@@ -474,8 +470,7 @@ impl<S: StateMachine> Driver<S> {
                     trace.note_messages(&then_send);
                 }
                 self.outputs.peers.send(then_send);
-                self.watchdog.finished(now, seq);
-                self.replica.persisted(now, seq);
+                self.on_persisted(now, seq);
             }
             Completion::Space(space) => self.on_space(now, space),
             Completion::Freed(_loader) => self.outputs.budget.gauge.release_before_loading(),
@@ -510,6 +505,9 @@ impl<S: StateMachine> Driver<S> {
         self.note_reachability();
         let now = self.clock.now();
         for message in batch {
+            if !self.watchdog.admits(&message.body) {
+                continue;
+            }
             self.leader_commit.on_message(&message);
             self.outputs.peers.note_reply(&message);
             if matches!(message.body, Body::PreVote(_)) {

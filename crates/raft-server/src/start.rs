@@ -69,7 +69,11 @@ pub(crate) async fn run<S: StateMachine + Default>(
             tracing::info!(node = %node.id, "stopped");
             return Ok(());
         };
-        wait_for_threads(&options.threads).await;
+        // No thread may write to the directory while it is prepared, however slow the disk is.
+        options.threads.close();
+        if stop.run_until_cancelled(options.threads.wait()).await.is_none() {
+            return Ok(());
+        }
         founder::prepare_directory(&options.config, &node, disk)?;
     }
 }
@@ -107,8 +111,10 @@ async fn run_once<S: StateMachine + Default>(
     let plain = config.tls.plain_client_addresses();
     let clients = Port::bind("clients", &listen.client, plain, id).await?;
     let instruments = Arc::new(OnceLock::new());
+    let election_timeout = config.raft.election_timeout.min();
     let (_http, health_queries, pages) =
-        http::start(id, listen.http, Arc::clone(&instruments)).map_err(ServerError::Thread)?;
+        http::start(id, listen.http, election_timeout, Arc::clone(&instruments))
+            .map_err(ServerError::Thread)?;
     let recording = options.record.clone().map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let faults = options.debug_faults.as_deref();

@@ -1,17 +1,26 @@
 //! Answers health checks and monitoring with the state of this node.
 
+use std::time::Duration;
+
 use raft_core::{Body, DropReason, Event, Index, Message, NodeId};
-use raft_replica::{Reachability, StateMachine, Status};
+use raft_replica::{Consistency, Reachability, StateMachine, Status};
 use tokio::sync::oneshot;
 
 use super::Driver;
 use super::inspections::StoreGauges;
 use super::requests::send_reply;
-use crate::handle::NodeView;
+use crate::handle::{
+    ClientRequest, NodeView, Operation, OperationKind, ReplyChannel, ReplyMessage, SharedInspection,
+};
 use crate::transport::PeerLink;
 
-/// A request to the driver for the state of the node.
-pub(crate) type HealthQuery = oneshot::Sender<NodeHealth>;
+/// A request of a health check to the driver.
+pub(crate) enum HealthQuery {
+    /// Asks for the state of the node.
+    State(oneshot::Sender<NodeHealth>),
+    /// A linearizable read of nothing. It does not wait behind the requests of clients.
+    Read(oneshot::Sender<ReplyMessage>),
+}
 
 /// The state of the node, as reported by the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +38,8 @@ pub(crate) struct NodeHealth {
     /// The highest index that is known to be committed, on this node or on the leader, or that this node is about
     /// to commit as a new leader.
     pub(crate) committed: Index,
+    /// How long the log's writer has worked on its oldest job.
+    pub(crate) disk_wait: Duration,
     /// The number of clients' requests that wait for their answer.
     pub(crate) requests_waiting: usize,
     /// The connections to other nodes.
@@ -91,6 +102,20 @@ impl LeaderCommit {
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_health_query(&mut self, query: HealthQuery) {
+        match query {
+            HealthQuery::State(answer) => send_reply(answer, self.health()),
+            HealthQuery::Read(answer) => {
+                let read = Operation::Inspect {
+                    inspection: SharedInspection::default(),
+                    consistency: Consistency::Linearizable,
+                    kind: OperationKind::Own,
+                };
+                self.submit(ClientRequest::new(read, ReplyChannel::Waits(answer)));
+            }
+        }
+    }
+
+    fn health(&mut self) -> NodeHealth {
         let status = self.replica.status(self.clock.now());
         let leads = status.leader == Some(self.me);
         let hears_node =
@@ -102,7 +127,7 @@ impl<S: StateMachine> Driver<S> {
         let is_new = leads && node.id_at(status.commit).is_none_or(|it| it.term < node.term());
         let commit = if is_new { node.last().index } else { status.commit };
         let NodeView { is_member, has_lost_data, .. } = self.view;
-        let health = NodeHealth {
+        NodeHealth {
             stopping: self.stopping.is_some(),
             is_member,
             is_ignored: has_lost_data || (is_member && self.leader_commit.is_ignored()),
@@ -111,13 +136,13 @@ impl<S: StateMachine> Driver<S> {
             committed: commit
                 .max(self.leader_commit.committed)
                 .max(Index(status.leader.is_some().into())),
+            disk_wait: self.watchdog.waited(),
             requests_waiting: self.requests.len()
                 + self.delayed.len()
                 + self.inbox.ends.requests.len(),
             links: self.outputs.peers.links(),
             status,
             store: self.store_gauges(),
-        };
-        send_reply(query, health);
+        }
     }
 }

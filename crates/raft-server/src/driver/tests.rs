@@ -220,7 +220,7 @@ async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
     for start in 1..=2 {
         let (mut driver, mut wal) = new_leader(dir.path());
         let (query, health) = oneshot::channel();
-        driver.on_health_query(query);
+        driver.on_health_query(HealthQuery::State(query));
         let health = health.await.unwrap();
         assert!(health.status.applied < Index(start), "the leader's entry is not durable");
         assert!(Index(start) <= health.committed, "start {start}: {health:?}");

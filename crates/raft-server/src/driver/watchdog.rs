@@ -1,13 +1,21 @@
-//! Detects a disk that has stopped working.
+//! Notices a disk that finishes no writes.
+//!
+//! Such a disk often works again, as after a snapshot or a failover of the storage. So the node waits for it without a
+//! time limit. Meanwhile it reports the stall, and leaves the leadership to a node with a working disk.
+//!
+//! The node's memory stays limited. It does not shorten its log before the disk has the entries, so the budget of the
+//! log also covers the unwritten entries. [`Watchdog::admits`] limits the number of jobs.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use raft_core::Instant;
+use raft_core::{Body, Instant, TransferReadiness};
+use raft_replica::StateMachine;
 
-/// Detects a disk that has stopped working. A slow disk only delays acknowledgements. But if one
-/// job takes longer than [`STALL_MAX`], the disk is considered dead, and the process ends so that
-/// the operator notices.
+use super::{BACKLOG_MAX, Driver};
+use crate::storage::writer;
+
+/// Measures how long the log's writer has worked on its oldest job.
 ///
 /// Time during which the process itself did not run does not count, because the disk of a process
 /// that was suspended is healthy.
@@ -16,14 +24,16 @@ pub(super) struct Watchdog {
     /// The numbers of the jobs that the writer has not finished.
     unfinished: VecDeque<u64>,
     /// How long the writer has worked on the first of them.
-    stalled: Duration,
+    waited: Duration,
+    /// How often [`Watchdog::check`] has raised an alarm for this job.
+    alarms: u32,
     checked: Instant,
-    /// Whether the writer waits for free space, which may take any time.
+    /// Whether the writer waits for free space, which the node reports in another way.
     paused: bool,
 }
 
-/// A working disk finishes each job in less than this time.
-pub(super) const STALL_MAX: Duration = Duration::from_secs(5);
+/// A disk counts as stalled when one job has taken this time. No request fails because of this.
+pub(crate) const STALLED_AFTER: Duration = Duration::from_secs(5);
 
 /// The interval between checks while the writer has jobs. If a check comes much later than that,
 /// the process was suspended, and the additional time does not count.
@@ -33,44 +43,70 @@ impl Watchdog {
     /// Registers a job that was passed to the writer.
     pub(super) fn started(&mut self, now: Instant, seq: u64) {
         if self.unfinished.is_empty() {
-            self.stalled = Duration::ZERO;
-            self.checked = now;
+            self.restart(now);
         }
         self.unfinished.push_back(seq);
     }
 
-    /// Registers that the writer has finished all jobs up to `seq`.
-    pub(super) fn finished(&mut self, now: Instant, seq: u64) {
+    /// Registers that the writer has finished all jobs up to `seq`. Returns the length of the stall that
+    /// ends with this, if there was one.
+    pub(super) fn finished(&mut self, now: Instant, seq: u64) -> Option<Duration> {
         let before = self.unfinished.len();
         while self.unfinished.front().is_some_and(|&first| first <= seq) {
             self.unfinished.pop_front();
         }
-        if self.unfinished.len() < before {
-            self.stalled = Duration::ZERO;
-            self.checked = now;
+        if self.unfinished.len() == before {
+            return None;
         }
+        let stall = (self.alarms != 0).then_some(self.waited);
+        self.restart(now);
+        stall
     }
 
     /// Stops the count while the writer waits for free space and not for the disk.
     pub(super) fn pause(&mut self, now: Instant, paused: bool) {
         self.paused = paused;
-        self.stalled = Duration::ZERO;
+        self.restart(now);
+    }
+
+    fn restart(&mut self, now: Instant) {
+        self.waited = Duration::ZERO;
+        self.alarms = 0;
         self.checked = now;
     }
 
-    /// Whether the disk has stopped working.
-    pub(super) fn is_stalled(&mut self, now: Instant) -> bool {
-        if self.paused {
+    /// Advances the count. Returns true each time that the job has taken another [`STALLED_AFTER`].
+    fn check(&mut self, now: Instant) -> bool {
+        if self.paused || self.unfinished.is_empty() {
             return false;
         }
-        self.stalled += now.since(self.checked).min(STEP + STEP / 2);
+        self.waited += now.since(self.checked).min(STEP + STEP / 2);
         self.checked = now;
-        !self.unfinished.is_empty() && self.stalled >= STALL_MAX
+        let is_due = STALLED_AFTER * (self.alarms + 1) <= self.waited;
+        self.alarms += u32::from(is_due);
+        is_due
+    }
+
+    /// How long the writer has worked on its oldest job.
+    pub(super) fn waited(&self) -> Duration {
+        self.waited
     }
 
     /// Number of jobs the writer has not finished.
     pub(super) fn backlog(&self) -> usize {
         self.unfinished.len()
+    }
+
+    /// Whether the writer's queue has room for the job that a peer's message may cause. The peer
+    /// repeats a message that the node drops.
+    pub(super) fn admits(&self, message: &Body) -> bool {
+        let backlog_max = match message {
+            // The answers to these messages wait for the disk.
+            Body::Append(_) | Body::PreVote(_) | Body::Vote(_) => 4 * BACKLOG_MAX,
+            // Heartbeats must continue, and they rarely cause a job.
+            _ => writer::JOBS_MAX / 2,
+        };
+        self.backlog() < backlog_max
     }
 
     /// When the driver must check again.
@@ -79,12 +115,48 @@ impl Watchdog {
     }
 }
 
+impl<S: StateMachine> Driver<S> {
+    /// Reports a stall, and transfers leadership. The core has tried that earlier, but only once, and
+    /// the other disks may have stalled at that time.
+    pub(super) fn watch_disk(&mut self, now: Instant) {
+        if !self.watchdog.check(now) {
+            return;
+        }
+        if self.watchdog.alarms == 1 {
+            let seconds = STALLED_AFTER.as_secs();
+            tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node waits for it, and is not ready");
+        }
+        let node = self.replica.node();
+        // A leader that every majority needs stays: it serves reads, and the others could elect nobody.
+        let others_commit = node.durable_index() < node.commit_index()
+            && node.transfer_readiness() == TransferReadiness::Ready;
+        if others_commit {
+            self.transfer_leadership();
+        }
+    }
+
+    /// Notes that the writer has finished all jobs up to `seq`.
+    pub(super) fn on_persisted(&mut self, now: Instant, seq: u64) {
+        if let Some(stall) = self.watchdog.finished(now, seq) {
+            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk works again");
+        }
+        self.replica.persisted(now, seq);
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use raft_core::{LogId, VoteRequest};
+
     use super::*;
 
     fn at(seconds: u64) -> Instant {
         Instant::default().after(Duration::from_secs(seconds))
+    }
+
+    /// Checks once a second, and returns the seconds with an alarm.
+    fn alarms(watchdog: &mut Watchdog, seconds: std::ops::Range<u64>) -> Vec<u64> {
+        seconds.filter(|&second| watchdog.check(at(second))).collect()
     }
 
     /// The watchdog detects a job that takes too long. Each finished job restarts the count.
@@ -93,26 +165,24 @@ mod tests {
         let mut watchdog = Watchdog::default();
         watchdog.started(at(10), 1);
         watchdog.started(at(10), 2);
-        assert!((11..15).all(|second| !watchdog.is_stalled(at(second))));
-        watchdog.finished(at(14), 1);
-        assert!((15..19).all(|second| !watchdog.is_stalled(at(second))));
-        assert!(watchdog.is_stalled(at(19)));
-        watchdog.finished(at(19), 2);
-        assert!(!watchdog.is_stalled(at(100)));
-        assert_eq!(watchdog.next_deadline(), None);
+        assert!(alarms(&mut watchdog, 11..15).is_empty());
+        assert_eq!(watchdog.finished(at(14), 1), None);
+        assert_eq!(alarms(&mut watchdog, 15..27), [19, 24]);
+        assert_eq!(watchdog.finished(at(26), 2), Some(Duration::from_secs(12)));
+        assert!(alarms(&mut watchdog, 27..100).is_empty());
+        assert_eq!((watchdog.waited(), watchdog.next_deadline()), (Duration::ZERO, None));
     }
 
-    /// A full disk is not a dead disk, regardless of how long it is full.
+    /// A full disk is not a stalled disk, regardless of how long it is full.
     #[test]
     fn watchdog_ignores_a_pause() {
         let mut watchdog = Watchdog::default();
         watchdog.started(at(10), 1);
         watchdog.pause(at(11), true);
-        assert!((11..100).all(|second| !watchdog.is_stalled(at(second))));
+        assert!(alarms(&mut watchdog, 11..100).is_empty());
         assert_eq!(watchdog.next_deadline(), None);
         watchdog.pause(at(100), false);
-        assert!((101..105).all(|second| !watchdog.is_stalled(at(second))));
-        assert!(watchdog.is_stalled(at(105)));
+        assert_eq!(alarms(&mut watchdog, 101..106), [105]);
     }
 
     /// The watchdog does not count the time during which the process was suspended.
@@ -120,7 +190,24 @@ mod tests {
     fn watchdog_ignores_a_suspension() {
         let mut watchdog = Watchdog::default();
         watchdog.started(at(10), 1);
-        assert!(!watchdog.is_stalled(at(3600)));
-        assert!(!watchdog.is_stalled(at(3601)));
+        assert!(alarms(&mut watchdog, 3600..3602).is_empty());
+    }
+
+    /// A node without a leader gets requests for votes as long as its disk stalls.
+    #[test]
+    fn peers_cannot_fill_the_queue_of_the_writer() {
+        let (since, yours) = Default::default();
+        let pre_vote =
+            Body::PreVote(VoteRequest { last: LogId::ZERO, since, yours, handed_over: false });
+        let mut watchdog = Watchdog::default();
+        let mut seqs = 1..=writer::JOBS_MAX as u64;
+        for message in [&pre_vote, &Body::TimeoutNow] {
+            assert!(watchdog.admits(message));
+            while watchdog.admits(message) {
+                watchdog.started(at(10), seqs.next().expect("the queue has room"));
+            }
+        }
+        watchdog.finished(at(20), u64::MAX);
+        assert!(watchdog.admits(&pre_vote));
     }
 }

@@ -13,7 +13,8 @@ use tokio::time::Instant;
 use super::NodeView;
 
 /// An inspection that runs at most once. Its caller keeps a clone, and sends it again after a refusal.
-#[derive(Clone)]
+/// The default value does nothing, so it suits every state machine.
+#[derive(Clone, Default)]
 pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
 
 /// What the driver and etcd's services tell each other.

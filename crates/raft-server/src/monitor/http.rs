@@ -31,7 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
-use crate::driver::{HealthQuery, NodeHealth};
+use crate::driver::{HealthQuery, NodeHealth, STALLED_AFTER};
 use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
@@ -43,7 +43,7 @@ const CONNECTIONS_MAX: usize = 32;
 /// once. A probe behind a thousand idle connections then waits less than a second.
 const REQUEST_GRACE: Duration = Duration::from_millis(20);
 
-/// The maximum duration of a connection.
+/// The maximum duration of a connection, besides the wait for a read.
 const CONNECTION_MAX: Duration = Duration::from_secs(5);
 
 /// The maximum size of a request's headers.
@@ -59,6 +59,10 @@ const MISSED_MAX: u32 = 3;
 
 /// How long a health check waits for the driver. Usual tools wait a second by default.
 const ANSWER_MAX: Duration = Duration::from_millis(800);
+
+/// The number of election timeouts that a health check waits for a read, in addition. A follower's read takes up
+/// to five round trips, and an election timeout is at least three.
+const READ_TIMEOUTS: u32 = 2;
 
 /// How long a request for the metrics or the status waits for the driver and the disk.
 const REPORT_MAX: Duration = Duration::from_secs(1);
@@ -81,9 +85,12 @@ struct HealthService {
     /// The parts of the node that monitoring reads. Set when the node has started.
     instruments: Arc<OnceLock<Instruments>>,
     host: HostStats,
+    /// How long a health check waits for a read.
+    read_max: Duration,
 }
 
 const STARTING: &str = "the node is starting";
+const NO_LEADER: &str = "the node knows no leader";
 const STOPPING: &str = "the node is shutting down";
 
 /// The status code of a response, the type of its text, and the text.
@@ -100,6 +107,7 @@ const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
 pub(crate) fn start(
     node: NodeId,
     addresses: Vec<String>,
+    election_timeout: Duration,
     instruments: Arc<OnceLock<Instruments>>,
 ) -> io::Result<(DropGuard, mpsc::Receiver<HealthQuery>, PageQueries)> {
     let (pages, page_queries) = mpsc::channel(CONNECTIONS_MAX);
@@ -114,6 +122,7 @@ pub(crate) fn start(
             missed: Cell::new(0),
             instruments,
             host: HostStats::of_this_process(),
+            read_max: ANSWER_MAX + election_timeout * READ_TIMEOUTS,
         };
         runtime.block_on(stop.run_until_cancelled(async {
             let pages = serve_queries(page_queries, &service);
@@ -144,7 +153,7 @@ async fn serve(node: NodeId, addresses: &[String], service: &HealthService) {
             biased;
             () = serve_connection_once(stream, &slot, service) => (),
             () = slot.needed() => (),
-            () = sleep(CONNECTION_MAX) => (),
+            () = sleep(CONNECTION_MAX + service.read_max) => (),
         }
     });
     connections.await;
@@ -242,7 +251,7 @@ impl HealthService {
     }
 
     /// Checks that the node is alive. It is not if the driver is stuck, because a restart could
-    /// help then. A node that is starting, stopping or without a leader is alive.
+    /// help then. A node that is starting, stopping, without a leader or with a stalled disk is alive.
     fn check_live(&self) -> Result<(), String> {
         if self.missed.get() < MISSED_MAX {
             return Ok(());
@@ -256,6 +265,24 @@ impl HealthService {
         if let Some(tls) = self.instruments.get().and_then(|it| it.context.node.security.tls()) {
             tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
         }
+        self.check_state().await?;
+        self.check_read().await
+    }
+
+    /// Checks that the node answers a linearizable read. Its state does not show whether the leader
+    /// still reaches a majority, or receives this node's messages.
+    async fn check_read(&self) -> Result<(), String> {
+        let read = timeout(self.read_max, self.ask(HealthQuery::Read)).await;
+        match read.map(|reply| reply.map(|reply| reply.ended)) {
+            Ok(Some(Ok(_))) => Ok(()),
+            Ok(Some(Err(_))) => Err(NO_LEADER.to_owned()),
+            Ok(None) => Err(STOPPING.to_owned()),
+            Err(_) => Err(format!("a read takes more than {} ms", self.read_max.as_millis())),
+        }
+    }
+
+    /// Checks what the node knows without asking others, and waits a moment for it to catch up.
+    async fn check_state(&self) -> Result<(), String> {
         let until = Instant::now() + ANSWER_MAX;
         let mut goal = None;
         loop {
@@ -269,8 +296,11 @@ impl HealthService {
             if health.is_ignored {
                 return Err("the node has lost data, and counts for no majority".to_owned());
             }
+            if STALLED_AFTER <= health.disk_wait {
+                return Err("the disk has stalled".to_owned());
+            }
             if !health.has_leader {
-                return Err("the node knows no leader".to_owned());
+                return Err(NO_LEADER.to_owned());
             }
             // The goal stays the same during the loop, because under load there are always newly
             // committed entries.
@@ -324,7 +354,7 @@ impl HealthService {
         if !self.started.get() {
             return Err(STARTING.to_owned());
         }
-        let asked = tokio::time::timeout_at(until, self.ask()).await;
+        let asked = tokio::time::timeout_at(until, self.ask(HealthQuery::State)).await;
         match asked {
             Ok(health) => health.ok_or_else(|| STOPPING.to_owned()),
             Err(_) => Err("the node's main thread is busy".to_owned()),
@@ -332,16 +362,16 @@ impl HealthService {
     }
 
     /// Asks the driver. Returns `None` if the driver has ended.
-    async fn ask(&self) -> Option<NodeHealth> {
-        let (answer, health) = oneshot::channel();
-        self.driver.send(answer).await.ok()?;
-        health.await.ok()
+    async fn ask<T>(&self, query: fn(oneshot::Sender<T>) -> HealthQuery) -> Option<T> {
+        let (answer, answered) = oneshot::channel();
+        self.driver.send(query(answer)).await.ok()?;
+        answered.await.ok()
     }
 
     /// Asks the driver at intervals whether it still works, until the driver ends.
     async fn watch(&self) {
         loop {
-            let mut asked = std::pin::pin!(self.ask());
+            let mut asked = std::pin::pin!(self.ask(HealthQuery::State));
             let answered = loop {
                 match timeout(ASK_EVERY, &mut asked).await {
                     Ok(answered) => break answered,

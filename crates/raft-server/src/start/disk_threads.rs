@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::thread;
 
+use raft_replica::disk::DirLock;
 use raft_replica::{SnapshotJob, SnapshotStore, StateMachine, Wal};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
@@ -23,8 +24,9 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) queues: Queues<S>,
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
-    /// Resolves when the log's writer has ended.
-    pub(super) written: oneshot::Receiver<()>,
+    /// Returns the lock of the data directory when the log's writer has ended. A writer with a stalled disk
+    /// can outlast its node, and no other node may open the directory meanwhile.
+    pub(super) written: oneshot::Receiver<Box<dyn DirLock>>,
 }
 
 /// The queues of the threads. After this value is dropped, the threads finish their jobs and end.
@@ -44,6 +46,7 @@ impl<S: StateMachine> DiskThreads<S> {
     /// Starts the threads, which `running` counts until they end.
     pub(super) fn start(
         wal: Wal,
+        lock: Box<dyn DirLock>,
         store: SnapshotStore,
         stages: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
@@ -71,7 +74,7 @@ impl<S: StateMachine> DiskThreads<S> {
         spawn("log", running, move || {
             writer.run();
             preparations.close();
-            drop(written_end);
+            drop(written_end.send(lock));
         })?;
         spawn("segments", running, move || writer::prepare_segments(&to_prepare, &prepared))?;
         let (jobs, budget) = (Arc::clone(&queues.snapshots), Arc::clone(budget));

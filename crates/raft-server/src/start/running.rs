@@ -42,9 +42,9 @@ const PEER_BATCHES_MAX: usize = 1024;
 const GONE_MAX: usize = 64;
 
 /// The time limits after the end of the driver: for closing the connections, and for writing the
-/// log.
+/// log. A node with a stalled disk then still stops within 5 s.
 const CLOSE_MAX: Duration = Duration::from_millis(500);
-pub(super) const FLUSH_MAX: Duration = Duration::from_secs(3);
+pub(super) const FLUSH_MAX: Duration = Duration::from_secs(2);
 
 /// The ports with their maximum numbers of connections.
 pub(super) struct BoundPorts {
@@ -61,10 +61,8 @@ pub(super) struct Running<S: StateMachine> {
     /// The driver stops them when the node no longer serves clients.
     services: ClientServices,
     queues: Queues<S>,
-    /// Resolves when the log's writer has ended.
-    written: oneshot::Receiver<()>,
-    /// Keeps the data directory locked until the node has stopped.
-    lock: Box<dyn DirLock>,
+    /// See [`DiskThreads::written`].
+    written: oneshot::Receiver<Box<dyn DirLock>>,
 }
 
 impl<S: StateMachine> Running<S> {
@@ -98,7 +96,7 @@ impl<S: StateMachine> Running<S> {
         );
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
-        let disk = DiskThreads::start(wal, snapshots, &stages, &budget, &options.threads)?;
+        let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, &options.threads)?;
         let view = NodeView::of(replica.node());
         let (handle, ends) =
             Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
@@ -142,7 +140,6 @@ impl<S: StateMachine> Running<S> {
             driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave),
             queues: disk.queues,
             written: disk.written,
-            lock,
         })
     }
 
@@ -190,7 +187,8 @@ impl<S: StateMachine> Running<S> {
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
         drop(self.queues);
-        if timeout(FLUSH_MAX, self.written).await.is_err() {
+        let lock = timeout(FLUSH_MAX, self.written).await;
+        if lock.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
         }
         // The connections still send the last answers.
@@ -198,7 +196,7 @@ impl<S: StateMachine> Running<S> {
         clients.shutdown().await;
         drop(threads);
         network.shutdown().await;
-        drop(self.lock);
+        drop(lock);
         tracing::debug!(
             %node,
             dropped = self.peers.dropped(),

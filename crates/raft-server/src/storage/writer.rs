@@ -68,7 +68,7 @@ pub(crate) struct Writer<S: StateMachine> {
     pub(crate) space: Space,
 }
 
-/// The maximum number of queued jobs. The driver stops accepting requests from clients long before
+/// The maximum number of queued jobs. The driver stops accepting requests and messages long before
 /// this limit.
 pub(crate) const JOBS_MAX: usize = 1 << 16;
 

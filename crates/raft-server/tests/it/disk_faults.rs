@@ -169,8 +169,8 @@ async fn a_snapshot_without_space_is_reported() {
     assert_ne!(cluster.status(1).await.snapshot_index, 0);
 }
 
-/// A leader with a full disk transfers its leadership. The other nodes continue without it, for
-/// longer than the time limit for hanging disks. When there is free space, the node follows again.
+/// A leader with a full disk transfers its leadership. The other nodes continue without it.
+/// When there is free space, the node follows again.
 #[tokio::test]
 async fn full_disk_transfers_leadership() {
     let mut cluster = Cluster::new(3);
@@ -191,18 +191,14 @@ async fn full_disk_transfers_leadership() {
     })
     .await;
     let pid = cluster.pid(full);
-    // These writes need more space than the full disk has. The watchdog ends the process if the
-    // disk hangs for five seconds.
-    let until = Instant::now() + Duration::from_secs(7);
-    let mut number = 0;
-    while number < 300 || Instant::now() < until {
+    // These writes need more space than the full disk has.
+    for number in 0..300 {
         cluster.put(&format!("key {number}"), &[7; 10_000]).await;
-        number += 1;
-        sleep(Duration::from_millis(10)).await;
     }
+    let has_no_space = async || cluster.status(full).await.disk_space() == pb::DiskSpace::Out;
+    until("the log to run out of space", has_no_space).await;
     let leader = cluster.leader().await;
     assert_ne!(leader, full);
-    assert_eq!(cluster.status(full).await.disk_space(), pb::DiskSpace::Out);
     assert_eq!(cluster.status(leader).await.disk_space(), pb::DiskSpace::Enough);
     assert!(
         cluster.log(full).contains("rejecting writes: the disk is full"),

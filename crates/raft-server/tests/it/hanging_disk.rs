@@ -1,7 +1,5 @@
 //! Nodes with a disk that hangs. Only writes may wait for it.
 
-use std::time::Duration;
-
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use serde_json::json;
@@ -9,10 +7,16 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::fault_injection::{control, in_force, laboratory};
-use crate::support::{Cluster, until};
+use crate::http::{answers, get};
+use crate::scrape::Scrape;
+use crate::support::{Cluster, TIME_LIMIT, until};
+
+const STALLED: &str = "the disk has stalled";
+
+type WaitingPut = JoinSet<Result<tonic::Response<pb::PutResponse>, tonic::Status>>;
 
 /// Starts a node whose disk hangs, and a write that waits for the disk.
-async fn hanging() -> (Cluster, JoinSet<Result<tonic::Response<pb::PutResponse>, tonic::Status>>) {
+async fn hanging() -> (Cluster, WaitingPut) {
     let mut cluster = Cluster::new(1);
     cluster.run(1, laboratory(&cluster, 1));
     // These writes come one after the other, so the node is idle between them.
@@ -21,14 +25,23 @@ async fn hanging() -> (Cluster, JoinSet<Result<tonic::Response<pb::PutResponse>,
     }
     control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
     in_force(&cluster, 1, 1).await;
-    let mut kv = cluster.kv(1).await;
-    let mut put = JoinSet::new();
-    put.spawn(async move {
-        let request =
-            pb::PutRequest { key: "never".into(), value: "acknowledged".into(), session: None };
-        kv.put(request).await
-    });
+    let put = begin_put(&cluster, 1).await;
     (cluster, put)
+}
+
+async fn begin_put(cluster: &Cluster, id: u64) -> WaitingPut {
+    let mut kv = cluster.kv(id).await;
+    let request = pb::PutRequest { key: "waiting".into(), value: "value".into(), session: None };
+    JoinSet::from_iter([async move { kv.put(request).await }])
+}
+
+async fn assert_done(put: &mut WaitingPut) {
+    let ended = timeout(TIME_LIMIT, put.join_next()).await.expect("the write ends");
+    assert!(ended.unwrap().unwrap().unwrap().into_inner().header.unwrap().success);
+}
+
+async fn disk_wait(cluster: &Cluster, id: u64) -> f64 {
+    Scrape::of(cluster, id).await.value("raft_disk_wait_seconds", &[])
 }
 
 /// The thread that sends heartbeats and answers clients does not wait for the disk, even if the
@@ -44,15 +57,64 @@ async fn a_node_goes_on_while_its_disk_hangs() {
     .await;
 }
 
-/// If the disk hangs permanently, the process exits, so that the operator notices.
+/// A node reports a long stall, and completes the waiting write when the disk works again.
 #[tokio::test]
-async fn a_disk_that_stops_ends_the_node() {
+async fn a_node_waits_for_its_disk() {
+    let (cluster, mut put) = hanging().await;
+    answers(&cluster, 1, "/readyz", 503, STALLED).await;
+    assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
+    assert!(disk_wait(&cluster, 1).await >= 5.0);
+    assert!(cluster.get("one at a time").await.is_some());
+    assert!(put.try_join_next().is_none());
+
+    control(&cluster, 1, &json!({"generation": 2}));
+    assert_done(&mut put).await;
+    answers(&cluster, 1, "/readyz", 200, "ok").await;
+    until("the metric to fall", async || disk_wait(&cluster, 1).await < 5.0).await;
+    for line in ["the disk has not finished a write in 5 s", "the disk works again"] {
+        until(line, async || cluster.log(1).contains(line)).await;
+    }
+}
+
+/// While all disks stall, the leader stays, because no other node is better. When only its own disk
+/// still stalls, it transfers leadership. The write that has waited all the time succeeds.
+#[tokio::test]
+async fn a_cluster_outlasts_a_pause_of_all_disks() {
+    // A busy machine must not cause an election.
+    let mut cluster = Cluster::with(3, "raft: {election_timeout: 400-800ms}");
+    for id in cluster.ids() {
+        cluster.run(id, laboratory(&cluster, id));
+    }
+    cluster.put("before", b"value").await;
+    let leader = cluster.leader().await;
+    for id in cluster.ids() {
+        control(&cluster, id, &json!({"generation": 1, "sync_hangs": true}));
+        in_force(&cluster, id, 1).await;
+    }
+    let mut put = begin_put(&cluster, leader).await;
+    for id in cluster.ids() {
+        answers(&cluster, id, "/readyz", 503, STALLED).await;
+    }
+    assert_eq!(cluster.leader().await, leader);
+
+    for id in cluster.ids().filter(|&id| id != leader) {
+        control(&cluster, id, &json!({"generation": 2}));
+    }
+    assert_done(&mut put).await;
+    until("another leader", async || cluster.leader().await != leader).await;
+    control(&cluster, leader, &json!({"generation": 2}));
+    answers(&cluster, leader, "/readyz", 200, "ok").await;
+}
+
+/// A stalled disk does not keep a node from stopping, and the waiting write is not acknowledged.
+#[tokio::test]
+async fn signal_ends_a_node_that_waits_for_its_disk() {
     let (mut cluster, mut put) = hanging().await;
-    let ended = cluster.ended(1).await;
-    assert_eq!(ended.code(), Some(1), "{}", cluster.log(1));
-    assert!(cluster.log(1).contains("the disk has not finished a write in 5 s"));
-    let put = timeout(Duration::from_secs(10), put.join_next()).await.expect("it is broken off");
-    put.unwrap().unwrap().unwrap_err();
+    until("the write to wait", async || disk_wait(&cluster, 1).await > 0.0).await;
+    cluster.signal(1, Signal::SIGTERM);
+    assert_eq!(cluster.ended(1).await.code(), Some(0), "{}", cluster.log(1));
+    let put = timeout(TIME_LIMIT, put.join_next()).await.expect("it is broken off");
+    assert!(!put.unwrap().unwrap().is_ok_and(|it| it.into_inner().header.unwrap().success));
 }
 
 /// A node that cannot finish its start because the disk hangs still exits on request.

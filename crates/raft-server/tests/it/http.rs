@@ -30,7 +30,7 @@ pub(crate) fn get(cluster: &Cluster, id: u64, path: &str) -> Option<(u16, String
     send(cluster, id, &format!("GET {path} HTTP/1.1\r\nHost: node\r\n\r\n"))
 }
 
-async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
+pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
     until(&format!("{path} to say {code} {text}"), async || {
         get(cluster, id, path).is_some_and(|said| said == (code, text.to_owned()))
     })
@@ -65,6 +65,17 @@ async fn a_node_is_ready_with_a_leader() {
     answers(&cluster, 1, "/readyz?verbose", 503, listed).await;
     let options = send(&cluster, 1, "OPTIONS /health HTTP/1.1\r\nHost: node\r\n\r\n");
     assert_eq!(options, Some((503, unhealthy.to_owned())));
+}
+
+/// A leader notices only after an election timeout that it has lost its majority. It serves no read meanwhile.
+#[tokio::test]
+async fn a_node_that_serves_no_read_is_not_ready() {
+    let mut cluster = Cluster::with(2, "raft: {election_timeout: 1-2s}");
+    cluster.start_all();
+    let leader = cluster.leader().await;
+    answers(&cluster, leader, "/readyz", 200, "ok").await;
+    cluster.kill(3 - leader);
+    assert_eq!(get(&cluster, leader, "/readyz").map(|(code, _)| code), Some(503));
 }
 
 /// A node that is starting or stopping is alive but not ready.
