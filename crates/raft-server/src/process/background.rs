@@ -6,10 +6,9 @@
 /// all threads that need this lock.
 const NICER: i32 = 10;
 
-/// Lowers the priority of the calling thread below that of the replica and the log's writer.
-/// Writing the snapshot of a large state costs as much as thousands of requests. Without the lower
-/// priority, nodes that shared two processors delayed each other's heartbeats, and followers
-/// replaced healthy leaders.
+/// Lowers the priority of the calling thread below that of the replica and the log's writer. Without
+/// privileges, the thread cannot raise it again, and its child threads inherit it. So no client may
+/// ever wait for this thread.
 pub(crate) fn lower_priority() {
     // On Linux, each thread has its own nice value.
     if let Err(error) = rustix::process::nice(NICER) {

@@ -12,8 +12,9 @@ use raft_kv::auth::Identity;
 use raft_replica::{Backup, BackupFile, Refused, StorageError};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::{JoinSet, spawn_blocking};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 use tonic::Status;
 use tonic::codegen::BoxStream;
 
@@ -22,10 +23,6 @@ use crate::handle::Rejection;
 
 /// The size of a part of the file.
 const PART_BYTES: usize = 256 << 10;
-
-/// The pause after each part. It limits the transfer to 64 MiB/s, so that it does not delay the
-/// writes that the same thread handles.
-const PART_PAUSE: Duration = Duration::from_millis(4);
 
 /// The number of parts in memory.
 const PARTS_MAX: usize = 2;
@@ -47,6 +44,8 @@ const UNREAD_MAX: Duration = Duration::from_mins(1);
 #[derive(Debug)]
 pub(crate) struct BackupSender {
     place: Arc<Semaphore>,
+    /// Tells the snapshot thread that a client waits for it.
+    waiting: TaskTracker,
     /// Ends the transfer when the node stops.
     stop: CancellationToken,
 }
@@ -62,8 +61,8 @@ enum BackupEnd {
 }
 
 impl BackupSender {
-    pub(crate) fn new(stop: CancellationToken) -> Self {
-        Self { place: Arc::new(Semaphore::new(1)), stop }
+    pub(crate) fn new(waiting: TaskTracker, stop: CancellationToken) -> Self {
+        Self { place: Arc::new(Semaphore::new(1)), waiting, stop }
     }
 
     /// Starts a backup, and returns the responses for the client.
@@ -131,12 +130,12 @@ async fn send_file(
             return send(parts, pb::BackupResponse { checksum, ..Default::default() }).await;
         }
         send(parts, pb::BackupResponse { data, ..Default::default() }).await?;
-        sleep(PART_PAUSE).await;
     }
 }
 
 /// Waits until the snapshot is written.
 async fn prepare(context: &ServiceContext, parts: &Parts) -> Result<BackupFile, BackupEnd> {
+    let _waiting = context.node.backups.waiting.token();
     let (backup, began) = (Backup::default(), Instant::now());
     let refused = |rejection| BackupEnd::Refused(refusal(context, rejection));
     let mut pending = context.handle.back_up(backup.clone()).map_err(refused)?;

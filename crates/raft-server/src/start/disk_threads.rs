@@ -24,6 +24,8 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) queues: Queues<S>,
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
+    /// Counts the backups that wait for the snapshot thread.
+    pub(super) backups: TaskTracker,
     /// Returns the lock of the data directory when the log's writer has ended. A writer with a stalled disk
     /// can outlast its node, and no other node may open the directory meanwhile.
     pub(super) written: oneshot::Receiver<Box<dyn DirLock>>,
@@ -78,10 +80,12 @@ impl<S: StateMachine> DiskThreads<S> {
         })?;
         spawn("segments", running, move || writer::prepare_segments(&to_prepare, &prepared))?;
         let (jobs, budget) = (Arc::clone(&queues.snapshots), Arc::clone(budget));
+        let backups = TaskTracker::new();
+        let waiting = backups.clone();
         spawn("snapshots", running, move || {
-            snapshots::run(store, &jobs, &completions_end, &budget);
+            snapshots::run(store, &jobs, &completions_end, &budget, waiting);
         })?;
-        Ok(Self { queues, completions, stats, written })
+        Ok(Self { queues, completions, stats, backups, written })
     }
 }
 

@@ -127,7 +127,7 @@ impl<S: StateMachine> Running<S> {
             budget,
             services: Services::of::<S>(),
             security,
-            backups: BackupSender::new(leave.clone()),
+            backups: BackupSender::new(disk.backups, leave.clone()),
             lifecycle,
         };
         let context = ServiceContext { handle, node: Arc::new(facts) };

@@ -1,14 +1,18 @@
 //! The thread that reads and writes snapshot files.
+//!
+//! Writes, backups and peers can wait for its jobs. So the thread has the normal priority, which it could not get back
+//! after lowering it. While nobody waits, it leaves the processor and the disk to other threads by pausing.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine, StorageError};
 use tokio::sync::{mpsc, oneshot};
+use tokio_util::task::TaskTracker;
 
 use super::queue::Queue;
 use crate::memory::budget::MemoryBudget;
-use crate::process::{background, fatal};
+use crate::process::fatal;
 use crate::storage::Completion;
 
 /// The maximum number of queued snapshot jobs: one snapshot that is built, and one chunk per peer.
@@ -30,15 +34,15 @@ const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// the freed space at once, and other accesses wait meanwhile.
 const REMOVAL_PAUSE: Duration = Duration::from_millis(20);
 
-/// Runs the jobs in their order, until the queue is closed.
+/// Runs the jobs in their order, until the queue is closed. `backups` counts the backups that wait for a snapshot.
 pub(crate) fn run<S: StateMachine>(
     mut store: SnapshotStore,
     jobs: &Arc<Queue<SnapshotJob<S>>>,
     completions: &mpsc::Sender<Completion<S>>,
     budget: &Arc<MemoryBudget>,
+    backups: TaskTracker,
 ) {
-    background::lower_priority();
-    store.set_pace(pace(Arc::clone(jobs), Arc::clone(budget)));
+    store.set_pace(pace(Arc::clone(jobs), Arc::clone(budget), backups));
     let mut resumptions = Resumptions::default();
     while let Some(batch) = jobs.take_all() {
         for job in batch {
@@ -128,16 +132,19 @@ impl Resumptions {
     }
 }
 
-/// Returns a function that pauses after each step of a long job, unless a peer waits to receive or
-/// send a chunk of a snapshot, or the log grows too fast.
+/// Returns a function that pauses after each step of a long job, unless a client or a peer waits, or
+/// the log grows too fast.
 fn pace<S: StateMachine>(
     jobs: Arc<Queue<SnapshotJob<S>>>,
     budget: Arc<MemoryBudget>,
+    backups: TaskTracker,
 ) -> impl FnMut() + Send + 'static {
     let mut since: Option<Instant> = None;
     move || {
         let worked = since.map_or(Duration::ZERO, |since| since.elapsed());
-        if !budget.must_hurry_after_step() {
+        // Writes without room wait for the next snapshot, which begins only after this job.
+        let delays_writes = !budget.is_building() && budget.room(false) == 0;
+        if !budget.must_hurry_after_step() && !delays_writes && backups.is_empty() {
             let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
             let pause = worked.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
             jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);

@@ -232,7 +232,8 @@ fn first_write(persists: &[Persist]) -> usize {
     persists.iter().take_while(is_in).count()
 }
 
-/// The work of the thread that prepares segments. It ends when the queue is closed.
+/// The work of the thread that prepares segments. It ends when the queue is closed. No write waits for
+/// it: if a segment is late, the writer prepares one itself.
 pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<Job>) {
     background::lower_priority();
     let mut has_warned = false;

@@ -43,3 +43,19 @@ async fn idle_cluster_costs_little() {
     let used = used(&cluster, leader).await;
     assert!(used < LITTLE, "{used:?}");
 }
+
+/// Writes, backups and peers wait for the snapshot thread, also on a busy machine.
+#[tokio::test]
+async fn the_snapshot_thread_has_the_normal_priority() {
+    let mut cluster = Cluster::new(1);
+    cluster.start(1);
+    cluster.put("key", b"value").await;
+    let nice_of = |name: &str| {
+        let tasks = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
+        let mut stats =
+            tasks.filter_map(|task| std::fs::read_to_string(task.ok()?.path().join("stat")).ok());
+        let stat = stats.find(|stat| stat.contains(&format!("({name})"))).unwrap();
+        stat.split(' ').nth(18).unwrap().to_owned()
+    };
+    assert_eq!(nice_of("snapshots"), nice_of("log"));
+}
