@@ -21,7 +21,7 @@ use tonic::{Request, Status};
 use super::calls::{LoadPhase, LoadState};
 use crate::events::monotonic_us;
 
-const SMALL_BYTES: usize = 128;
+const SMALL_BYTES: usize = 1 << 10;
 /// While writes wait, those of three members add up to more than 1 MiB.
 const LARGE_BYTES: usize = 384 << 10;
 
