@@ -1,41 +1,46 @@
 //! The service `Lock`, and the waiting that it shares with elections.
 
+mod waiter;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use raft_api::etcd::compare::{CompareTarget, TargetUnion};
 use raft_api::etcd::lock_server::Lock;
-use raft_api::etcd::watch_create_request::FilterType;
 use raft_api::etcd::{
-    Compare, DeleteRangeRequest, LeaseGrantRequest, LockRequest, LockResponse, ResponseHeader,
-    TxnRequest, TxnResponse, UnlockRequest, UnlockResponse, WatchCreateRequest,
+    DeleteRangeRequest, LeaseGrantRequest, LockRequest, LockResponse, ResponseHeader, TxnRequest,
+    TxnResponse, UnlockRequest, UnlockResponse,
 };
 use raft_kv::auth::Identity;
-use raft_kv::locks::{self, Claim, LockState};
+use raft_kv::locks::{self, Claim};
 use raft_kv::request::{self, StoreError};
 use raft_kv::{ReadBudget, Store};
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status};
 
-use crate::caller::{Caller, TIME_LIMIT};
+use self::waiter::{Grant, Waiter};
+use crate::caller::Caller;
 use crate::errors::CallError;
-use crate::lease::{UNEXPECTED, despite_overload, grant};
-use crate::watch::{SubscriptionEnd, Watches};
+use crate::lease::{UNEXPECTED, grant};
+use crate::watch::Watches;
 use crate::{Backend, Freshness, NodeError};
 
 /// The TTL of the lease that a call without a lease gets, as in etcd.
 const DEFAULT_TTL: i64 = 60;
 
-/// The share of each waiting call in the memory for streams. It is more than the call and its two
-/// watchers need, so that waiting calls leave memory for the watches of clients.
+/// The share of each waiting call in the memory for streams, besides its value. It is more than the
+/// call and its two watchers need, so that waiting calls leave memory for the watches of clients.
 const WAITER_BYTES: usize = 32 << 10;
 
-/// The pause before a waiting call repeats a read.
+/// The pause before a waiting call repeats a read or a write.
 const PAUSE: Duration = Duration::from_millis(50);
+
+/// The time for a read or a write of a waiting call. It is longer than any outage that the call
+/// should outlast, because a write that the node gives up can still create the key.
+const PATIENCE: Duration = Duration::from_hours(24);
 
 /// The service `Lock`. The service `Election` is another view of it.
 #[derive(Clone, Debug)]
@@ -44,6 +49,8 @@ pub(crate) struct LockService {
     pub(crate) watches: Watches,
     /// A task for each waiting call. It outlives a cancelled call, to remove the key.
     waiters: Arc<Mutex<JoinSet<()>>>,
+    /// The memory for these tasks.
+    memory: Arc<Semaphore>,
 }
 
 /// A lock that a client holds.
@@ -54,149 +61,83 @@ pub(crate) struct Acquired {
     pub(crate) lease: i64,
 }
 
-/// A call that waits for a lock.
-struct Waiter {
-    backend: Backend,
-    watches: Watches,
-    caller: Caller,
-    name: Bytes,
-}
-
 impl LockService {
     pub(crate) fn new(backend: &Backend, watches: &Watches) -> Self {
-        Self { backend: backend.clone(), watches: watches.clone(), waiters: Arc::default() }
+        Self {
+            backend: backend.clone(),
+            watches: watches.clone(),
+            waiters: Arc::default(),
+            memory: Arc::new(Semaphore::new(backend.settings().stream_bytes_max)),
+        }
     }
 
-    /// Puts the client's key with this value, and waits until it holds the lock.
+    /// Puts the client's key with this value, and waits until it holds the lock. The server drops the
+    /// future at the deadline of the call.
     pub(crate) async fn acquire(
         &self,
         caller: Caller,
         request: LockRequest,
         value: Bytes,
     ) -> Result<Acquired, Status> {
-        let (backend, watches) = (self.backend.clone(), self.watches.clone());
-        // The name must not keep the memory of the whole request.
-        let (name, lease) = (Bytes::copy_from_slice(&request.name), request.lease);
-        drop(request);
-        let waiter = Waiter { backend, watches, caller, name };
+        tokio::select! {
+            biased;
+            error = self.backend.interrupted(&caller) => Err(error.into()),
+            acquired = self.contend(&caller.identity, request, value) => acquired,
+        }
+    }
+
+    async fn contend(
+        &self,
+        identity: &Identity,
+        request: LockRequest,
+        shared_value: Bytes,
+    ) -> Result<Acquired, Status> {
+        // A single call must always fit.
+        let bytes = self.backend.settings().stream_bytes_max.min(WAITER_BYTES + shared_value.len());
+        let bytes = u32::try_from(bytes).or(Err(NodeError::TooLarge))?;
+        let memory = Arc::clone(&self.memory).try_acquire_many_owned(bytes);
+        let memory = memory.or(Err(NodeError::Overloaded))?;
+        let lease = match request.lease {
+            0 => self.new_lease(identity, &request.name).await?,
+            lease => lease,
+        };
+        // A call can end at once only until its first write. So an outage collects no cancelled calls.
+        if self.backend.view().leader.is_err() {
+            read_patiently(&self.backend, |_, _| Ok(())).await?;
+        }
+        let waiter = Waiter {
+            backend: self.backend.clone(),
+            watches: self.watches.clone(),
+            identity: identity.clone(),
+            name: Bytes::copy_from_slice(&request.name),
+            lease,
+            value: Bytes::copy_from_slice(&shared_value),
+            _memory: memory,
+        };
+        // The call must not keep the memory of the whole request.
+        drop((request, shared_value));
         let (reply, result) = oneshot::channel();
         {
             let mut waiters = self.waiters.lock();
             while let Some(ended) = waiters.try_join_next() {
                 ended.expect("a waiter does not panic");
             }
-            if waiters.len() >= self.backend.settings().stream_bytes_max / WAITER_BYTES {
-                return Err(NodeError::Overloaded.into());
-            }
-            waiters.spawn(waiter.run(lease, value, reply));
+            waiters.spawn(waiter.run(reply));
         }
-        result.await.or(Err(NodeError::Stopped))?
+        result.await.or(Err(NodeError::Stopped))?.map(Grant::accept)
     }
-}
 
-impl Waiter {
-    async fn run(
-        self,
-        lease: i64,
-        value: Bytes,
-        mut reply: oneshot::Sender<Result<Acquired, Status>>,
-    ) {
-        let interrupted = self.backend.interrupted(&self.caller);
-        // A cancellation must not interrupt this write, because the key might then appear later.
-        let (acquired, holds, is_new) = match self.enqueue(lease, value).await {
-            Ok(enqueued) => enqueued,
-            Err(error) => return drop(reply.send(Err(error.into()))),
-        };
-        let (claim, written) =
-            (acquired.claim.clone(), acquired.header.map_or(0, |it| it.revision));
-        let waited = tokio::select! {
-            biased;
-            () = std::future::ready(()), if holds => Ok(acquired.header),
-            () = reply.closed() => Err(Status::cancelled("the client has cancelled the call")),
-            error = interrupted => Err(error.into()),
-            header = self.wait(&claim) => header,
-        };
-        let is_acquired = waited.is_ok();
-        let is_told = reply.send(waited.map(|header| Acquired { header, ..acquired })).is_ok();
-        // The call that has created an existing key may report the lock as held at any time.
-        if is_new && !(is_acquired && is_told) {
-            self.withdraw(&claim, written).await;
+    /// Grants the lease for a call without one.
+    async fn new_lease(&self, identity: &Identity, name: &[u8]) -> Result<i64, CallError> {
+        // A call that will be refused must leave no lease behind.
+        let refusable = request::Request::Txn(locks::enqueue(name, 1, None));
+        refusable.check(request::OPERATIONS_MAX)?;
+        let auth = read_patiently(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
+        if !auth.rights(identity)?.allows_request(&refusable) {
+            return Err(StoreError::PermissionDenied.into());
         }
-    }
-
-    /// Puts the key. Also returns whether the key holds the lock, and whether it is new.
-    async fn enqueue(&self, lease: i64, value: Bytes) -> Result<(Acquired, bool, bool), CallError> {
-        let (identity, until) = (&self.caller.identity, Instant::now() + TIME_LIMIT);
-        let lease = if lease == 0 {
-            // A call that will be refused must leave no lease behind.
-            let refusable = request::Request::Txn(locks::enqueue(&self.name, 1, None));
-            refusable.check(request::OPERATIONS_MAX)?;
-            let read = |store: &Store| Arc::clone(store.auth());
-            let auth = self.backend.inspect(Freshness::Linearizable, until, read).await?;
-            if !auth.rights(identity)?.allows_request(&refusable) {
-                return Err(StoreError::PermissionDenied.into());
-            }
-            let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
-            grant(&self.backend, identity, request, until).await?.id
-        } else {
-            lease
-        };
-        let mut txn = locks::enqueue(&self.name, lease, None);
-        // The call also writes an existing key: see `withdraw`.
-        let put = Claim { key: locks::key(&self.name, lease), revision: 0 }.proclaim(lease, value);
-        txn.success[0] = put.success[0].clone();
-        txn.failure.extend(put.success);
-        let response = write_txn(&self.backend, identity, txn, until).await?;
-        let (claim, holds) =
-            Claim::from_response(&self.name, lease, &response).ok_or(UNEXPECTED)?;
-        Ok((Acquired { header: response.header, claim, lease }, holds, response.succeeded))
-    }
-
-    /// Waits until the claim holds the lock. Returns the header of the read that has shown it.
-    async fn wait(&self, claim: &Claim) -> Result<Option<ResponseHeader>, Status> {
-        loop {
-            let check = claim.check(&self.name);
-            let read = move |store: &Store, budget| store.read_txn(&check, budget);
-            let mut response = read_patiently(&self.backend, read).await?;
-            self.backend.fill(&mut response.header);
-            let (key, revision) = match LockState::from_response(&response).ok_or(UNEXPECTED)? {
-                LockState::Holds => return Ok(response.header),
-                LockState::Lost => return Err(Status::unknown("mutex: session is expired")),
-                LockState::Behind { key, revision } => (key, revision),
-            };
-            let deletions = |key| {
-                self.watches.subscribe(WatchCreateRequest {
-                    key,
-                    start_revision: revision + 1,
-                    filters: vec![FilterType::Noput.into()],
-                    ..WatchCreateRequest::default()
-                })
-            };
-            let (mut before, mut own) = (deletions(key)?, deletions(claim.key.clone())?);
-            let deleted = tokio::select! {
-                deleted = before.next() => deleted,
-                deleted = own.next() => deleted,
-            };
-            if let Err(SubscriptionEnd::Failed(status)) = deleted {
-                return Err(status);
-            }
-        }
-    }
-
-    /// Removes the key that this call has created at this revision, unless it has been written since. The
-    /// client may have repeated its call at another member, and may hold the lock with the same key by now.
-    async fn withdraw(&self, claim: &Claim, written: i64) {
-        let unchanged = Compare {
-            target: CompareTarget::Mod.into(),
-            target_union: Some(TargetUnion::ModRevision(written)),
-            ..claim.guard()
-        };
-        let txn = TxnRequest { compare: vec![unchanged], ..claim.release() };
-        let until = Instant::now() + TIME_LIMIT;
-        // The client may have lost its rights, and its key must not stay in the queue.
-        let write = || write_txn(&self.backend, &Identity::NODE, txn.clone(), until);
-        // If this fails, the key still ends with its lease.
-        drop(despite_overload(until, write).await);
+        let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
+        Ok(grant(&self.backend, identity, request, Instant::now() + PATIENCE).await?.id)
     }
 }
 
@@ -222,7 +163,7 @@ pub(crate) async fn read_patiently<R: Send + 'static>(
     read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Clone + Send + 'static,
 ) -> Result<R, CallError> {
     loop {
-        let until = Instant::now() + TIME_LIMIT;
+        let until = Instant::now() + PATIENCE;
         match backend.read(Freshness::Linearizable, until, read.clone()).await {
             Err(CallError::Node(error)) if error.is_temporary() => (),
             ended => return ended,

@@ -11,7 +11,7 @@ use raft_api::etcd::{Member, PutRequest};
 use raft_kv::auth::{Auth, Identity, Rights};
 use raft_kv::request::{Request, Response, StoreError};
 use raft_kv::{RULES_MAX, Store};
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -41,11 +41,20 @@ pub(crate) struct MemoryNode {
     pub(crate) answers_at_once: AtomicBool,
     /// The errors of the next writes, which have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
+    /// The writes that wait for the disk, while it stalls.
+    stalled: Mutex<Option<Vec<StalledWrite>>>,
     /// The errors of the next reads of clients.
     pub(crate) read_errors: Mutex<VecDeque<NodeError>>,
     /// What another thread does before the next read of a client, and before the next header of a response.
     pub(crate) before_read: Interleaving,
     pub(crate) before_header: Interleaving,
+}
+
+#[derive(Debug)]
+struct StalledWrite {
+    command: Bytes,
+    until: Instant,
+    result: oneshot::Sender<Bytes>,
 }
 
 /// A function that runs once, in the middle of a task's work.
@@ -120,6 +129,32 @@ impl MemoryNode {
         });
     }
 
+    /// From now on, each write waits for [`MemoryNode::finish_write`].
+    pub(crate) fn stall(&self) {
+        *self.stalled.lock() = Some(Vec::new());
+    }
+
+    pub(crate) fn stalled_writes(&self) -> usize {
+        self.stalled.lock().as_ref().map_or(0, Vec::len)
+    }
+
+    /// Applies a stalled write as if this time had passed. A caller with an earlier deadline learns no result.
+    pub(crate) fn finish_write(&self, position: usize, delay: Duration) {
+        let write = self.stalled.lock().as_mut().unwrap().remove(position);
+        let result = self.change(|store| store.apply_bytes(&write.command));
+        if Instant::now() + delay < write.until {
+            drop(write.result.send(result));
+        }
+    }
+
+    /// Finishes the stalled writes in their order, and ends the stall.
+    pub(crate) fn resume_after(&self, delay: Duration) {
+        while self.stalled_writes() > 0 {
+            self.finish_write(0, delay);
+        }
+        *self.stalled.lock() = None;
+    }
+
     async fn leader(&self, until: Instant) -> Result<(), NodeError> {
         let mut view = self.view.1.clone();
         let elected = timeout_at(until, view.wait_for(|view| view.leader.is_ok())).await;
@@ -131,8 +166,14 @@ impl MemoryNode {
 impl Node for MemoryNode {
     async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
         self.leader(until).await?;
-        let refusal = self.refusals.lock().pop_front();
-        refusal.map_or_else(|| Ok(self.change(|store| store.apply_bytes(&command))), Err)
+        self.refusals.lock().pop_front().map_or(Ok(()), Err)?;
+        let (result, finished) = oneshot::channel();
+        if let Some(stalled) = &mut *self.stalled.lock() {
+            stalled.push(StalledWrite { command, until, result });
+        } else {
+            return Ok(self.change(|store| store.apply_bytes(&command)));
+        }
+        finished.await.or(Err(NodeError::TimedOut))
     }
 
     async fn propose(&self, command: Bytes) -> Result<(), NodeError> {
@@ -232,6 +273,13 @@ impl Node for MemoryNode {
     }
 }
 
+/// Lets all tasks of the test's thread run until they wait for a write, a timer or another thread.
+pub(crate) async fn settle() {
+    for _ in 0..50 {
+        tokio::task::yield_now().await;
+    }
+}
+
 impl Fixture {
     /// Starts the services on a leader with an empty store.
     pub(crate) fn start() -> Self {
@@ -273,6 +321,7 @@ impl Fixture {
             unread_from: AtomicI64::new(i64::MAX),
             answers_at_once: AtomicBool::new(false),
             refusals: Mutex::default(),
+            stalled: Mutex::default(),
             read_errors: Mutex::default(),
             before_read: Interleaving::default(),
             before_header: Interleaving::default(),

@@ -10,7 +10,9 @@ use raft_kv::request::Revoke;
 use tonic::Code;
 
 use super::*;
-use crate::testing::Fixture;
+use crate::testing::{Fixture, settle};
+
+mod failed_calls;
 
 type Call = JoinSet<Result<Response<LockResponse>, Status>>;
 
@@ -23,11 +25,19 @@ fn job(lease: i64) -> LockRequest {
     LockRequest { name: "job".into(), lease }
 }
 
+/// Begins a call. Dropping the result cancels it.
+async fn begun(fixture: &Fixture, lease: i64) -> Call {
+    let (mut client, mut call) = (LockClient::new(fixture.routes.clone()), Call::new());
+    let request = fixture.request(job(lease));
+    call.spawn(async move { client.lock(request).await });
+    settle().await;
+    call
+}
+
 /// Begins a call, and waits until it has written its key.
 async fn enqueued(fixture: &Fixture, lease: i64) -> Call {
-    let (mut client, mut call) = (LockClient::new(fixture.routes.clone()), Call::new());
-    let (request, before) = (fixture.request(job(lease)), fixture.node.store().revision());
-    call.spawn(async move { client.lock(request).await });
+    let before = fixture.node.store().revision();
+    let call = begun(fixture, lease).await;
     fixture.until_store(|store| store.revision() > before).await;
     call
 }
@@ -87,42 +97,6 @@ async fn waiter_outlasts_a_compaction_of_the_deletion() {
 }
 
 #[tokio::test]
-async fn cancelled_call_removes_its_key() {
-    let fixture = with_leases(Fixture::start());
-    ended(enqueued(&fixture, 1).await).await.unwrap();
-    drop(enqueued(&fixture, 2).await);
-    fixture.until_store(|store| store.get(b"job/2").is_none()).await;
-    assert_eq!(fixture.node.store().len(), 1);
-}
-
-#[tokio::test]
-async fn cancelled_call_keeps_the_key_of_its_repetition() {
-    let fixture = with_leases(Fixture::start());
-    ended(enqueued(&fixture, 1).await).await.unwrap();
-    let (abandoned, repeated) = (enqueued(&fixture, 2).await, enqueued(&fixture, 2).await);
-    let mut applied = fixture.backend.node().applied();
-    drop(abandoned);
-    applied.changed().await.unwrap();
-    revoke(&fixture, 1);
-    assert_eq!(ended(repeated).await.unwrap().key, "job/2");
-}
-
-/// A stalled member can begin a call after the client has repeated it at another member.
-#[tokio::test]
-async fn late_call_keeps_the_key_of_its_repetition() {
-    let fixture = with_leases(Fixture::start());
-    ended(enqueued(&fixture, 1).await).await.unwrap();
-    let (repeated, late) = (enqueued(&fixture, 2).await, enqueued(&fixture, 2).await);
-    until_watchers(&fixture, 4).await;
-    drop(late);
-    until_watchers(&fixture, 2).await;
-    let _next = enqueued(&fixture, 3).await;
-    revoke(&fixture, 1);
-    assert_eq!(ended(repeated).await.unwrap().key, "job/2");
-    assert!(fixture.node.store().get(b"job/2").is_some());
-}
-
-#[tokio::test]
 async fn waiters_beyond_the_limit_are_refused() {
     let fixture = with_leases(Fixture::with(|it| it.stream_bytes_max = 16 * WAITER_BYTES));
     ended(enqueued(&fixture, 1).await).await.unwrap();
@@ -134,6 +108,19 @@ async fn waiters_beyond_the_limit_are_refused() {
     let refused = LockClient::new(fixture.routes.clone()).lock(fixture.request(job(2))).await;
     assert_eq!(refused.unwrap_err().code(), Code::ResourceExhausted);
     assert_eq!((fixture.node.store().len(), fixture.node.store().lease_count()), (17, 19));
+}
+
+#[tokio::test]
+async fn repeated_campaign_wins_with_its_own_value() {
+    let fixture = with_leases(Fixture::start());
+    let mut client = ElectionClient::new(fixture.routes.clone());
+    for value in ["a", "b"] {
+        let request = CampaignRequest { name: "job".into(), lease: 1, value: value.into() };
+        let won = client.campaign(fixture.request(request)).await.unwrap().into_inner();
+        assert_eq!(won.leader.unwrap().rev, 2);
+        let leader = client.leader(fixture.request(LeaderRequest { name: "job".into() })).await;
+        assert_eq!(leader.unwrap().into_inner().kv.unwrap().value, value);
+    }
 }
 
 #[tokio::test]

@@ -1,0 +1,175 @@
+//! Calls that fail leave no key, and take the lock from no other call with the same lease.
+
+use raft_api::etcd::KeyValue;
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+
+use super::*;
+
+const LONG_STALL: Duration = Duration::from_mins(30);
+
+/// Lease 1 holds the lock.
+async fn locked() -> Fixture {
+    let fixture = with_leases(Fixture::start());
+    ended(enqueued(&fixture, 1).await).await.unwrap();
+    fixture
+}
+
+/// The key of lease 2.
+fn key(fixture: &Fixture) -> Option<KeyValue> {
+    let request = raft_api::etcd::RangeRequest { key: "job/2".into(), ..Default::default() };
+    fixture.node.store().range(&request, ReadBudget::SHORT).unwrap().kvs.pop()
+}
+
+fn delete(fixture: &Fixture, key: &'static str) {
+    let delete = DeleteRangeRequest { key: key.into(), ..Default::default() };
+    fixture.node.apply(&request::Request::DeleteRange(delete)).unwrap();
+}
+
+async fn cancel(call: Call) {
+    drop(call);
+    settle().await;
+}
+
+#[tokio::test]
+async fn cancelled_calls_leave_no_key_in_any_order() {
+    for order in [&[0][..], &[0, 0], &[1, 0], &[1, 1, 0]] {
+        let fixture = locked().await;
+        let mut calls = Vec::new();
+        for _ in order {
+            calls.push(begun(&fixture, 2).await);
+        }
+        for &position in order {
+            assert!(key(&fixture).is_some(), "{order:?}");
+            cancel(calls.remove(position)).await;
+        }
+        assert_eq!(key(&fixture), None, "{order:?}");
+    }
+}
+
+/// The member of the first call has crashed.
+#[tokio::test]
+async fn failed_repetition_removes_a_key_that_still_waits() {
+    let fixture = locked().await;
+    fixture.node.apply(&request::Request::Txn(locks::enqueue(b"job", 2, None))).unwrap();
+    cancel(begun(&fixture, 2).await).await;
+    assert_eq!(key(&fixture), None);
+}
+
+/// A stalled member can begin a call after the client has repeated it, so either call can be the cancelled one.
+#[tokio::test]
+async fn call_that_still_waits_gets_the_lock() {
+    for cancelled in 0..2 {
+        let fixture = locked().await;
+        let mut calls = vec![begun(&fixture, 2).await, begun(&fixture, 2).await];
+        cancel(calls.remove(cancelled)).await;
+        revoke(&fixture, 1);
+        assert_eq!(ended(calls.remove(0)).await.unwrap().key, "job/2");
+        assert!(key(&fixture).is_some());
+    }
+}
+
+#[tokio::test]
+async fn late_call_keeps_the_key_of_its_repetition() {
+    let fixture = locked().await;
+    let (repeated, late) = (begun(&fixture, 2).await, begun(&fixture, 2).await);
+    fixture.node.stall();
+    cancel(late).await;
+    revoke(&fixture, 1);
+    ended(repeated).await.unwrap();
+    fixture.node.resume_after(Duration::ZERO);
+    settle().await;
+    assert!(key(&fixture).is_some());
+}
+
+/// The member of the first call is cut off while the repetition gets the lock and releases it.
+#[tokio::test]
+async fn abandoned_call_does_not_take_a_released_lock_again() {
+    let fixture = locked().await;
+    let abandoned = begun(&fixture, 2).await;
+    revoke(&fixture, 1);
+    let claim = Claim { key: "job/2".into(), revision: key(&fixture).unwrap().create_revision };
+    fixture.node.apply(&request::Request::Txn(claim.proclaim(2, Bytes::new()))).unwrap();
+    delete(&fixture, "job/2");
+    ended(abandoned).await.unwrap_err();
+    assert_eq!(key(&fixture), None);
+}
+
+#[tokio::test]
+async fn calls_that_fail_during_a_long_stall_leave_a_free_lock_free() {
+    for calls in 1..=3 {
+        let fixture = with_leases(Fixture::start());
+        fixture.node.stall();
+        for _ in 0..calls {
+            cancel(begun(&fixture, 2).await).await;
+        }
+        fixture.node.resume_after(LONG_STALL);
+        settle().await;
+        assert_eq!(key(&fixture), None, "{calls} calls");
+    }
+}
+
+#[tokio::test]
+async fn withdrawal_outlasts_an_outage_in_which_the_lock_becomes_free() {
+    let fixture = locked().await;
+    let call = begun(&fixture, 2).await;
+    let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::NoSpace];
+    fixture.node.refusals.lock().extend(errors);
+    cancel(call).await;
+    revoke(&fixture, 1);
+    fixture.until_store(|store| store.get(b"job/2").is_none()).await;
+}
+
+#[tokio::test]
+async fn calls_that_fail_without_a_leader_write_nothing() {
+    let fixture = locked().await;
+    let revision = fixture.node.store().revision();
+    fixture.node.set_leader(None);
+    cancel(begun(&fixture, 2).await).await;
+    fixture.node.set_leader(Some(1));
+    settle().await;
+    assert_eq!(fixture.node.store().revision(), revision);
+}
+
+/// Calls with one lease begin and are cancelled while the holder unlocks, and their writes take effect in any order.
+#[tokio::test]
+async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
+    let (mut held, mut removed) = (0, 0);
+    for seed in 0..200 {
+        let (fixture, mut random) = (locked().await, StdRng::seed_from_u64(seed));
+        let (mut calls, mut token) = (Vec::<Call>::new(), None);
+        let mut has_confirmed = false;
+        fixture.node.stall();
+        for step in 0.. {
+            let writes = fixture.node.stalled_writes();
+            match if step < 12 { random.random_range(0..8) } else { 2 + step % 4 } {
+                0 | 1 => calls.push(begun(&fixture, 2).await),
+                2 | 3 if !calls.is_empty() => {
+                    drop(calls.remove(random.random_range(..calls.len())))
+                }
+                7 => delete(&fixture, "job/1"),
+                _ if writes > 0 => {
+                    fixture.node.finish_write(random.random_range(..writes), LONG_STALL);
+                }
+                _ if step >= 12 && calls.is_empty() => break,
+                _ => (),
+            }
+            settle().await;
+            let is_first = fixture.node.store().get(b"job/1").is_none();
+            let key = key(&fixture);
+            has_confirmed |= is_first && key.as_ref().is_some_and(|it| it.version > 1);
+            calls.retain_mut(|call| {
+                let Some(ended) = call.try_join_next() else { return true };
+                assert!(ended.unwrap().is_ok() && is_first, "seed {seed}");
+                token.get_or_insert(key.as_ref().unwrap().create_revision);
+                false
+            });
+            assert!(token.is_none() || token == key.map(|it| it.create_revision), "seed {seed}");
+        }
+        // A client can always give up while its call takes the free lock.
+        assert!(key(&fixture).is_none() || token.is_some() || has_confirmed, "seed {seed}");
+        held += usize::from(token.is_some());
+        removed += usize::from(key(&fixture).is_none());
+    }
+    assert!(held >= 20 && removed >= 20, "{held} held, {removed} removed");
+}

@@ -1,0 +1,254 @@
+//! The task of a call that waits for a lock. It removes the key if the call fails.
+//!
+//! All calls with the same lease share one key, also at different members, and no call knows whether another one has
+//! reported the lock as held. These rules let a failed call delete the key without taking the lock from a holder:
+//!
+//! * The call that has created the key deletes it unless another call has written it.
+//! * Any other call writes the key only just before it reports the lock as held. It deletes the key only while an older
+//!   key is before it, because no call can have reported the lock by then.
+//! * A call that still waits creates the key again if a failed call has deleted it.
+//!
+//! The rules are also safe beside a member with an older program, whose calls write the key when they begin.
+
+use bytes::Bytes;
+use raft_api::etcd::compare::{CompareResult, CompareTarget, TargetUnion};
+use raft_api::etcd::request_op::Request as Op;
+use raft_api::etcd::watch_create_request::FilterType;
+use raft_api::etcd::{
+    Compare, RequestOp, ResponseHeader, TxnRequest, TxnResponse, WatchCreateRequest,
+};
+use raft_kv::Store;
+use raft_kv::auth::Identity;
+use raft_kv::locks::{self, Claim, LockState};
+use raft_kv::request::StoreError;
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::time::{Instant, sleep};
+use tonic::Status;
+
+use super::{Acquired, PATIENCE, PAUSE, read_patiently, write_txn};
+use crate::errors::CallError;
+use crate::lease::UNEXPECTED;
+use crate::watch::{Subscription, SubscriptionEnd, Watches};
+use crate::{Backend, NodeError};
+
+/// A call that waits for a lock.
+pub(super) struct Waiter {
+    pub(super) backend: Backend,
+    pub(super) watches: Watches,
+    pub(super) identity: Identity,
+    pub(super) name: Bytes,
+    pub(super) lease: i64,
+    pub(super) value: Bytes,
+    pub(super) _memory: OwnedSemaphorePermit,
+}
+
+/// A lock on its way to the call. The waiter withdraws the key if the call drops this value.
+pub(super) struct Grant {
+    acquired: Acquired,
+    accepted: oneshot::Sender<()>,
+}
+
+/// The key in the queue, as the call has found or created it.
+struct Place {
+    claim: Claim,
+    header: ResponseHeader,
+    is_first: bool,
+    is_creator: bool,
+}
+
+/// How the wait in a place has ended.
+enum Turn {
+    /// The header belongs to the request that has shown it.
+    Holds(Option<ResponseHeader>),
+    /// The key is gone. It existed at this revision.
+    Lost(i64),
+}
+
+impl Grant {
+    pub(super) fn accept(self) -> Acquired {
+        // The waiter is gone only if the node stops.
+        _ = self.accepted.send(());
+        self.acquired
+    }
+}
+
+impl Waiter {
+    /// The call has failed as soon as it drops the receiver of `reply`.
+    pub(super) async fn run(self, mut reply: oneshot::Sender<Result<Grant, Status>>) {
+        // A cancellation must not interrupt this write, because the key might then appear later.
+        let mut enqueued = self.enqueue().await.map_err(Status::from);
+        loop {
+            let place = match enqueued {
+                Ok(place) => place,
+                Err(status) => return drop(reply.send(Err(status))),
+            };
+            let turn = tokio::select! {
+                biased;
+                () = reply.closed() => Err(Status::cancelled("the client has cancelled the call")),
+                turn = self.take_turn(&place) => turn,
+            };
+            let header = match turn {
+                Ok(Turn::Lost(seen)) => {
+                    enqueued = self.enqueue_again(&place.claim, seen).await;
+                    continue;
+                }
+                Ok(Turn::Holds(header)) => Ok(header),
+                Err(status) => Err(status),
+            };
+            let (accepted, acceptance) = oneshot::channel();
+            let claim = place.claim.clone();
+            let acquired = header.map(|header| Acquired { header, claim, lease: self.lease });
+            drop(reply.send(acquired.map(move |acquired| Grant { acquired, accepted })));
+            if acceptance.await.is_err() {
+                self.withdraw(&place).await;
+            }
+            return;
+        }
+    }
+
+    /// Creates the key, unless it exists.
+    async fn enqueue(&self) -> Result<Place, CallError> {
+        let absent = Claim { key: locks::key(&self.name, self.lease), revision: 0 };
+        let mut txn = locks::enqueue(&self.name, self.lease, None);
+        txn.success[0] = absent.proclaim(self.lease, self.value.clone()).success.remove(0);
+        let response = self.write(txn).await?;
+        let (claim, is_first) =
+            Claim::from_response(&self.name, self.lease, &response).ok_or(UNEXPECTED)?;
+        let header = response.header.ok_or(UNEXPECTED)?;
+        Ok(Place { claim, header, is_first, is_creator: response.succeeded })
+    }
+
+    /// Replaces a key that was deleted after the revision `seen`, unless another call has written it. In that case the
+    /// client has held the lock and released it, and this call is one that the client has abandoned.
+    async fn enqueue_again(&self, claim: &Claim, seen: i64) -> Result<Place, Status> {
+        let expired = || Status::unknown("mutex: session is expired");
+        let deleted = match self.deletions(claim.key.clone(), seen)?.next().await {
+            Ok(events) => events.into_iter().next().and_then(|event| event.prev_kv),
+            Err(SubscriptionEnd::Compacted) => None,
+            Err(SubscriptionEnd::Failed(status)) => return Err(status),
+        };
+        if deleted.is_none_or(|kv| kv.version > 1) {
+            return Err(expired());
+        }
+        self.enqueue().await.map_err(|error| match error {
+            CallError::Store(StoreError::LeaseNotFound) => expired(),
+            error => error.into(),
+        })
+    }
+
+    /// Waits until the call may report the lock as held, or the key is gone.
+    async fn take_turn(&self, place: &Place) -> Result<Turn, Status> {
+        let turn =
+            if place.is_first { Turn::Holds(Some(place.header)) } else { self.wait(place).await? };
+        match turn {
+            Turn::Holds(header) if !place.is_creator => {
+                // After this write, the creator's withdrawal has no effect.
+                let written =
+                    self.write(place.claim.proclaim(self.lease, self.value.clone())).await?;
+                let seen = header.ok_or(UNEXPECTED)?.revision;
+                Ok(if written.succeeded { Turn::Holds(written.header) } else { Turn::Lost(seen) })
+            }
+            turn => Ok(turn),
+        }
+    }
+
+    /// Waits until no key is before the call's key, or that key is gone.
+    async fn wait(&self, place: &Place) -> Result<Turn, Status> {
+        let mut seen = place.header.revision;
+        loop {
+            let check = place.claim.check(&self.name);
+            let read = move |store: &Store, budget| store.read_txn(&check, budget);
+            let mut response = read_patiently(&self.backend, read).await?;
+            self.backend.fill(&mut response.header);
+            let (key, revision) = match LockState::from_response(&response).ok_or(UNEXPECTED)? {
+                LockState::Holds => return Ok(Turn::Holds(response.header)),
+                LockState::Lost => return Ok(Turn::Lost(seen)),
+                LockState::Behind { key, revision } => (key, revision),
+            };
+            seen = revision;
+            let mut before = self.deletions(key, seen)?;
+            let mut own = self.deletions(place.claim.key.clone(), seen)?;
+            let deleted = tokio::select! {
+                biased;
+                deleted = own.next() => {
+                    // The history may no longer reach back to the last read.
+                    let first = deleted.as_ref().ok().and_then(|events| events.first()?.kv.as_ref());
+                    seen = first.map_or(seen, |kv| kv.mod_revision - 1);
+                    deleted
+                }
+                deleted = before.next() => deleted,
+            };
+            if let Err(SubscriptionEnd::Failed(status)) = deleted {
+                return Err(status);
+            }
+        }
+    }
+
+    /// Watches the deletions of a key after a revision.
+    fn deletions(&self, key: Bytes, after: i64) -> Result<Subscription, Status> {
+        self.watches.subscribe(WatchCreateRequest {
+            key,
+            start_revision: after + 1,
+            filters: vec![FilterType::Noput.into()],
+            prev_kv: true,
+            ..WatchCreateRequest::default()
+        })
+    }
+
+    /// Writes for the client, until the outcome is known.
+    async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
+        loop {
+            let until = Instant::now() + PATIENCE;
+            match write_txn(&self.backend, &self.identity, txn.clone(), until).await {
+                Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
+                    sleep(PAUSE).await
+                }
+                ended => return ended,
+            }
+        }
+    }
+
+    /// Deletes the key if no call can have reported it as held. Only the node's stop ends the attempts.
+    async fn withdraw(&self, place: &Place) {
+        let txn = if place.is_creator {
+            release_if_unwritten(&place.claim)
+        } else {
+            release_if_behind(&place.claim, &self.name)
+        };
+        loop {
+            // The client may have lost its rights, and its key must not stay in the queue.
+            match write_txn(&self.backend, &Identity::NODE, txn.clone(), Instant::now() + PATIENCE)
+                .await
+            {
+                Err(CallError::Node(error))
+                    if error.is_temporary() || error == NodeError::NoSpace =>
+                {
+                    sleep(PAUSE).await;
+                }
+                _ => return,
+            }
+        }
+    }
+}
+
+fn release_if_unwritten(claim: &Claim) -> TxnRequest {
+    let is_unwritten = Compare {
+        target: CompareTarget::Mod.into(),
+        target_union: Some(TargetUnion::ModRevision(claim.revision)),
+        ..claim.guard()
+    };
+    TxnRequest { compare: vec![is_unwritten], ..claim.release() }
+}
+
+fn release_if_behind(claim: &Claim, name: &[u8]) -> TxnRequest {
+    let all_keys = locks::holder(name);
+    let is_first = Compare {
+        result: CompareResult::Greater.into(),
+        target: CompareTarget::Create.into(),
+        key: all_keys.key,
+        range_end: all_keys.range_end,
+        target_union: Some(TargetUnion::CreateRevision(claim.revision - 1)),
+    };
+    let release = RequestOp { request: Some(Op::RequestTxn(claim.release())) };
+    TxnRequest { compare: vec![is_first], success: Vec::new(), failure: vec![release] }
+}
