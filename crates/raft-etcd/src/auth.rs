@@ -31,9 +31,6 @@ use crate::kv::CALL_BYTES;
 use crate::lease::UNEXPECTED;
 use crate::{Backend, Freshness, NodeError};
 
-/// After this time, a node decides about a client with the users that it knows.
-const CATCH_UP_MAX: Duration = Duration::from_secs(2);
-
 /// The token of a call, if it has one.
 pub fn token_of(headers: &HeaderMap) -> Option<&HeaderValue> {
     let has_token = |name: &str| name == "token" || name == "authorization";
@@ -51,11 +48,19 @@ impl Backend {
         self.node().has_caught_up()
     }
 
-    /// Waits a short time until the node knows all acknowledged changes of the users.
+    /// Like [`Backend::await_users`], for a caller that can also decide with the users that the node knows. Gives up
+    /// without a leader, and leaves half of the time for the call itself.
     pub async fn catch_up(&self, time_limit: Duration) -> Result<(), NodeError> {
+        tokio::select! {
+            biased;
+            error = self.leader_lost() => Err(error),
+            caught_up = self.await_users(Instant::now() + time_limit / 2) => caught_up,
+        }
+    }
+
+    /// Waits until the node knows all acknowledged changes of the users.
+    pub async fn await_users(&self, until: Instant) -> Result<(), NodeError> {
         let _memory = self.take_memory(CALL_BYTES)?;
-        let until = Instant::now() + CATCH_UP_MAX.min(time_limit / 2);
-        self.require_leader(until).await?;
         self.run(Freshness::Linearizable, until, |_| ()).await
     }
 

@@ -54,9 +54,13 @@ impl Worker {
     /// Waits until all earlier jobs have begun, and a thread is free.
     pub(crate) async fn permit(&self, until: Instant) -> Result<JobPermit, NodeError> {
         let _place = self.admit(0)?;
-        let permit = timeout_at(until, Arc::clone(&self.running).acquire_owned()).await;
-        let permit = permit.or(Err(NodeError::TimedOut))?;
-        Ok(JobPermit(permit.expect("the semaphore is never closed")))
+        timeout_at(until, self.turn()).await.or(Err(NodeError::TimedOut))
+    }
+
+    /// Like [`Worker::permit`] without a deadline, for a caller that is [admitted](Worker::admit).
+    pub(crate) async fn turn(&self) -> JobPermit {
+        let permit = Arc::clone(&self.running).acquire_owned().await;
+        JobPermit(permit.expect("the semaphore is never closed"))
     }
 
     /// Runs a job on a thread, which also drops the data of the job.

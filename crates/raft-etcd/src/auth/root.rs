@@ -10,7 +10,6 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Status};
 
-use super::CATCH_UP_MAX;
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::TIME_LIMIT;
 use crate::errors::{CallError, known};
@@ -72,14 +71,18 @@ impl Backend {
         *self.awaited_root().borrow()
     }
 
-    /// Waits a short time until authentication is enabled, or the node no longer [awaits root](Backend::awaits_root).
+    /// Waits until authentication is enabled, or the node no longer [awaits root](Backend::awaits_root).
     pub async fn require_root(&self, time_limit: Duration) -> Result<(), Status> {
         let _memory = self.take_memory(CALL_BYTES)?;
         let mut awaited = self.awaited_root().subscribe();
-        let waiting = awaited.wait_for(|is_awaited| !is_awaited);
-        if timeout(CATCH_UP_MAX.min(time_limit / 2), waiting).await.is_ok()
-            || self.auth().is_enabled()
-        {
+        let mut auth = self.node().auth().clone();
+        let waiting = async {
+            tokio::select! {
+                Ok(_) = awaited.wait_for(|is_awaited| !is_awaited) => (),
+                Ok(_) = auth.wait_for(|auth| auth.is_enabled()) => (),
+            }
+        };
+        if timeout(time_limit, waiting).await.is_ok() {
             return Ok(());
         }
         Err(known(Code::Unavailable, "the node has not set the password of root yet"))
@@ -94,11 +97,11 @@ async fn set_up(backend: &Backend, password: &str) -> Result<(), CallError> {
         return Err(AuthError::NotUpgraded.into());
     }
     if let Some(root) = auth.user(ROOT).filter(|_| auth.is_enabled())
-        && backend.passwords().matches(password, root.hash.clone(), until).await?
+        && backend.passwords().matches(ROOT, password, root.hash.clone()).await?
     {
         return Ok(());
     }
-    let hash = Some(backend.passwords().hash(password, until).await?);
+    let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
     backend.change_auth(&Identity::NODE, &change, until).await?;

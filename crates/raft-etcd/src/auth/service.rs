@@ -1,7 +1,6 @@
 //! The service `Auth`.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -22,13 +21,14 @@ use raft_api::etcd::{
 };
 use raft_kv::Store;
 use raft_kv::auth::{Auth, AuthChange, AuthError, ChangeKind, User};
+use raft_rpc::timeout_of;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::TIME_LIMIT;
 use crate::errors::{CallError, known, status_of, wrong_password};
-use crate::{Backend, Freshness, NodeError, until_of};
+use crate::{Backend, Freshness, NodeError};
 
 /// Serves logins, and the calls about users and roles.
 #[derive(Clone, Debug)]
@@ -75,22 +75,20 @@ impl AuthService {
         Ok((Some(self.0.header(revision)), auth))
     }
 
-    /// Returns whether the node has caught up. Otherwise it answers by the users that it knows, unless it may not have
-    /// applied the start of authentication again since its own start.
-    async fn catch_up(&self, time_limit: Duration) -> Result<bool, NodeError> {
-        match self.0.catch_up(time_limit).await {
-            Err(_no_leader) if self.0.has_caught_up() || self.0.auth().is_enabled() => Ok(false),
-            caught_up => caught_up.map(|()| true),
+    /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. It waits instead if it may
+    /// not have applied the start of authentication again since its own start.
+    async fn catch_up(&self, until: Instant) -> Result<bool, NodeError> {
+        if self.0.catch_up(until.saturating_duration_since(Instant::now())).await.is_ok() {
+            return Ok(true);
         }
+        if self.0.has_caught_up() || self.0.auth().is_enabled() {
+            return Ok(false);
+        }
+        self.0.await_users(until).await.map(|()| true)
     }
 
     /// The hash of a new password. The node computes it, so that no password reaches the log.
-    async fn hash<T: Sync>(
-        &self,
-        request: &Request<T>,
-        password: &str,
-        hashed: &str,
-    ) -> Result<Bytes, Status> {
+    async fn hash(&self, password: &str, hashed: &str) -> Result<Bytes, Status> {
         if password.is_empty() && !hashed.is_empty() {
             let is_hash = |text: &String| text.parse::<bcrypt::HashParts>().is_ok();
             let text = BASE64.decode(hashed).ok().and_then(|it| String::from_utf8(it).ok());
@@ -102,7 +100,7 @@ impl AuthService {
             let text = format!("bcrypt: password length exceeds {PASSWORD_BYTES_MAX} bytes");
             return Err(Status::unknown(text));
         }
-        Ok(self.0.passwords().hash(password, until_of(request)).await?)
+        Ok(self.0.passwords().hash(password).await?)
     }
 }
 
@@ -124,7 +122,7 @@ impl auth_server::Auth for AuthService {
     async fn auth_status(&self, request: Request<AuthStatusRequest>) -> Reply<AuthStatusResponse> {
         let caller = self.0.admit(&request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
-        let (revision, auth) = if self.catch_up(TIME_LIMIT).await? {
+        let (revision, auth) = if self.catch_up(caller.until).await? {
             self.0.run(Freshness::Applied, caller.until, read).await?
         } else {
             (0, Arc::clone(&self.0.auth()))
@@ -139,18 +137,21 @@ impl auth_server::Auth for AuthService {
         request: Request<AuthenticateRequest>,
     ) -> Reply<AuthenticateResponse> {
         let until = self.0.admit(&request).await?.until;
+        let has_deadline = timeout_of(request.metadata().as_ref()).is_some();
         let AuthenticateRequest { name, password } = request.into_inner();
         // An old state does no harm, because the token for an old password is invalid in every newer state.
-        self.catch_up(until.saturating_duration_since(Instant::now())).await?;
+        self.catch_up(until).await?;
         let auth = Arc::clone(&self.0.auth());
         if !auth.is_enabled() {
             // After this error, etcd's clients continue without their password.
             return Err(known(Code::FailedPrecondition, "authentication is not enabled"));
         }
         let hash = auth.user(&name).and_then(|user| user.hash.clone());
-        if !self.0.passwords().matches(&password, hash, until).await? {
+        if !self.0.passwords().matches(&name, &password, hash).await? {
             return Err(wrong_password());
         }
+        // Without a deadline, the wait for the check may have taken any time.
+        let until = if has_deadline { until } else { Instant::now() + TIME_LIMIT };
         let token = self.0.issue(name, auth.revision(), until).await?.ok_or_else(|| {
             known(Code::FailedPrecondition, "this member has no private key that signs tokens")
         })?;
@@ -161,7 +162,7 @@ impl auth_server::Auth for AuthService {
         let AuthUserAddRequest { name, password, options, hashed_password } = request.get_ref();
         let mut change = AuthChange::new(ChangeKind::AddUser, name, "");
         if !options.is_some_and(|it| it.no_password) {
-            change.hash = Some(self.hash(&request, password, hashed_password).await?);
+            change.hash = Some(self.hash(password, hashed_password).await?);
         }
         Ok(Response::new(AuthUserAddResponse { header: self.change(&request, change).await? }))
     }
@@ -199,7 +200,7 @@ impl auth_server::Auth for AuthService {
         let hash = if password.is_empty() && hashed_password.is_empty() {
             Bytes::new()
         } else {
-            self.hash(&request, password, hashed_password).await?
+            self.hash(password, hashed_password).await?
         };
         let change = AuthChange::new(ChangeKind::ChangePassword, name, "");
         let header = self.change(&request, AuthChange { hash: Some(hash), ..change }).await?;

@@ -130,14 +130,14 @@ async fn changed_or_incomplete_token_is_invalid() {
 }
 
 #[tokio::test]
-async fn wrong_passwords_fill_a_short_queue_and_do_not_stop_other_users() {
+async fn queue_full_of_wrong_passwords_does_not_stop_the_right_one() {
     let fixture = Fixture::with_root(|settings| {
         settings.bcrypt_cost = 6;
         settings.call_bytes_max = 256 * CALL_BYTES;
     })
     .await;
     fixture.log_in("root", "pw").await.unwrap();
-    let guesses = join_all((0..400).map(|_| fixture.log_in("other", "guess")));
+    let guesses = join_all((0..400).map(|_| fixture.log_in("root", "guess")));
     let (guesses, known) = tokio::join!(guesses, fixture.log_in("root", "pw"));
     known.unwrap();
     assert!(guesses.iter().all(Result::is_err) && guesses.contains(&Err(Code::ResourceExhausted)));

@@ -10,16 +10,14 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
-use futures_util::future::OptionFuture;
 use parking_lot::Mutex;
 use raft_kv::auth::{AuthChange, ChangeKind, Identity, TokenKey};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout};
 use tonic::codegen::http::HeaderValue;
 
-use super::CATCH_UP_MAX;
 use super::key::{SigningKey, verify_drawn};
 use crate::caller::TIME_LIMIT;
 use crate::errors::CallError;
@@ -29,8 +27,8 @@ use crate::{Backend, NodeError, Settings};
 /// The number of tokens whose last use a node remembers. Any other token ends at the time in its claims.
 const REMEMBERED_MAX: usize = 16_384;
 
-/// How long a login waits for another attempt to append the node's key.
-const RETRY_WAIT: Duration = Duration::from_millis(100);
+/// The time for appending the node's key. The attempt ends earlier only without a leader, or if the leader refuses it.
+const PUBLISH_TIME: Duration = Duration::from_hours(1);
 
 /// A token for the longest name, with the longest signature, is shorter.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
@@ -193,13 +191,16 @@ impl Backend {
     }
 
     /// Until the store has the node's key, a token is valid only at this node. A login must also work in a cluster that
-    /// takes no writes, so it hardly waits after a failure.
+    /// takes no writes, so it waits for half of its time, and after a failure only for a few round trips.
     async fn await_key(&self, until: Instant) {
         let mut attempts = self.tokens().is_unpublished.subscribe();
         if self.missing_key().is_some() {
-            let wait = if *attempts.borrow() { RETRY_WAIT } else { CATCH_UP_MAX };
+            let mut wait = until.saturating_duration_since(Instant::now()) / 2;
+            if *attempts.borrow() {
+                wait = wait.min(self.settings().election_timeout);
+            }
             self.tokens().needs_key.notify_one();
-            drop(timeout_at(until.min(Instant::now() + wait), attempts.changed()).await);
+            drop(timeout(wait, attempts.changed()).await);
         }
     }
 
@@ -207,15 +208,18 @@ impl Backend {
     pub(crate) async fn publish_keys(self) {
         loop {
             self.tokens().needs_key.notified().await;
-            let until = Instant::now() + CATCH_UP_MAX;
-            let appended =
-                OptionFuture::from(self.missing_key().map(|key| self.append_key(key, until))).await;
-            self.tokens().is_unpublished.send_replace(appended.is_some_and(|it| it.is_err()));
+            let is_published = tokio::select! {
+                biased;
+                _error = self.leader_lost() => false,
+                appended = self.append_key() => appended.is_ok(),
+            };
+            self.tokens().is_unpublished.send_replace(!is_published);
         }
     }
 
-    async fn append_key(&self, key: TokenKey, until: Instant) -> Result<(), CallError> {
-        self.require_leader(until).await?;
+    async fn append_key(&self) -> Result<(), CallError> {
+        let Some(key) = self.missing_key() else { return Ok(()) };
+        let until = Instant::now() + PUBLISH_TIME;
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
         self.change_auth(&Identity::NODE, &AuthChange { token_key: Some(key), ..change }, until)
             .await?;
@@ -255,6 +259,20 @@ mod tests {
             }
             assert_eq!(fixture.backend.identify(&token).is_some(), is_valid);
         }
+    }
+
+    #[tokio::test]
+    async fn node_outlasts_a_long_sync_of_its_key() {
+        let fixture = Fixture::with_root(|_| ()).await;
+        fixture.node.stall();
+        let resuming = async {
+            while fixture.node.stalled_writes() == 0 {
+                tokio::task::yield_now().await;
+            }
+            fixture.node.resume_after(Duration::from_secs(20));
+        };
+        tokio::join!(fixture.log_in("root", "pw"), resuming).0.unwrap();
+        assert!(!*fixture.backend.tokens().is_unpublished.borrow());
     }
 
     #[tokio::test]

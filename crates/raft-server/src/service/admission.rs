@@ -7,6 +7,7 @@ use raft_etcd::{Backend, time_limit, token_of};
 use raft_kv::auth::{Identity, Rights};
 use raft_kv::request::StoreError;
 use raft_rpc::server::Admission;
+use tokio::time::Instant;
 use tonic::Status;
 use tonic::codegen::http::{HeaderMap, HeaderValue};
 
@@ -61,6 +62,7 @@ impl Calls {
         time_limit: Duration,
         awaits_root: bool,
     ) -> Result<Self, Status> {
+        let until = Instant::now() + time_limit;
         if awaits_root {
             etcd.require_root(time_limit).await?;
         }
@@ -77,8 +79,9 @@ impl Calls {
         let caught_up = etcd.catch_up(time_limit).await;
         etcd.verify(token).await?;
         // Some clients never log in again, so a node must not call a token invalid that it cannot judge.
-        if etcd.identify(token).is_none() && etcd.may_be_newer(token) {
-            caught_up?;
+        if caught_up.is_err() && etcd.identify(token).is_none() && etcd.may_be_newer(token) {
+            etcd.await_users(until).await?;
+            etcd.verify(token).await?;
         }
         Ok(self.identified(&etcd, Some(token)))
     }

@@ -1,10 +1,17 @@
 //! All nodes follow the changes of the users, also across elections, restarts and snapshots.
 
-use futures_util::future::join_all;
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::future::{join, join_all};
 use nix::sys::signal::Signal;
 use raft_api::pb;
+use tokio::time::timeout;
 
 use super::*;
+
+/// A call without an answer in this time waits.
+const WAITING: Duration = Duration::from_millis(2500);
 
 /// Repeats a write during an election.
 async fn put_patiently(caller: &Caller, key: &str) -> Result<(), Code> {
@@ -163,7 +170,7 @@ async fn new_cluster_serves_no_client_before_root_has_its_password() {
     fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
     cluster.start(1);
     cluster.leader().await;
-    assert_eq!(Caller::at(&cluster, 1).await.put("key").await, Err(Code::Unavailable));
+    timeout(WAITING, Caller::at(&cluster, 1).await.put("key")).await.unwrap_err();
 }
 
 #[tokio::test]
@@ -172,11 +179,13 @@ async fn restarted_node_without_a_majority_does_not_call_authentication_disabled
     (1..=3).for_each(|id| cluster.kill(id));
     cluster.start(1);
     let anonymous = Caller::at(&cluster, 1).await;
-    let (status, login) = tokio::join!(
-        anonymous.call("Auth/AuthStatus", ()),
-        anonymous.log_in("root", ROOT_PASSWORD)
-    );
-    assert_eq!([status, login.map(drop).map_err(|it| it.code())], [Err(Code::Unavailable); 2]);
+    let status = anonymous.ask::<etcd::AuthStatusResponse>("Auth/AuthStatus", ());
+    let mut calls = pin!(join(status, anonymous.log_in("root", ROOT_PASSWORD)));
+    assert!(timeout(WAITING, &mut calls).await.is_err());
+    cluster.start(2);
+    let (status, login) = calls.await;
+    assert!(status.unwrap().enabled);
+    login.unwrap();
 }
 
 #[tokio::test]
@@ -207,7 +216,7 @@ async fn flood_of_logins_gets_answers_while_writes_go_on() {
     for (at, login) in logins.iter().enumerate() {
         let expected = if at % 2 == 0 { Code::Ok } else { Code::InvalidArgument };
         let code = login.as_ref().err().map_or(Code::Ok, Status::code);
-        assert!([expected, Code::ResourceExhausted].contains(&code), "{at}: {code}");
+        assert_eq!(code, expected, "{at}");
     }
     let status: pb::StatusResponse = cluster.status(1).await;
     assert_eq!(status.term, 1);
