@@ -1,6 +1,7 @@
 //! etcd's JSON gateway. It converts a request to a gRPC call, which passes the same checks and the same services
 //! as a call from the network.
 
+mod lines;
 mod messages;
 mod paths;
 mod request;
@@ -29,6 +30,7 @@ use tonic::metadata::GRPC_CONTENT_TYPE;
 use tonic::service::Routes;
 use tonic::{Code, Status};
 
+use self::lines::Lines;
 use self::messages::{Messages, PREFIX_BYTES};
 use self::response::JsonWriter;
 use crate::admin::VERSION;
@@ -41,7 +43,7 @@ use crate::{Backend, Client, NodeError};
 /// A conversion of more bytes runs on another thread, because it would delay heartbeats.
 const SHORT_BYTES: usize = 4 << 10;
 
-/// The size of the parts of a large response.
+/// A large response is converted in parts of this size.
 const PART_BYTES: usize = 128 << 10;
 
 /// The maximum size of the body that contains all requests of a stream.
@@ -124,20 +126,24 @@ impl Backend {
             return object(method.response, answer.slice(PREFIX_BYTES..));
         }
         let Ok(response) = routes.call(call.map(Full::new)).await;
-        let mut messages = Messages::of(response, self.clone(), budget)?;
+        let messages = Messages::of(response, self.clone(), budget)?;
         if !method.streams_responses {
             return object(method.response, messages.only().await?);
         }
-        let first = next_line(method.response, &mut messages).await?;
+        let mut lines = Lines::new(method.response, messages);
+        let first = lines.next_chunk().await?;
         let is_open = first.is_some();
-        let rest = stream::unfold(is_open.then_some(messages), move |messages| async move {
-            let mut messages = messages?;
-            match before(until, next_line(method.response, &mut messages)).await {
-                Ok(line) => Some((line?, Some(messages))),
-                Err(status) => Some((error_line(&status).into(), None)),
+        let rest = stream::unfold(is_open.then_some(lines), move |lines| async move {
+            let mut lines = lines?;
+            let is_inside_line = lines.is_inside_line();
+            match before(until, lines.next_chunk()).await {
+                Ok(chunk) => Some((Ok(chunk?), Some(lines))),
+                // The body breaks off, so that the client does not take the part for a line.
+                Err(status) if is_inside_line => Some((Err(status), None)),
+                Err(status) => Some((Ok(error_line(&status).into()), None)),
             }
         });
-        Ok(in_parts(stream::iter(first).chain(rest).map(Ok)))
+        Ok(in_parts(stream::iter(first).map(Ok).chain(rest)))
     }
 }
 
@@ -234,27 +240,18 @@ async fn convert<R: Send + 'static>(
 
 /// The body for a single message. A large message is converted only as fast as the client reads.
 fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
-    let mut writer = JsonWriter::new("", kind, message.clone());
+    let mut writer = JsonWriter::new("", kind, message.len());
     if message.len() <= SHORT_BYTES {
-        return Ok(whole(keeping(writer.next_part(usize::MAX)?, message)));
+        return Ok(whole(keeping(writer.convert(message.clone())?, message)));
     }
-    let parts = stream::try_unfold(writer, async |mut writer| {
+    let parts = stream::try_unfold((writer, message.clone()), async |(mut writer, mut rest)| {
         if writer.is_done() {
             return Ok(None);
         }
-        convert(PART_BYTES, move || Ok(Some((writer.next_part(PART_BYTES)?, writer)))).await
+        let part = rest.split_to(rest.len().min(PART_BYTES));
+        convert(PART_BYTES, move || Ok(Some((writer.convert(part)?, (writer, rest))))).await
     });
     Ok(in_parts(parts.and_then(move |part| ready(Ok(keeping(part, message.clone()))))))
-}
-
-/// Converts the next message of a stream. A line is a single chunk of HTTP, because some clients parse each chunk.
-async fn next_line(kind: MessageType, messages: &mut Messages) -> Result<Option<Bytes>, Status> {
-    let Some(message) = messages.next().await? else { return Ok(None) };
-    convert(message.len(), move || {
-        let line = JsonWriter::new("{\"result\":", kind, message.clone()).next_part(usize::MAX)?;
-        Ok(Some(keeping(line + "}\n", message)))
-    })
-    .await
 }
 
 /// Returns a text that keeps its message, and so the reservation of the message, until the text is sent.

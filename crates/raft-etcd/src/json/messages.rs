@@ -10,8 +10,8 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
 use tonic::{Code, Status};
 
+use super::PART_BYTES;
 use crate::Backend;
-use crate::errors::no_memory_for_stream;
 
 /// The size of gRPC's flag and length before a message.
 pub(super) const PREFIX_BYTES: usize = 5;
@@ -55,20 +55,29 @@ impl Messages {
         Ok(message)
     }
 
-    /// Returns the next message of a stream, as soon as there is memory for it.
-    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, Status> {
-        let Some(length) = self.length().await? else { return Ok(None) };
-        let bytes = length.saturating_mul(LINE_FACTOR);
-        let reservation = self.budget.take(bytes).await;
-        // A line that exceeds the budget gets all of it.
-        if LARGE_LINE_BYTES < bytes && self.backend.node().free_memory() < bytes as u64 {
-            return Err(no_memory_for_stream());
+    /// Returns the whole rest of a message of a stream, as soon as the budget allows. Returns only a part if the node
+    /// lacks the memory for the rest, or `is_begun`. The reservation also covers the text for these bytes.
+    pub(super) async fn part(
+        &mut self,
+        rest: usize,
+        is_begun: bool,
+    ) -> Result<(Bytes, Reservation), Status> {
+        if !is_begun {
+            let bytes = rest.saturating_mul(LINE_FACTOR);
+            // A line that exceeds the budget gets all of it.
+            let reservation = self.budget.take(bytes).await;
+            if bytes <= LARGE_LINE_BYTES || bytes as u64 <= self.backend.node().free_memory() {
+                // A part of a chunk would count against the limits of the service during the conversion.
+                return Ok((self.copy(rest).await?, reservation));
+            }
         }
-        // A part of a chunk would count against the limits of the service for as long as the line is unsent.
-        Ok(Some(reservation.hold(self.copy(length).await?)))
+        let length = rest.min(PART_BYTES);
+        let reservation = self.budget.take(length * LINE_FACTOR).await;
+        Ok((self.copy(length).await?, reservation))
     }
 
-    async fn length(&mut self) -> Result<Option<usize>, Status> {
+    /// The length of the next message, or `None` at the end of the response.
+    pub(super) async fn length(&mut self) -> Result<Option<usize>, Status> {
         if !self.fill().await? {
             return Ok(None);
         }

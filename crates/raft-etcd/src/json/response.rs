@@ -5,7 +5,7 @@ use std::fmt::{Display, Write as _};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use prost::encoding::{WireType, decode_key, decode_varint};
 use serde_json::Value;
 use tonic::Status;
@@ -17,84 +17,117 @@ use crate::schema::{Field, FieldKind, MessageType};
 pub(super) struct JsonWriter {
     /// The objects that are begun, from the outside to the inside.
     open: Vec<OpenObject>,
+    /// The bytes that have arrived.
+    input: Bytes,
+    /// The number of bytes that have yet to arrive.
+    missing: usize,
+    /// The number of bytes that are left of a value in Base64.
+    value_left: usize,
     text: String,
 }
 
 #[derive(Debug)]
 struct OpenObject {
     message: MessageType,
-    rest: Bytes,
+    /// The number of bytes after the object.
+    followed_by: usize,
     /// The field that was written last. The services encode the elements of a list one after the other.
     last: Option<&'static Field>,
 }
 
 impl JsonWriter {
-    /// Begins a text that has `prefix` before the object.
-    pub(super) fn new(prefix: &str, message: MessageType, encoded: Bytes) -> Self {
-        let open = vec![OpenObject { message, rest: encoded, last: None }];
-        Self { open, text: format!("{prefix}{{") }
+    /// Begins a text that has `prefix` before the object, for a message of this length.
+    pub(super) fn new(prefix: &str, message: MessageType, length: usize) -> Self {
+        Self {
+            open: vec![OpenObject { message, followed_by: 0, last: None }],
+            input: Bytes::new(),
+            missing: length,
+            value_left: 0,
+            text: format!("{prefix}{{"),
+        }
+    }
+
+    pub(super) fn missing(&self) -> usize {
+        self.missing
     }
 
     pub(super) fn is_done(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// Returns the next part. It ends after the field with which it has reached `bytes`.
-    pub(super) fn next_part(&mut self, bytes: usize) -> Result<String, Status> {
-        while self.text.len() < bytes && !self.is_done() {
-            self.step()
-                .ok_or_else(|| Status::internal("the response cannot be written as JSON"))?;
+    /// Takes the next bytes of the message, and returns the text that they complete.
+    pub(super) fn convert(&mut self, bytes: Bytes) -> Result<String, Status> {
+        self.missing -= bytes.len();
+        self.input =
+            if self.input.is_empty() { bytes } else { [&self.input[..], &bytes].concat().into() };
+        while self.step().is_some() {}
+        if self.missing == 0 && !self.is_done() {
+            return Err(Status::internal("the response cannot be written as JSON"));
         }
+        // The rest must not keep the memory of all bytes.
+        self.input = Bytes::copy_from_slice(&self.input);
         Ok(std::mem::take(&mut self.text))
     }
 
-    /// Writes a value, or begins or ends an object.
+    /// Writes a value, or begins or ends an object. Changes nothing if the input is incomplete or invalid.
     fn step(&mut self) -> Option<()> {
+        if self.value_left > 0 {
+            return self.continue_value();
+        }
         let (object, text) = (self.open.last_mut()?, &mut self.text);
-        if object.rest.is_empty() {
+        if self.input.len() + self.missing == object.followed_by {
             text.push_str(if object.last.is_some_and(|it| it.is_repeated) { "]}" } else { "}" });
             self.open.pop();
             return Some(());
         }
-        let (tag, wire_type) = decode_key(&mut object.rest).ok()?;
+        let mut rest = &self.input[..];
+        let (tag, wire_type) = decode_key(&mut rest).ok()?;
         let field = object.message.fields().iter().find(|field| field.tag == tag)?;
-        let number = decode_varint(&mut object.rest).ok()?;
-        let bytes = match wire_type {
-            WireType::Varint => Bytes::new(),
-            WireType::LengthDelimited => {
-                let length = usize::try_from(number).ok().filter(|it| *it <= object.rest.len())?;
-                object.rest.split_to(length)
-            }
+        let number = decode_varint(&mut rest).ok()?;
+        let length = match wire_type {
+            WireType::Varint => 0,
+            WireType::LengthDelimited => usize::try_from(number).ok()?,
             _ => return None,
         };
-        if number == 0 && !field.is_repeated && !matches!(field.kind, FieldKind::Message(_)) {
-            return Some(());
-        }
-        object.begin(field, text);
-        match &field.kind {
-            FieldKind::Bool => put(text, number != 0),
-            FieldKind::Int64 => put(text, format_args!("\"{}\"", number.cast_signed())),
-            FieldKind::Uint64 => put(text, format_args!("\"{number}\"")),
-            FieldKind::Uint32 => put(text, number),
-            FieldKind::Enum(values) => {
-                let number = number.cast_signed();
-                match values.iter().find(|(_, other)| i64::from(*other) == number) {
-                    Some((name, _)) => put(text, format_args!("\"{name}\"")),
-                    None => put(text, number),
+        let followed_by = (rest.len() + self.missing).checked_sub(length);
+        let followed_by = followed_by.filter(|it| *it >= object.followed_by)?;
+        let string = match field.kind {
+            FieldKind::String => rest.split_off(..length)?,
+            _ => &[],
+        };
+        if number != 0 || field.is_repeated || matches!(field.kind, FieldKind::Message(_)) {
+            object.begin(field, text);
+            match &field.kind {
+                FieldKind::Bool => put(text, number != 0),
+                FieldKind::Int64 => put(text, format_args!("\"{}\"", number.cast_signed())),
+                FieldKind::Uint64 => put(text, format_args!("\"{number}\"")),
+                FieldKind::Uint32 => put(text, number),
+                FieldKind::Enum(values) => put_enum(text, values, number.cast_signed()),
+                FieldKind::String => put(text, Value::from(String::from_utf8_lossy(string))),
+                FieldKind::Bytes => {
+                    text.push_str(if length == 0 { "\"\"" } else { "\"" });
+                    self.value_left = length;
+                }
+                &FieldKind::Message(message) => {
+                    text.push('{');
+                    self.open.push(OpenObject { message, followed_by, last: None });
                 }
             }
-            FieldKind::String => put(text, Value::from(String::from_utf8_lossy(&bytes))),
-            FieldKind::Bytes => {
-                text.push('"');
-                STANDARD.encode_string(&bytes, text);
-                text.push('"');
-            }
-            &FieldKind::Message(message) => {
-                text.push('{');
-                self.open.push(OpenObject { message, rest: bytes, last: None });
-            }
         }
+        let read = self.input.len() - rest.len();
+        self.input.advance(read);
         Some(())
+    }
+
+    /// Base64 encodes three bytes at a time, except at the end of the value.
+    fn continue_value(&mut self) -> Option<()> {
+        let arrived = self.input.len();
+        let count =
+            if self.value_left <= arrived { self.value_left } else { arrived - arrived % 3 };
+        STANDARD.encode_string(&self.input[..count], &mut self.text);
+        self.input.advance(count);
+        self.value_left -= count;
+        (self.value_left == 0).then(|| self.text.push('"'))
     }
 }
 
@@ -113,4 +146,11 @@ impl OpenObject {
 
 fn put(text: &mut String, value: impl Display) {
     write!(text, "{value}").expect("a string takes everything");
+}
+
+fn put_enum(text: &mut String, values: &[(String, i32)], number: i64) {
+    match values.iter().find(|(_, other)| i64::from(*other) == number) {
+        Some((name, _)) => put(text, format_args!("\"{name}\"")),
+        None => put(text, number),
+    }
 }

@@ -1,11 +1,18 @@
 //! The conversions between JSON and Protobuf.
 
+use std::sync::atomic::Ordering;
+
+use http_body_util::BodyDataStream;
 use prost::Message as _;
 use raft_api::etcd::compare::TargetUnion;
-use raft_api::etcd::{Compare, KeyValue, PutRequest, RangeResponse, ResponseHeader, TxnRequest};
+use raft_api::etcd::{
+    Compare, DeleteRangeRequest, KeyValue, LeaseTimeToLiveResponse, PutRequest, RangeResponse,
+    ResponseHeader, TxnRequest, WatchResponse,
+};
 use serde_json::Value;
 
 use super::*;
+use crate::testing::Fixture;
 
 fn method(path: &str) -> &'static MethodType {
     &SCHEMA.methods[SCHEMA.position(paths::grpc_path(path).unwrap()).unwrap()]
@@ -79,14 +86,23 @@ fn response_is_the_same_in_parts_of_any_size() {
         "kvs": [{ "key": "YQ==", "lease": "-1" }, {}],
         "more": true,
     });
-    for bytes in [1, 20, usize::MAX] {
-        let mut writer =
-            JsonWriter::new("", method("kv/range").response, range.encode_to_vec().into());
-        let mut text = String::new();
-        while !writer.is_done() {
-            text += &writer.next_part(bytes).unwrap();
-        }
-        assert_eq!(serde_json::from_str::<Value>(&text).unwrap(), expected);
+    assert_converts("kv/range", &range.encode_to_vec(), &expected);
+
+    let keys = ["", "ab", "abc", "abcdefg"].map(Bytes::from).into();
+    let lease = LeaseTimeToLiveResponse { keys, ..Default::default() };
+    let expected = json!({ "keys": ["", "YWI=", "YWJj", "YWJjZGVmZw=="] });
+    assert_converts("lease/timetolive", &lease.encode_to_vec(), &expected);
+
+    let watch = WatchResponse { cancel_reason: "\"größer\"".into(), ..Default::default() };
+    assert_converts("watch", &watch.encode_to_vec(), &json!({ "cancel_reason": "\"größer\"" }));
+}
+
+fn assert_converts(path: &str, encoded: &[u8], expected: &Value) {
+    for bytes in 1..=encoded.len() {
+        let mut writer = JsonWriter::new("", method(path).response, encoded.len());
+        let parts = encoded.chunks(bytes).map(|part| writer.convert(part.to_vec().into()).unwrap());
+        assert_eq!(&serde_json::from_str::<Value>(&parts.collect::<String>()).unwrap(), expected);
+        assert!(writer.is_done());
     }
 }
 
@@ -95,4 +111,42 @@ async fn long_conversion_leaves_the_thread_of_the_node() {
     let thread = || Ok(std::thread::current().id());
     assert_eq!(convert(SHORT_BYTES, thread).await.unwrap(), thread().unwrap());
     assert_ne!(convert(SHORT_BYTES + 1, thread).await.unwrap(), thread().unwrap());
+}
+
+/// The chunks of the line with the deletion of three large values, at a node with this much free memory.
+async fn chunks_of_large_deletion(free_memory: u64) -> Vec<Bytes> {
+    let fixture = Fixture::start();
+    for key in ["a", "b", "c"] {
+        fixture.node.put(key, &key.repeat(300_001));
+    }
+    let delete = DeleteRangeRequest { key: "a".into(), range_end: "d".into(), prev_kv: false };
+    fixture.node.apply(&raft_kv::request::Request::DeleteRange(delete)).unwrap();
+    fixture.node.free_memory.store(free_memory, Ordering::Relaxed);
+
+    let create =
+        json!({ "key": "YQ==", "range_end": "ZA==", "prev_kv": true, "start_revision": 5 });
+    let (watch, json) = (method("watch"), json!({ "create_request": create }).to_string());
+    let mut call = Request::new(request::to_grpc(watch, json.as_bytes()).unwrap());
+    *call.uri_mut() = watch.path.parse().unwrap();
+    *call.extensions_mut() = fixture.request(()).into_parts().1;
+    let budget = ResponseBudget::shared(1 << 20);
+    let body = fixture.backend.call(watch, call, fixture.routes.clone(), budget, None).await;
+    let mut body = BodyDataStream::new(body.unwrap()).skip(1);
+    let mut chunks = Vec::<Bytes>::new();
+    while !chunks.last().is_some_and(|chunk| chunk.ends_with(b"\n")) {
+        chunks.push(Bytes::copy_from_slice(&body.next().await.unwrap().unwrap()));
+    }
+    chunks
+}
+
+#[tokio::test]
+async fn line_that_does_not_fit_into_the_memory_arrives_in_parts() {
+    let whole = chunks_of_large_deletion(u64::MAX).await;
+    assert_eq!(whole.len(), 1);
+    let line: Value = serde_json::from_slice(&whole[0]).unwrap();
+    assert_eq!(line["result"]["events"].as_array().unwrap().len(), 3);
+
+    let parts = chunks_of_large_deletion(1 << 20).await;
+    assert!(parts.iter().all(|part| part.len() < 2 * PART_BYTES));
+    assert!(parts.concat() == whole[0], "{} parts differ from the line", parts.len());
 }

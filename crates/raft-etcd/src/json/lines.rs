@@ -1,0 +1,51 @@
+//! Converts the messages of a stream to lines of JSON.
+
+use bytes::Bytes;
+use tonic::Status;
+
+use super::convert;
+use super::messages::Messages;
+use super::response::JsonWriter;
+use crate::schema::MessageType;
+
+/// The lines of a stream. A line is a single chunk of HTTP, because some clients parse each chunk. Only a line for which
+/// the node has no memory has several chunks.
+pub(super) struct Lines {
+    kind: MessageType,
+    messages: Messages,
+    /// The line of which the client has only the first chunks.
+    unfinished: Option<JsonWriter>,
+}
+
+impl Lines {
+    pub(super) fn new(kind: MessageType, messages: Messages) -> Self {
+        Self { kind, messages, unfinished: None }
+    }
+
+    pub(super) fn is_inside_line(&self) -> bool {
+        self.unfinished.is_some()
+    }
+
+    /// Returns the next chunk. It keeps its memory reserved until it is sent.
+    pub(super) async fn next_chunk(&mut self) -> Result<Option<Bytes>, Status> {
+        let is_begun = self.is_inside_line();
+        let mut writer = if let Some(writer) = self.unfinished.take() {
+            writer
+        } else if let Some(length) = self.messages.length().await? {
+            JsonWriter::new("{\"result\":", self.kind, length)
+        } else {
+            return Ok(None);
+        };
+        let (part, reservation) = self.messages.part(writer.missing(), is_begun).await?;
+        let (chunk, writer) = convert(part.len(), move || {
+            let mut text = writer.convert(part)?;
+            if writer.is_done() {
+                text.push_str("}\n");
+            }
+            Ok((reservation.hold(text.into()), writer))
+        })
+        .await?;
+        self.unfinished = Some(writer).filter(|writer| !writer.is_done());
+        Ok(Some(chunk))
+    }
+}
