@@ -7,6 +7,7 @@
 //!
 //! A client cannot renew its lease while there is no leader. So a node that sees a new leader extends
 //! its timers, but each timer only once: otherwise frequent elections could keep a lease for ever.
+//! An extended timer runs only while there is a leader, so a second outage does not use up the extension.
 
 use std::time::Duration;
 
@@ -46,6 +47,10 @@ pub struct LeaseClock {
     swept: i64,
     /// The term of the latest leader, and the time at which this node learned of that leader.
     election: Option<(u64, Duration)>,
+    /// The time of the last tick.
+    ticked: Nanos,
+    /// The total time in which this node has known no leader.
+    outages: Nanos,
     is_behind: bool,
 }
 
@@ -55,8 +60,12 @@ struct Timer {
     deadline: Nanos,
     /// When the clock looks at the timer again: at the deadline, and repeatedly after it.
     due: Nanos,
-    is_extended: bool,
+    /// [`LeaseClock::outages`] when the deadline was last extended, or [`NOT_EXTENDED`].
+    outages: Nanos,
 }
+
+/// An `Option` would make each timer larger.
+const NOT_EXTENDED: Nanos = Nanos::MAX;
 
 /// A time in half the memory of a `Duration`. The longest TTL needs half of its range.
 type Nanos = u64;
@@ -82,6 +91,10 @@ impl LeaseClock {
             && self.election.is_none_or(|(known, _)| known < term)
         {
             self.election = Some((term, now));
+        }
+        let ticked = std::mem::replace(&mut self.ticked, nanos(now));
+        if leader_term.is_none() {
+            self.outages += self.ticked.saturating_sub(ticked);
         }
         self.start_timers(now, store);
         self.sweep(store);
@@ -112,7 +125,7 @@ impl LeaseClock {
         let mut leases = store.leases_after(self.serial);
         for lease in leases.by_ref().take(STARTS_MAX) {
             let (serial, deadline) = (lease.serial, nanos(now + ttl(lease)));
-            self.set(lease.id, Timer { serial, deadline, due: deadline, is_extended: false });
+            self.set(lease.id, Timer { serial, deadline, due: deadline, outages: NOT_EXTENDED });
             self.serial = serial;
         }
         self.is_behind = leases.next().is_some();
@@ -150,7 +163,7 @@ impl LeaseClock {
             };
             let deadline = self.extended_deadline(&timer, lease);
             if now < deadline {
-                timer = Timer { deadline, due: deadline, is_extended: true, ..timer };
+                timer = Timer { deadline, due: deadline, outages: self.outages, ..timer };
             } else if room == 0 {
                 // The node may lead at the next tick, and perhaps only briefly.
                 timer.due = now + 1;
@@ -167,7 +180,10 @@ impl LeaseClock {
 
     /// An election changes no timer, because there may be millions. It counts when a timer is due.
     fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Nanos {
-        match self.election.filter(|_| !timer.is_extended) {
+        if timer.outages != NOT_EXTENDED {
+            return timer.deadline.saturating_add(self.outages - timer.outages);
+        }
+        match self.election {
             Some((_, elected)) => timer.deadline.max(nanos(elected + ttl(lease).min(GRACE_MAX))),
             None => timer.deadline,
         }

@@ -74,6 +74,18 @@ fn new_leader_after_an_outage_leaves_time_for_a_renewal() {
     }
 }
 
+/// The first leader's disk stalls before a renewal reaches it, and the next election waits for the disks.
+#[test]
+fn second_outage_does_not_use_up_the_time_for_a_renewal() {
+    let (store, mut clock) = one_lease(5);
+    for (now, term) in [(4000, None), (20_000, Some(2)), (21_000, Some(2)), (40_000, None)] {
+        assert_eq!(clock.tick(ms(now), &store, term, 0), []);
+    }
+    assert_eq!(clock.tick(ms(40_000), &store, Some(3), 1), []);
+    assert_eq!(clock.tick(ms(43_999), &store, Some(3), 1), []);
+    assert_eq!(clock.tick(ms(44_000), &store, Some(3), 1).len(), 1);
+}
+
 #[test]
 fn endless_elections_extend_a_lease_only_once() {
     let (store, mut clock) = one_lease(5);
