@@ -1,7 +1,5 @@
 //! The service `Maintenance`, as far as it exists here.
 
-use std::time::Duration;
-
 use raft_api::etcd::alarm_request::AlarmAction;
 use raft_api::etcd::maintenance_server::Maintenance;
 use raft_api::etcd::{
@@ -16,13 +14,10 @@ use tonic::{Code, Request, Response, Status};
 use crate::caller::Caller;
 use crate::errors::known;
 use crate::snapshot::SnapshotParts;
-use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin};
+use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin, until_of};
 
 /// The version of etcd whose API the services have. Clients choose their features by it.
 pub const VERSION: &str = "3.5.30";
-
-/// After this time, a node judges by its own quota instead of the leader's.
-const ALARM_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Serves the calls about the cluster and its nodes.
 #[derive(Clone, Debug)]
@@ -56,12 +51,16 @@ impl AdminService {
         Ok(Some(self.0.header(if self.0.node().has_caught_up() { revision } else { 0 })))
     }
 
-    /// The alarm for a full quota. Only the leader's quota applies, but the answer must not need a leader.
-    async fn alarm_now(&self) -> Option<AlarmMember> {
+    /// The alarm for a full quota. Only the leader's quota applies, but the answer must not need a leader. So a node
+    /// judges by its own quota after an election timeout, or after half of the call's time.
+    async fn alarm_now(&self, until: Instant) -> Option<AlarmMember> {
         let (leader, me) = (self.0.view().leader, self.0.settings().member_id);
         let mut is_full = self.0.node().quota().is_full;
         if leader.is_ok_and(|leader| leader != me) {
-            let asked = self.0.ask_leader(LeaderQuery::default(), Instant::now() + ALARM_TIMEOUT);
+            let now = Instant::now();
+            let wait =
+                self.0.settings().election_timeout.min(until.saturating_duration_since(now) / 2);
+            let asked = self.0.ask_leader(LeaderQuery::default(), now + wait);
             is_full = asked.await.map_or(is_full, |answer| answer.is_full);
         }
         let alarm = AlarmType::Nospace.into();
@@ -106,7 +105,11 @@ impl Maintenance for AdminService {
         }
         let header = self.header(&request).await?;
         // The alarm ends by itself, so a client disarms none.
-        let alarm = if action == AlarmAction::Get { self.alarm_now().await } else { None };
+        let alarm = if action == AlarmAction::Get {
+            self.alarm_now(until_of(&request)).await
+        } else {
+            None
+        };
         Ok(Response::new(AlarmResponse { header, alarms: alarm.into_iter().collect() }))
     }
 
@@ -115,7 +118,7 @@ impl Maintenance for AdminService {
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
         let header = self.header(&request).await?.unwrap_or_default();
-        let alarm = self.alarm_now().await;
+        let alarm = self.alarm_now(until_of(&request)).await;
         let (status, leader) = (self.0.node().status().await?, self.0.view().leader);
         let bytes = i64::try_from(self.0.node().quota().bytes).unwrap_or(i64::MAX);
         let errors = [

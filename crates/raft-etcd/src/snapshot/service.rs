@@ -11,7 +11,7 @@ use raft_api::etcd::SnapshotResponse;
 use raft_kv::Store;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
 use super::export::Export;
@@ -75,8 +75,8 @@ impl SnapshotSender {
         request: &tonic::Request<T>,
     ) -> Result<SnapshotParts, Status> {
         let caller = backend.admit(request).await?;
-        let permit = timeout_at(caller.until, Arc::clone(&self.running).acquire_owned()).await;
-        let permit = permit.or(Err(NodeError::Overloaded))?.expect("the semaphore is never closed");
+        let permit = Arc::clone(&self.running).acquire_owned().await;
+        let permit = permit.expect("the semaphore is never closed");
         let store = Self::state(backend, caller.until).await?;
         check_admin(&store, &caller.identity).map_err(status_of)?;
         let (shared, delay_max) = (backend.clone(), self.delay_max);
@@ -97,7 +97,7 @@ impl SnapshotSender {
     /// only if a leader has told it since its start which entries are committed.
     async fn state(backend: &Backend, until: Instant) -> Result<Store, Status> {
         if backend.require_leader(until).await.is_ok() {
-            let until = Instant::now() + crate::caller::TIME_LIMIT;
+            let until = until.max(Instant::now() + crate::caller::TIME_LIMIT);
             return Ok(backend.inspect(Freshness::Linearizable, until, Store::clone).await?);
         }
         let has_caught_up = backend.node().has_caught_up();
