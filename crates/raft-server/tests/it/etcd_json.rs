@@ -158,7 +158,7 @@ async fn refused_requests_change_nothing_and_keep_their_connection() {
         post("kv/put", put.to_string())
     };
     for mut client in HttpClient::both(&cluster).await {
-        // The large requests take time to encode, and a connection that is silent for 2 s counts as HTTP/2.
+        // The large requests take time to encode, and a node closes a connection that never sends anything.
         assert_eq!(client.text(get("/livez")).await.0, 200);
         for (request, code, text) in [
             (with("origin", "http://page.example", put(0)), 403, "Origin"),
