@@ -9,6 +9,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tonic::Status;
 
+use crate::Limit;
+
 /// The memory for all connections.
 #[derive(Clone, Debug)]
 pub(crate) struct Budget(Arc<Pool>);
@@ -16,7 +18,7 @@ pub(crate) struct Budget(Arc<Pool>);
 #[derive(Debug)]
 struct Pool {
     held: AtomicUsize,
-    max: usize,
+    max: Limit,
 }
 
 /// The part of the memory that one message uses.
@@ -28,7 +30,7 @@ pub struct Share {
 }
 
 impl Budget {
-    pub(crate) fn new(max: usize) -> Self {
+    pub(crate) fn new(max: Limit) -> Self {
         Self(Arc::new(Pool { held: AtomicUsize::new(0), max }))
     }
 
@@ -43,7 +45,7 @@ impl Share {
         let Some(pool) = self.pool.as_ref().filter(|_| bytes != self.held) else { return Ok(()) };
         let change = |held: usize| held.checked_sub(self.held)?.checked_add(bytes);
         let allowed =
-            |held: usize| change(held).filter(|new| bytes < self.held || *new <= pool.max);
+            |held: usize| change(held).filter(|new| bytes < self.held || *new <= pool.max.get());
         pool.held
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, allowed)
             .map_err(|_full| Status::resource_exhausted("too many large messages at a time"))?;
@@ -67,7 +69,7 @@ mod tests {
     /// Memory that a message frees, because it ends or needs less, is available for other messages.
     #[test]
     fn freed_memory_serves_other_messages() {
-        let budget = Budget::new(100);
+        let budget = Budget::new(100.into());
         let (mut one, mut other) = (budget.share(), budget.share());
         one.hold(60).unwrap();
         other.hold(40).unwrap();

@@ -25,6 +25,7 @@ pub mod client;
 mod frame;
 mod headers;
 mod keepalive;
+mod limit;
 mod message_check;
 mod read_ahead;
 mod response_budget;
@@ -46,6 +47,7 @@ pub use {
     call_stream::{CallStream, Loss, StreamedCall},
     frame::put_with,
     headers::header,
+    limit::{Limit, LimitedSemaphore},
 };
 
 // Former names of public items, for programs that use them.

@@ -9,13 +9,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::Limit;
+
 /// The memory for the responses of one connection. Requests to tonic's services have this value as
 /// an extension.
 #[derive(Clone, Debug)]
 pub struct ResponseBudget {
     own: Arc<Semaphore>,
     all: Arc<Semaphore>,
-    all_max: usize,
+    all_max: Limit,
 }
 
 /// The reserved memory of a response. It is freed when this value is dropped. If a tonic service
@@ -37,33 +39,36 @@ const SMALL_MAX: usize = 1 << 10;
 /// The number of connections whose responses can use up the memory for all connections.
 const CONNECTIONS: usize = 8;
 
+/// The semaphores count parts of the memory for all connections, and not bytes. So a response that waits still gets
+/// its turn when the limit falls below its size.
+const PARTS: usize = 1 << 30;
+
 /// The memory for all connections, and the limit for each of them.
 #[derive(Clone, Debug)]
 pub(crate) struct ResponseBudgets {
     all: Arc<Semaphore>,
-    all_max: usize,
+    all_max: Limit,
 }
 
 impl ResponseBudgets {
     /// Creates a limit of `bytes` for all connections. A connection may have a part of it, or a
     /// single larger response.
-    pub(crate) fn new(bytes: usize) -> Self {
-        let bytes = bytes.min(u32::MAX as usize);
-        Self { all: Arc::new(Semaphore::new(bytes)), all_max: bytes }
+    pub(crate) fn new(bytes: Limit) -> Self {
+        Self { all: Arc::new(Semaphore::new(PARTS)), all_max: bytes }
     }
 
     pub(crate) fn connection(&self) -> ResponseBudget {
-        let own = Arc::new(Semaphore::new(self.all_max / CONNECTIONS));
-        ResponseBudget { own, all: Arc::clone(&self.all), all_max: self.all_max }
+        let own = Arc::new(Semaphore::new(PARTS / CONNECTIONS));
+        ResponseBudget { own, all: Arc::clone(&self.all), all_max: self.all_max.clone() }
     }
 }
 
 impl ResponseBudget {
     /// Creates a limit of `bytes` without parts for connections. It is internal to the project.
     #[doc(hidden)]
-    pub fn shared(bytes: usize) -> Self {
+    pub fn shared(bytes: impl Into<Limit>) -> Self {
         let own = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
-        Self { own, ..ResponseBudgets::new(bytes).connection() }
+        Self { own, ..ResponseBudgets::new(bytes.into()).connection() }
     }
 
     /// Reserves memory for a response of this size, if there is enough now.
@@ -87,10 +92,12 @@ impl ResponseBudget {
     /// What a response reserves of the limit for its connection, and of the limit for all connections.
     /// A response that is larger than a limit reserves all of it.
     fn costs(&self, bytes: usize) -> [u32; 2] {
-        let bytes = if Reservation::is_needed(bytes) { bytes } else { 0 };
-        let cost =
-            |max: usize| u32::try_from(bytes.min(max)).expect("the budget has less than 4 GiB");
-        [cost(self.all_max / CONNECTIONS), cost(self.all_max)]
+        if !Reservation::is_needed(bytes) {
+            return [0; 2];
+        }
+        let parts = (bytes as u64).saturating_mul(PARTS as u64) / self.all_max.get().max(1) as u64;
+        let cost = |max: usize| u32::try_from(parts.min(max as u64)).expect("`PARTS` fits");
+        [cost(PARTS / CONNECTIONS), cost(PARTS)]
     }
 }
 
@@ -134,11 +141,12 @@ mod tests {
     use futures_util::FutureExt as _;
 
     use super::*;
+    use crate::limit::tests::changing;
 
     /// A connection cannot use all the memory, and frees its memory when the last byte is sent.
     #[test]
     fn budget_limits_each_connection_and_their_sum() {
-        let response_budgets = ResponseBudgets::new(800_000);
+        let response_budgets = ResponseBudgets::new(800_000.into());
         let (one, other) = (response_budgets.connection(), response_budgets.connection());
         let reservation = one.try_take(60_000).unwrap();
         assert!(reservation.fits(60_000) && !reservation.fits(60_001));
@@ -161,5 +169,22 @@ mod tests {
             connections.iter().filter_map(|response_budget| response_budget.try_take(100_000));
         assert_eq!(reservations.collect::<Vec<_>>().len(), 5, "the rest is taken");
         drop((whole, second));
+    }
+
+    #[test]
+    fn budget_follows_its_limit_and_forgets_no_waiting_response() {
+        let (limit, set) = changing(800_000);
+        let budget = ResponseBudgets::new(limit).connection();
+        let first = budget.try_take(60_000).unwrap();
+        let mut waiting = Box::pin(budget.take(90_000));
+        assert!((&mut waiting).now_or_never().is_none());
+        set(80_000);
+        drop(first);
+        assert!(waiting.now_or_never().is_some());
+
+        let fitting = || (0..20).filter_map(|_| budget.try_take(10_000)).collect::<Vec<_>>().len();
+        assert_eq!(fitting(), 1);
+        set(1_200_000);
+        assert_eq!(fitting(), 15);
     }
 }

@@ -12,6 +12,7 @@ mod threads;
 mod unary;
 mod unary_handler;
 
+use std::collections::HashMap;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
@@ -43,10 +44,10 @@ pub use self::threads::{ConnectionThread, ConnectionThreads, with_batched_wakeup
 pub use self::unary::is_ours;
 #[doc(hidden)]
 pub use self::unary_handler::UnaryHandler;
-use crate::KeepAlive;
 use crate::budget::Budget;
 use crate::response_budget::ResponseBudgets;
 use crate::stream::StreamHandler;
+use crate::{KeepAlive, Limit};
 
 /// Handles calls without waiting. It accepts a call, passes it on, and receives the result later.
 pub trait Handler: Send + Unpin + 'static {
@@ -232,30 +233,49 @@ pub async fn serve_with_renewals<I, T, D>(
     T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     D: Handler,
 {
+    serve_with_changing_options(incoming, (handlers, routes), move || options, (stop, renewals))
+        .await;
+}
+
+/// Like [`serve_with_renewals`]. The memory for all connections follows the present result of `options`, and each
+/// connection keeps the other options with which it began. This function is internal to the project.
+#[doc(hidden)]
+pub async fn serve_with_changing_options<I, T, D>(
+    incoming: I,
+    (handlers, routes): (impl Fn(&T) -> D, Routes),
+    options: impl Fn() -> Options + Clone + Send + Sync + 'static,
+    (stop, renewals): (impl Future<Output = ()>, impl Stream<Item = ()>),
+) where
+    I: Stream<Item = std::io::Result<T>>,
+    T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    D: Handler,
+{
     let mut renewals = pin!(renewals.fuse());
     let mut incoming = pin!(incoming);
     let mut stop = pin!(stop);
     let mut connections = JoinSet::new();
-    let mut queues: Vec<(Id, Arc<CompletionQueue<D::Ended>>)> = Vec::new();
+    let mut queues: HashMap<Id, Arc<CompletionQueue<D::Ended>>> = HashMap::new();
     let mut stopping = false;
-    let budget = Budget::new(options.unfinished_bytes_max);
-    let response_budgets = ResponseBudgets::new(options.unfinished_bytes_max);
+    let present = options.clone();
+    let memory = Limit::new(move || present().unfinished_bytes_max);
+    let budget = Budget::new(memory.clone());
+    let response_budgets = ResponseBudgets::new(memory);
     while !stopping || !connections.is_empty() {
         tokio::select! {
             () = &mut stop, if !stopping => {
                 stopping = true;
-                for (_, queue) in &queues {
+                for queue in queues.values() {
                     queue.leave();
                 }
             }
             Some(()) = renewals.next(), if !stopping => {
-                for (_, queue) in &queues {
+                for queue in queues.values() {
                     queue.leave();
                 }
             }
             Some(ended) = connections.join_next_with_id() => {
                 let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
-                queues.retain(|(other, _)| *other != id);
+                queues.remove(&id);
             }
             next = poll_fn(|context| incoming.as_mut().poll_next(context)), if !stopping => {
                 match next {
@@ -264,14 +284,14 @@ pub async fn serve_with_renewals<I, T, D>(
                         let handler = handlers(&socket);
                         let (revocation, eviction) = (handler.revocation(), handler.eviction());
                         let thread = handler.thread();
-                        let connection = Connection::serve(socket, handler, routes.clone(), options, budget.clone(), response_budgets.connection(), Arc::clone(&queue));
+                        let connection = Connection::serve(socket, handler, routes.clone(), options(), budget.clone(), response_budgets.connection(), Arc::clone(&queue));
                         let connection = until_revoked(connection, revocation, Arc::clone(&queue));
                         let connection = until_evicted(connection, eviction);
                         let task = match thread {
                             Some(it) => connections.spawn_on(with_batched_wakeups(Box::pin(connection)), it.runtime()),
                             None => connections.spawn(connection),
                         };
-                        queues.push((task.id(), queue));
+                        queues.insert(task.id(), queue);
                     }
                     Some(Err(_)) => (), // The error concerns a single connection, which was not established.
                     None => stopping = true,
