@@ -2,5 +2,6 @@
 
 pub(crate) mod available;
 pub(crate) mod budget;
+mod gaps;
 pub(crate) mod gauge;
 mod release;

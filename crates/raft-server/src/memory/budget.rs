@@ -21,7 +21,7 @@ use raft_console::units::ByteSize;
 use raft_replica::{MemoryUse, Relief, Replica, StateMachine};
 
 use super::available;
-use super::gauge::MemoryGauge;
+use super::gauge::{MemoryGauge, ReplicaLoad};
 
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
@@ -130,7 +130,10 @@ impl MemoryBudget {
         let needed = self.bytes.max(get(&self.state) / 3 * 4).saturating_mul(2);
         let limit = needed.min(self.process_max.unwrap_or(u64::MAX));
         self.gauge.set_limit(limit, self.process_max.is_some());
-        self.gauge.relief(self.is_building(), is_loading)
+        let mut estimates = MemoryUse::default();
+        [estimates.state, estimates.log, estimates.snapshot] = self.parts();
+        estimates.history = self.history();
+        self.gauge.relief(ReplicaLoad { estimates, is_building: self.is_building(), is_loading })
     }
 
     /// The memory for one kind of buffer for clients.

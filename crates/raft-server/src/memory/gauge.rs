@@ -11,7 +11,8 @@
 //! | 82 % | delays writes, and shortens its log |
 //! | 88 % | closes the connections of all clients |
 //!
-//! If the process stays above the third mark, the node goes through the further [`Stage`]s one by one.
+//! If the process stays above the third mark, the node goes through the further [`Stage`]s one by one. If it
+//! stays near the second mark, or the stages have not helped, [`Gaps`] decides whether the node loads its state again.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -20,10 +21,11 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use raft_console::units::ByteSize;
-use raft_replica::Relief;
+use raft_replica::{MemoryUse, Relief};
 use tokio::sync::{Notify, watch};
 
 use super::available::allocated;
+use super::gaps::{Gaps, Sample};
 use super::release::{release, release_own};
 use crate::logging::throttle::LogThrottle;
 
@@ -33,6 +35,9 @@ const HISTORY_MARK: u64 = 70;
 const CLIENTS_MARK: u64 = 76;
 const WRITES_MARK: u64 = 82;
 const CONNECTIONS_MARK: u64 = 88;
+
+/// Above this mark, a process without its history has less room below [`HISTORY_MARK`] than a full node has for it.
+const ROOM_MARK: u64 = 66;
 
 /// The interval of the measurements, below and above the first mark.
 const INTERVAL: Duration = Duration::from_millis(10);
@@ -76,6 +81,15 @@ struct GaugeState {
     /// The stage of a shortage, and when it began.
     shortage: Option<(Stage, Instant)>,
     replaces_state: bool,
+    gaps: Gaps,
+}
+
+/// What the replica uses and does.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct ReplicaLoad {
+    pub(super) estimates: MemoryUse,
+    pub(super) is_building: bool,
+    pub(super) is_loading: bool,
 }
 
 /// What a node does in turn, as long as it is short of memory.
@@ -99,15 +113,15 @@ impl MemoryGauge {
         (state.limit, state.is_enforced) = (limit, is_enforced);
     }
 
-    /// Returns what the replica must give up now. The arguments say whether it builds or loads a snapshot.
-    pub(crate) fn relief(&self, is_building: bool, is_loading: bool) -> Relief {
+    /// Returns what the replica must give up now.
+    pub(super) fn relief(&self, replica: ReplicaLoad) -> Relief {
         let (now, mut state) = (Instant::now(), self.state.lock());
         self.measure_if_due(&mut state, now);
-        if state.advance(now, is_building || is_loading) {
+        if state.advance(now, replica) {
             self.evict(&mut state);
         }
         let relief = state.relief();
-        state.replaces_state = is_loading || relief == Relief::Reload;
+        state.replaces_state = replica.is_loading || relief == Relief::Reload;
         if relief != Relief::None && self.warnings.may(relief) {
             state.warn(match relief {
                 Relief::None | Relief::DropHistory => "dropping the history",
@@ -150,6 +164,7 @@ impl MemoryGauge {
     /// Returns the freed memory if a state of a third of the limit would not fit beside it.
     pub(crate) fn release_before_loading(&self) {
         let mut state = self.state.lock();
+        state.gaps.note_loading();
         if state.limit / 4 < allocated() {
             state.release();
         }
@@ -174,8 +189,8 @@ impl MemoryGauge {
         }
         state.used = allocated();
         let is_large = state.mark(RELEASE_MARK) < state.used;
-        let may_repeat =
-            state.is_above(HISTORY_MARK) && state.releases_at.is_none_or(|at| at <= now);
+        let is_short = state.is_above(HISTORY_MARK) || state.gaps.are_suspected();
+        let may_repeat = is_short && state.releases_at.is_none_or(|at| at <= now);
         if is_large && (may_repeat || has_grown(state.left, state.used)) {
             state.release();
         }
@@ -215,7 +230,21 @@ impl GaugeState {
     }
 
     /// Begins, continues or ends a shortage. Returns whether the last stage has just begun.
-    fn advance(&mut self, now: Instant, is_busy: bool) -> bool {
+    fn advance(&mut self, now: Instant, replica: ReplicaLoad) -> bool {
+        let ReplicaLoad { estimates, is_building, is_loading } = replica;
+        let is_busy = is_building || is_loading;
+        let sample = Sample {
+            limit: self.limit,
+            state: estimates.state,
+            unexplained: self.used.saturating_sub(estimates.total()),
+            drops_history: self.is_above(HISTORY_MARK),
+            has_room: self.used.saturating_sub(estimates.history) < self.mark(ROOM_MARK),
+            is_busy,
+        };
+        self.gaps.advance(now, sample);
+        if is_loading {
+            self.gaps.note_loading();
+        }
         let (stage, since) = self.shortage.unwrap_or((Stage::Clients, now));
         let next = match stage {
             // These stages take effect only at the end of the work on the snapshot.
@@ -231,6 +260,7 @@ impl GaugeState {
 
     fn relief(&self) -> Relief {
         match self.shortage.map(|(stage, _)| stage) {
+            _ if self.gaps.need_reload() => Relief::Reload,
             Some(Stage::Exhausted) if self.is_above(WRITES_MARK) => Relief::RefuseGrowth,
             Some(Stage::Exhausted) => Relief::ShortenLog,
             Some(Stage::State) => Relief::Reload,
@@ -261,7 +291,8 @@ mod tests {
         let (mut now, mut evictions) = (Instant::now(), 0);
         let reliefs = steps.iter().map(|&(used, is_busy)| {
             (state.used, now) = (used, now + STAGE_TIME);
-            evictions += usize::from(state.advance(now, is_busy));
+            let replica = ReplicaLoad { is_building: is_busy, ..ReplicaLoad::default() };
+            evictions += usize::from(state.advance(now, replica));
             state.relief()
         });
         (reliefs.collect(), evictions)
@@ -294,14 +325,105 @@ mod tests {
         assert_eq!(reliefs(&measured), (expected, 1));
     }
 
+    /// A process with a limit of 100 bytes and a state of 30 bytes.
+    struct Process {
+        gauge: GaugeState,
+        now: Instant,
+        gaps: u64,
+        /// The program and the buffers of clients.
+        other: u64,
+        reloads: usize,
+    }
+
+    impl Process {
+        fn started() -> Self {
+            let gauge = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
+            let mut process = Self { gauge, now: Instant::now(), gaps: 0, other: 5, reloads: 0 };
+            process.run(1);
+            process
+        }
+
+        /// Returns the relief after so many seconds.
+        fn run(&mut self, seconds: u32) -> Relief {
+            let mut replica = ReplicaLoad::default();
+            replica.estimates.state = 30;
+            for _ in 0..10 * seconds {
+                self.now += Duration::from_millis(100);
+                self.gauge.used = replica.estimates.state + self.gaps + self.other;
+                let before = self.gauge.relief();
+                self.gauge.advance(self.now, replica);
+                replica.is_loading =
+                    before != Relief::Reload && self.gauge.relief() == Relief::Reload;
+                if replica.is_loading {
+                    self.gaps = 0;
+                    self.reloads += 1;
+                }
+            }
+            self.gauge.relief()
+        }
+    }
+
+    #[test]
+    fn lasting_gaps_do_not_cost_the_history_for_good() {
+        let mut process = Process::started();
+        process.gaps = 37;
+        assert_eq!((process.run(1), process.reloads), (Relief::DropHistory, 0));
+        assert_eq!((process.run(9), process.reloads), (Relief::None, 1));
+
+        // The process falls just below the mark whenever it has dropped its history.
+        process.gaps = 35;
+        process.run(1);
+        process.gaps = 34;
+        assert_eq!((process.run(9), process.reloads), (Relief::None, 2));
+    }
+
+    #[test]
+    fn short_peaks_and_harmless_gaps_cause_no_reload() {
+        let mut process = Process::started();
+        process.gaps = 20;
+        for _ in 0..100 {
+            process.other = 24;
+            process.run(1);
+            process.other = 5;
+            process.run(1);
+        }
+        process.other = 18;
+        assert_eq!((process.run(100), process.reloads), (Relief::None, 0));
+    }
+
+    #[test]
+    fn reload_without_success_is_repeated_only_for_new_gaps() {
+        let mut process = Process::started();
+        process.other = 42;
+        assert_eq!((process.run(3600), process.reloads), (Relief::DropHistory, 1));
+        process.other = 5;
+        process.run(1);
+        process.gaps = 37;
+        assert_eq!((process.run(10), process.reloads), (Relief::None, 2));
+    }
+
+    /// After the last stage, clients delete keys. Their memory stays in the process as gaps.
+    #[test]
+    fn deletions_end_an_exhausted_shortage() {
+        let mut process = Process::started();
+        process.other = 55;
+        assert_eq!((process.run(3600), process.reloads), (Relief::RefuseGrowth, 1));
+        let mut replica = ReplicaLoad::default();
+        replica.estimates.state = 10;
+        for seconds in [1, 4] {
+            process.gauge.advance(process.now + Duration::from_secs(seconds), replica);
+        }
+        assert_eq!(process.gauge.relief(), Relief::Reload);
+    }
+
     #[test]
     fn limit_of_a_shared_process_has_no_effect() {
         let gauge = MemoryGauge::default();
         gauge.set_limit(100, false);
-        assert_eq!(gauge.relief(false, false), Relief::None);
+        assert_eq!(gauge.relief(ReplicaLoad::default()), Relief::None);
         assert_eq!(gauge.free(), u64::MAX);
         gauge.set_limit(100, true);
-        assert_eq!(gauge.relief(false, false), Relief::StopWrites);
+        assert_eq!(gauge.relief(ReplicaLoad::default()), Relief::StopWrites);
         assert_eq!(gauge.free(), 0);
     }
 }
