@@ -20,9 +20,6 @@ const OF_THREAD: usize = 4;
 /// The threads may have one part in this many of all descriptors.
 const THREADS_PART: usize = 16;
 
-/// Upper limit for client connections, because each of them also needs memory.
-const CLIENTS_MAX: usize = 8192;
-
 /// The memory that a connection needs besides its messages.
 const CONNECTION_BYTES: usize = 32 << 10;
 
@@ -47,7 +44,7 @@ impl Limits {
         let descriptors = descriptors.min(RESERVE + OF_THREAD * threads + clients_max);
         let reserve = RESERVE.min(descriptors / 2);
         let clients = (descriptors - reserve).saturating_sub(OF_THREAD * threads);
-        Self { clients: clients.clamp(1, CLIENTS_MAX), peers: (reserve / 2).max(1), threads }
+        Self { clients: clients.max(1), peers: (reserve / 2).max(1), threads }
     }
 }
 
@@ -64,7 +61,7 @@ mod tests {
         assert_eq!(within(128, 0), [64, 32, 0]);
         assert_eq!(within(128, 64), [56, 32, 2]);
         assert_eq!(within(1024, 0), [768, 128, 0]);
-        assert_eq!(within(1 << 20, 64), [8192, 128, 64]);
-        assert_eq!(within(usize::MAX, 0), [8192, 128, 0]);
+        assert_eq!(within(1 << 20, 64), [(1 << 20) - 512, 128, 64]);
+        assert_eq!(within(usize::MAX, 0), [1 << 20, 128, 0]);
     }
 }
