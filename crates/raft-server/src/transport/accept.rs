@@ -12,9 +12,12 @@ use std::thread;
 use std::time::Duration;
 
 use futures_util::Stream;
+use raft_rpc::Limit;
 use raft_rpc::server::ConnectionThreads;
 use raft_rpc::tls::{TlsError, TlsStream};
+use rustix::net::{RecvFlags, recv};
 use tokio::net::TcpStream;
+use tokio::sync::Semaphore;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -35,7 +38,7 @@ pub(crate) struct LimitedPort {
 }
 
 impl LimitedPort {
-    pub(crate) fn new(port: OpenPort, connections_max: usize) -> Self {
+    pub(crate) fn new(port: OpenPort, connections_max: impl Into<Limit>) -> Self {
         Self { port, limit: ConnectionLimit::new(connections_max), threads: Arc::default() }
     }
 }
@@ -52,7 +55,7 @@ struct Listener {
     waiting: Option<((TcpStream, SocketAddr), bool)>,
 }
 
-/// The channels to the thread for the handshakes. They have room for all slots of the port.
+/// The channels to the thread for the handshakes. Each connection in them holds a slot of the port.
 struct Handshakes {
     begun: Sender<PendingConnection>,
     done: Receiver<Admitted>,
@@ -129,8 +132,8 @@ impl Listener {
 
     /// Lets a new connection wait for a slot.
     fn wait(&mut self, connection: ((TcpStream, SocketAddr), bool)) {
-        let (whom, max) = (self.whom, self.limit.max);
-        if self.limit.open_count() == max && self.throttle.may("full") {
+        let (whom, max) = (self.whom, self.limit.max());
+        if max <= self.limit.open_count() && self.throttle.may("full") {
             tracing::warn!(
                 whom,
                 places = max,
@@ -190,7 +193,7 @@ impl Admitted {
 
 impl Handshakes {
     fn start(tls: Arc<NodeTls>, role: PortRole, limit: Arc<ConnectionLimit>) -> Self {
-        let length = limit.max.max(1);
+        let length = Semaphore::MAX_PERMITS;
         let ((begun, connections), (done_end, done)) = (channel(length), channel(length));
         let handshakes = Self { begun, done, tls: Arc::clone(&tls) };
         let thread = thread::Builder::new().name(format!("tls {}", role.whom()));
@@ -231,15 +234,11 @@ async fn perform(
         let (tls, done, throttle) = (Arc::clone(tls), done.clone(), Arc::clone(&throttle));
         let limit = Arc::clone(limit);
         tasks.spawn(async move {
-            let (address, needed) = (connection.address, connection.slot.needed());
-            let handshake = tokio::select! {
-                handshake = timeout(HANDSHAKE_MAX, admit(&tls, role, connection)) => handshake,
-                () = needed => return limit.note_silent(),
-            };
-            let why = match handshake {
+            let address = connection.address;
+            let why = match timeout(HANDSHAKE_MAX, admit(&tls, role, connection)).await {
                 // If the channel is closed, the node is stopping.
                 Ok(Ok(admitted)) => return drop(done.send(admitted).await),
-                // Peers and proxies test ports like this.
+                // Peers and proxies test ports like this. Or another connection needs the slot.
                 Ok(Err(TlsError::Lost(_))) => return limit.note_silent(),
                 Ok(Err(error)) => error.to_string(),
                 Err(_elapsed) => "the handshake took too long".to_owned(),
@@ -257,28 +256,38 @@ async fn admit(
     role: PortRole,
     connection: PendingConnection,
 ) -> Result<Admitted, TlsError> {
-    let PendingConnection { stream, address, slot } = connection;
+    let PendingConnection { stream, address, mut slot } = connection;
     let stream = TcpStream::from_std(stream)?;
     let (address, generation) = (Some(address), tls.generation());
-    if tls.is_optional() {
-        let mut first = [0];
-        stream.peek(&mut first).await?;
-        if first != [TLS_HANDSHAKE] {
-            let remote = Remote { address, certificate: None, role, generation };
-            return Ok(Admitted {
-                stream: stream.into_std()?,
-                tls: None,
-                remote,
-                slot,
-                generation,
-            });
-        }
+    let is_handshake = first_byte(&stream, &slot).await? == TLS_HANDSHAKE;
+    if is_handshake {
+        slot.note_handshake();
+    } else if tls.is_optional() {
+        let remote = Remote { address, certificate: None, role, generation };
+        return Ok(Admitted { stream: stream.into_std()?, tls: None, remote, slot, generation });
     }
-    let (mut secured, certificate) = tls.accept(Socket::prepared(stream)?, role).await?;
+    let (mut secured, certificate) = tokio::select! {
+        biased;
+        accepted = tls.accept(Socket::prepared(stream)?, role) => accepted?,
+        () = slot.needed() => return Err(TlsError::Lost(io::ErrorKind::TimedOut.into())),
+    };
     if certificate.is_some() {
         slot.keep();
     }
     let remote = Remote { address, certificate: certificate.map(Arc::new), role, generation };
     let stream = secured.get_mut().detach()?;
     Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, slot, generation })
+}
+
+/// Returns the first byte of a connection, and leaves it there. Fails if another connection needs the slot before the
+/// byte has arrived.
+async fn first_byte(stream: &TcpStream, slot: &ConnectionSlot) -> io::Result<u8> {
+    let mut first = [0];
+    tokio::select! {
+        biased;
+        peeked = stream.peek(&mut first) => peeked?,
+        // In a crowd, the runtime may not have looked at the socket yet.
+        () = slot.needed() => recv(stream, &mut first, RecvFlags::PEEK)?.0,
+    };
+    Ok(first[0])
 }

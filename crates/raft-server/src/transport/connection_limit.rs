@@ -1,7 +1,7 @@
 //! Limits and counts the connections to a port.
 //!
 //! A connection is *silent* until the other end has sent a request or finished its handshake. A full
-//! port closes its oldest silent connection, so that idle connections keep nobody out.
+//! port closes a silent connection whose time is over, so that idle connections keep nobody out.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use raft_rpc::{Limit, LimitedSemaphore};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
@@ -18,13 +19,12 @@ use super::socket::Traffic;
 /// The slots for the connections to a port.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimit {
-    pub(crate) max: usize,
     pub(crate) traffic: Arc<Traffic>,
     /// A connection keeps its slot for at least this long.
     grace: Duration,
-    free: Arc<Semaphore>,
-    /// The silent connections by their numbers, each with its start and the signal that closes it.
-    silent_connections: Mutex<BTreeMap<u64, (Instant, CancellationToken)>>,
+    slots: LimitedSemaphore,
+    /// The silent connections, each with the signal that closes it.
+    silent_connections: Mutex<BTreeMap<SilentKey, CancellationToken>>,
     next_number: AtomicU64,
     refused: AtomicU64,
     silent: AtomicU64,
@@ -32,37 +32,42 @@ pub(crate) struct ConnectionLimit {
     untrusted: AtomicU64,
 }
 
+/// The time until which a silent connection keeps its slot in any case, and the number of the connection.
+type SilentKey = (Instant, u64);
+
 /// The slot of one connection. Dropping it frees the slot.
 #[derive(Debug)]
 pub(crate) struct ConnectionSlot {
     limit: Arc<ConnectionLimit>,
-    number: u64,
+    key: SilentKey,
     close: CancellationToken,
     _permit: OwnedSemaphorePermit,
 }
 
-/// The time that a connection to a full gRPC port has for its handshake: several round trips.
-const HANDSHAKE_GRACE: Duration = Duration::from_millis(250);
+/// The time that a connection to a full gRPC port has for its first bytes. They follow the last packet of TCP's
+/// handshake, so this time does not depend on the distance.
+const FIRST_BYTES_GRACE: Duration = Duration::from_millis(250);
+
+/// The time that it then has for a TLS handshake: two round trips around the world, a lost packet, and the handshakes
+/// of a crowd on the same thread.
+const HANDSHAKE_GRACE: Duration = Duration::from_secs(3);
 
 /// The interval at which a full port looks for a connection to close.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
 impl ConnectionLimit {
     /// Creates slots for this number of simultaneous gRPC connections.
-    pub(crate) fn new(max: usize) -> Arc<Self> {
-        Self::with_grace(max, HANDSHAKE_GRACE)
+    pub(crate) fn new(max: impl Into<Limit>) -> Arc<Self> {
+        Self::with_grace(max, FIRST_BYTES_GRACE)
     }
 
     /// Creates slots that a connection keeps for at least `grace`.
-    pub(crate) fn with_grace(max: usize, grace: Duration) -> Arc<Self> {
-        let max = max.min(Semaphore::MAX_PERMITS);
-        let free = Arc::new(Semaphore::new(max));
+    pub(crate) fn with_grace(max: impl Into<Limit>, grace: Duration) -> Arc<Self> {
         let (silent_connections, next_number, refused, silent, untrusted) = Default::default();
         Arc::new(Self {
-            max,
             traffic: Arc::default(),
             grace,
-            free,
+            slots: LimitedSemaphore::new(max.into()),
             silent_connections,
             next_number,
             refused,
@@ -75,28 +80,27 @@ impl ConnectionLimit {
     /// given up its slot. Returns `None` if the port is full and no connection is silent.
     pub(crate) async fn take(self: &Arc<Self>) -> Option<ConnectionSlot> {
         let permit = loop {
-            if let Ok(permit) = Arc::clone(&self.free).try_acquire_owned() {
+            if let Ok(permit) = Arc::clone(self.slots.current()).try_acquire_owned() {
                 break permit;
             }
-            if !self.close_oldest_silent() {
+            if !self.close_first_silent() {
                 self.refused.fetch_add(1, Ordering::Relaxed);
                 return None;
             }
-            if let Ok(permit) = timeout(LOOK_AGAIN, Arc::clone(&self.free).acquire_owned()).await {
-                break permit.ok()?;
-            }
+            // A lower limit may take the freed slot away, so only the next round keeps a slot.
+            drop(timeout(LOOK_AGAIN, self.slots.current().acquire()).await);
         };
-        let number = self.next_number.fetch_add(1, Ordering::Relaxed);
+        let key = (Instant::now() + self.grace, self.next_number.fetch_add(1, Ordering::Relaxed));
         let close = CancellationToken::new();
-        self.silent_connections.lock().insert(number, (Instant::now(), close.clone()));
-        Some(ConnectionSlot { limit: Arc::clone(self), number, close, _permit: permit })
+        self.silent_connections.lock().insert(key, close.clone());
+        Some(ConnectionSlot { limit: Arc::clone(self), key, close, _permit: permit })
     }
 
-    /// Tells the oldest silent connection to close if its time is over. Returns whether there is one.
-    fn close_oldest_silent(&self) -> bool {
+    /// Tells a silent connection to close if its time is over. Returns whether any connection is silent.
+    fn close_first_silent(&self) -> bool {
         let connections = self.silent_connections.lock();
-        let Some((began, close)) = connections.values().next() else { return false };
-        if self.grace <= began.elapsed() {
+        let Some(((until, _), close)) = connections.first_key_value() else { return false };
+        if *until <= Instant::now() {
             close.cancel();
         }
         true
@@ -120,7 +124,12 @@ impl ConnectionLimit {
 
     /// The number of open connections.
     pub(crate) fn open_count(&self) -> usize {
-        self.max.saturating_sub(self.free.available_permits())
+        self.slots.held()
+    }
+
+    /// The number of slots. If it falls, the open connections stay.
+    pub(crate) fn max(&self) -> usize {
+        self.slots.max()
     }
 
     /// The number of connections that were refused since the start, because all slots were taken.
@@ -142,7 +151,17 @@ impl ConnectionSlot {
 
     /// Notes that the connection is no longer silent, so that it keeps its slot.
     pub(crate) fn keep(&self) {
-        self.limit.silent_connections.lock().remove(&self.number);
+        self.limit.silent_connections.lock().remove(&self.key);
+    }
+
+    /// Gives the connection the time for a TLS handshake that it has begun. An earlier request to close no longer
+    /// counts.
+    pub(crate) fn note_handshake(&mut self) {
+        let mut connections = self.limit.silent_connections.lock();
+        connections.remove(&self.key);
+        self.key.0 = Instant::now() + HANDSHAKE_GRACE;
+        self.close = CancellationToken::new();
+        connections.insert(self.key, self.close.clone());
     }
 
     /// Completes when the connection must close, because a new connection needs its slot.
@@ -183,5 +202,24 @@ mod tests {
         newest.as_ref().unwrap().keep();
         assert!(limit.take().await.is_none());
         assert_eq!((limit.open_count(), limit.refused()), (3, 1));
+    }
+
+    #[tokio::test]
+    async fn a_distant_handshake_outlasts_a_newer_idle_connection() {
+        let limit = ConnectionLimit::with_grace(2, Duration::ZERO);
+        let mut distant = limit.take().await.unwrap();
+        let idle = limit.take().await.unwrap();
+        assert!(limit.take().now_or_never().is_none());
+        assert!(distant.needed().now_or_never().is_some(), "its first byte is unknown so far");
+
+        let began = Instant::now();
+        distant.note_handshake();
+        let (newest, ()) = tokio::join!(limit.take(), async move {
+            idle.needed().await;
+            drop(idle);
+        });
+        assert!(newest.is_some() && distant.needed().now_or_never().is_none());
+        let kept_until = distant.key.0;
+        assert!(began + 4 * Duration::from_millis(300) < kept_until);
     }
 }
