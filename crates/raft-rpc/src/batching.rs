@@ -11,6 +11,8 @@ use std::task::{Context, Poll, ready};
 use bytes::{Buf as _, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use crate::keepalive::Progress;
+
 /// A socket that collects small writes. h2 owns one clone, and the task that polls h2 another.
 #[derive(Debug)]
 pub(crate) struct BatchingSocket<T>(Arc<Mutex<WriteBatch<T>>>);
@@ -24,6 +26,9 @@ struct WriteBatch<T> {
     is_in_turn: bool,
     /// The error at the end of the last turn. The next flush returns it.
     error: Option<io::Error>,
+    progress: Progress,
+    /// Whether the socket had no room for the last write.
+    is_full: bool,
 }
 
 const BATCH_MAX: usize = 64 << 10;
@@ -39,8 +44,20 @@ impl<T> Clone for BatchingSocket<T> {
 
 impl<T> BatchingSocket<T> {
     pub(crate) fn new(socket: T) -> Self {
-        let batch = WriteBatch { socket, unsent: BytesMut::new(), is_in_turn: false, error: None };
+        let batch = WriteBatch {
+            socket,
+            unsent: BytesMut::new(),
+            is_in_turn: false,
+            error: None,
+            progress: Progress::default(),
+            is_full: false,
+        };
         Self(Arc::new(Mutex::new(batch)))
+    }
+
+    /// Tells whether the other end sends or takes data.
+    pub(crate) fn progress(&self) -> Progress {
+        self.batch().progress.clone()
     }
 
     fn batch(&self) -> MutexGuard<'_, WriteBatch<T>> {
@@ -73,12 +90,21 @@ impl<T: AsyncWrite + Unpin> BatchingSocket<T> {
 impl<T: AsyncWrite + Unpin> WriteBatch<T> {
     fn poll_send(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.unsent.is_empty() {
-            match ready!(Pin::new(&mut self.socket).poll_write(context, &self.unsent))? {
+            let written = Pin::new(&mut self.socket).poll_write(context, &self.unsent);
+            self.note_write(written.is_pending());
+            match ready!(written)? {
                 0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
                 written => self.unsent.advance(written),
             }
         }
         Poll::Ready(Ok(()))
+    }
+
+    /// A socket takes data without the other end, but only the other end can make room in a full socket.
+    fn note_write(&mut self, is_full: bool) {
+        if std::mem::replace(&mut self.is_full, is_full) && !is_full {
+            self.progress.note();
+        }
     }
 
     fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -93,7 +119,13 @@ impl<T: AsyncRead + Unpin> AsyncRead for BatchingSocket<T> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.batch().socket).poll_read(context, buffer)
+        let mut batch = self.batch();
+        let before = buffer.filled().len();
+        let read = Pin::new(&mut batch.socket).poll_read(context, buffer);
+        if before < buffer.filled().len() {
+            batch.progress.note();
+        }
+        read
     }
 }
 
@@ -109,7 +141,9 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for BatchingSocket<T> {
             ready!(batch.poll_send(context))?;
         }
         if is_long {
-            return Pin::new(&mut batch.socket).poll_write(context, bytes);
+            let written = Pin::new(&mut batch.socket).poll_write(context, bytes);
+            batch.note_write(written.is_pending());
+            return written;
         }
         batch.unsent.extend_from_slice(bytes);
         Poll::Ready(Ok(bytes.len()))
@@ -179,6 +213,25 @@ mod tests {
         let mut received = Vec::new();
         tokio::join!(writing, far.read_to_end(&mut received)).1.unwrap();
         assert!(received == pieces.concat());
+    }
+
+    #[tokio::test]
+    async fn only_the_other_end_causes_progress() {
+        let (near, mut far) = duplex(2);
+        let mut socket = BatchingSocket::new(near);
+        let progress = socket.progress();
+        socket.write_all(b"abc").await.unwrap();
+        for _ in 0..2 {
+            assert!(socket.flush().now_or_never().is_none());
+            assert!(socket.read_u8().now_or_never().is_none());
+        }
+        assert!(!progress.take());
+        far.read_u8().await.unwrap();
+        socket.flush().await.unwrap();
+        assert!(progress.take() && !progress.take());
+        far.write_u8(1).await.unwrap();
+        socket.read_u8().await.unwrap();
+        assert!(progress.take());
     }
 
     #[tokio::test]

@@ -148,7 +148,9 @@ impl Channel {
             .handshake(socket.clone())
             .await?;
         let silent = Arc::new(AtomicBool::new(false));
-        let pinger = connection.ping_pong().map(|pings| Pinger::new(pings, options.keepalive));
+        let pinger = connection
+            .ping_pong()
+            .map(|pings| Pinger::new(pings, options.keepalive, socket.progress()));
         let mut tasks = JoinSet::new();
         tasks.spawn(drive(connection, socket, pinger, Arc::clone(&silent)));
         let shared = Arc::new(Shared { silent, tasks: Mutex::new(tasks), token: OnceLock::new() });

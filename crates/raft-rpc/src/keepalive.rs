@@ -1,7 +1,12 @@
 //! Detects a connection whose other end no longer answers.
+//!
+//! A ping and its answer wait behind all earlier data, for a long time on a slow link. So a connection counts as silent
+//! only if it makes no other progress either.
 
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use h2::{Ping, PingPong};
@@ -12,8 +17,22 @@ use tokio::time::{Instant, Sleep};
 pub struct KeepAlive {
     /// The time between an answer and the next ping.
     pub interval: Duration,
-    /// How long to wait for an answer.
+    /// How long to wait for an answer. The wait begins again if the other end has sent or taken data meanwhile.
     pub patience: Duration,
+}
+
+/// Whether the other end has sent or taken data since the last look.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Progress(Arc<AtomicBool>);
+
+impl Progress {
+    pub(crate) fn note(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn take(&self) -> bool {
+        self.0.swap(false, Ordering::Relaxed)
+    }
 }
 
 /// Sends pings repeatedly.
@@ -24,11 +43,13 @@ pub(crate) struct Pinger {
     /// The time of the next ping, or the time limit for the current answer.
     next: Pin<Box<Sleep>>,
     asked: bool,
+    progress: Progress,
 }
 
 impl Pinger {
-    pub(crate) fn new(pings: PingPong, rule: KeepAlive) -> Self {
-        Self { pings, rule, next: Box::pin(tokio::time::sleep(rule.interval)), asked: false }
+    pub(crate) fn new(pings: PingPong, rule: KeepAlive, progress: Progress) -> Self {
+        let next = Box::pin(tokio::time::sleep(rule.interval));
+        Self { pings, rule, next, asked: false, progress }
     }
 
     /// Ready when an answer takes too long, or when the connection has ended.
@@ -41,7 +62,7 @@ impl Pinger {
                         self.next.as_mut().reset(Instant::now() + self.rule.interval);
                     }
                     Poll::Ready(Err(_)) => return Poll::Ready(()),
-                    Poll::Pending => return self.next.as_mut().poll(context),
+                    Poll::Pending => return self.poll_patience(context),
                 }
             }
             if self.next.as_mut().poll(context).is_pending() {
@@ -51,7 +72,50 @@ impl Pinger {
                 return Poll::Ready(());
             }
             self.asked = true;
+            // Earlier progress says nothing about the time after this ping.
+            self.progress.take();
             self.next.as_mut().reset(Instant::now() + self.rule.patience);
         }
+    }
+
+    /// Ready when the time for an answer has passed without progress.
+    fn poll_patience(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        loop {
+            ready!(self.next.as_mut().poll(context));
+            if !self.progress.take() {
+                return Poll::Ready(());
+            }
+            self.next.as_mut().reset(Instant::now() + self.rule.patience);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::task::Waker;
+
+    use super::*;
+
+    /// Lets the present time limit pass, and returns whether the connection then counts as silent.
+    async fn is_silent_at_time_limit(pinger: &mut Pinger) -> bool {
+        pinger.next.as_mut().reset(Instant::now());
+        pinger.next.as_mut().await;
+        pinger.poll_silence(&mut Context::from_waker(Waker::noop())).is_ready()
+    }
+
+    #[tokio::test]
+    async fn connection_with_progress_outlasts_a_late_answer() {
+        let (near, _far) = tokio::io::duplex(1024);
+        let (_requests, mut connection) = h2::client::handshake(near).await.unwrap();
+        let hour = Duration::from_hours(1);
+        let rule = KeepAlive { interval: hour, patience: hour };
+        let progress = Progress::default();
+        let mut pinger = Pinger::new(connection.ping_pong().unwrap(), rule, progress.clone());
+        assert!(!is_silent_at_time_limit(&mut pinger).await, "it sends its ping");
+        for _ in 0..3 {
+            progress.note();
+            assert!(!is_silent_at_time_limit(&mut pinger).await);
+        }
+        assert!(is_silent_at_time_limit(&mut pinger).await);
     }
 }

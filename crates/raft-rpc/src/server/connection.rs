@@ -178,7 +178,9 @@ where
             .handshake(Metered::new(socket, read_limit.clone()));
         // An error is ignored: the client does not use HTTP/2, or has disconnected.
         let Ok(mut http) = handshake.await else { return queue.close() };
-        let pinger = http.ping_pong().map(|pings| Pinger::new(pings, options.keepalive));
+        let pinger = http
+            .ping_pong()
+            .map(|pings| Pinger::new(pings, options.keepalive, batching.progress()));
         let mut connection = Self {
             http,
             read_limit,
