@@ -5,6 +5,7 @@
 //! are absolute, so the file means the same directories from every working directory.
 
 mod auth;
+mod base;
 mod etcd;
 mod listen;
 mod node_options;
@@ -28,6 +29,8 @@ use raft_console::yaml::Source;
 
 #[doc(hidden)]
 pub use self::auth::{AuthConfig, JwtConfig};
+#[doc(hidden)]
+pub use self::base::former_base_directory;
 pub use self::etcd::{EtcdConfig, Retention};
 #[doc(hidden)]
 pub use self::node_options::ListenLists;
@@ -306,6 +309,12 @@ impl ClusterSpec {
     /// [`ClusterSpec::warnings`] names them.
     pub fn check_data_dirs(&self) -> Result<(), ConfigError> {
         validate::check_data_dirs(self)
+    }
+
+    /// Checks that the node does not start empty beside its data. It is internal to the project.
+    #[doc(hidden)]
+    pub fn check_former_data_dir(&self, node: &NodeConfig) -> Result<(), ConfigError> {
+        validate::check_former_data_dir(self, node)
     }
 
     /// Checks whether a program may create the directory for the nodes' output, `runner.logs.dir`.

@@ -62,6 +62,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
     let mut disk = None;
     loop {
         let (node, lifecycle) = (find_node(&options)?, Arc::new(Lifecycle::new(&stop)));
+        preflight::check_former_data_dir(&options.config, &node)?;
         claims::refuse_claimed(&node.data_dir)?;
         Box::pin(run_once::<S>(&options, &node, &mut disk, &lifecycle, &serving)).await?;
         let Some(disk) = disk.as_ref().filter(|_| lifecycle.founds() && !stop.is_cancelled())

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use raft_core::{MEMBERS_MAX, NodeId};
 
+use super::base::{base_directory, former_base_directory};
 use super::{AccessRules, HistoryLimits, auth, etcd, listen, node_options, raw, security};
 use super::{ClusterSpec, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
 use crate::address::{Address, check_host};
@@ -175,14 +176,6 @@ fn check(
         listen_host,
         origin: Arc::new(Origin { source, is_file, base, access, cluster, data_dir, logs_dir }),
     })
-}
-
-/// Returns the directory at which the relative paths in a file begin. `path` is absolute.
-fn base_directory(path: &Path) -> PathBuf {
-    // `/dev/fd/63` is a pipe of this process, and has no directory for data.
-    let is_nameless = path.starts_with("/dev") || path.starts_with("/proc");
-    let parent = path.parent().filter(|_| !is_nameless).map(Path::to_owned);
-    parent.unwrap_or_else(|| std::env::current_dir().unwrap_or_default())
 }
 
 /// Returns warnings about settings that are valid but probably a mistake.
@@ -445,6 +438,30 @@ pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
     }
     let at = [Key("storage"), Key("dir")];
     shell_words(config.source(), &at, &config.origin.data_dir).map_or(Ok(()), Err)
+}
+
+/// Returns an error if the node would start empty, although an older program has put its data into the working
+/// directory.
+pub(super) fn check_former_data_dir(
+    config: &ClusterSpec,
+    node: &NodeConfig,
+) -> Result<(), ConfigError> {
+    let Origin { source, base, cluster, data_dir, .. } = &*config.origin;
+    let Some(former_base) = former_base_directory(base) else { return Ok(()) };
+    let at = [Key("storage"), Key("dir")];
+    let template = data_dir.replace("{id}", &node.id.0.to_string());
+    let former = directory(source, &at, &former_base, &template, &cluster.name)?;
+    let has_data = |dir: &Path| dir.join("IDENTITY").exists();
+    if has_data(&node.data_dir) || !has_data(&former) {
+        return Ok(());
+    }
+    let (id, former, own) = (node.id.0, former.display(), node.data_dir.display());
+    let what = format!(
+        "node {id} has no data in {own}, but an older program may have put them into {former}"
+    );
+    Err(source.error(&at, what).with_hint(format!(
+        "move {former} to {own}. If these are the data of another node, start in another working directory"
+    )))
 }
 
 /// Returns an error if `runner.logs.dir` contains a part that only a shell would replace, unless

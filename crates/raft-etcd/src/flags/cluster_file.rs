@@ -8,13 +8,13 @@ use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 
 use fnv::FnvHasher;
-use raft_api::cluster::TlsMode;
+use raft_api::cluster::{TlsMode, former_base_directory};
 use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 use raft_console::files::write_whole;
 use serde_json::json;
 
-use super::data_dir::refuse_other_stores;
+use super::data_dir::{NODE_DIR, is_of_node, refuse_other_stores};
 use super::urls::{
     CLIENT_PORT, LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, PEER_PORT, address_of, is_secure,
     items, may_be_same,
@@ -25,6 +25,9 @@ use crate::ClusterMembers;
 const FILE: &str = "cluster.yaml";
 
 const FIRST_LINE: &str = "# raft-server writes this file from etcd's flags at each start.\n";
+
+/// A file without this line comes from an older program, which may have kept the data in its working directory.
+const SECOND_LINE: &str = "# Relative paths begin at the directory of this file.\n";
 
 /// Who a member is, according to its directory or to the cluster that it joins.
 #[derive(Debug, PartialEq, Eq)]
@@ -67,6 +70,31 @@ impl Flags {
         Ok((config, member.id))
     }
 
+    /// Refuses to start empty if an older program has put the member's data into its working directory.
+    pub fn refuse_misplaced_data(&self) -> Result<(), Failure> {
+        let (dir, own) = (self.data_dir(), self.node_dir());
+        let Some(working) = former_base_directory(&dir).filter(|_| !is_of_node(&own)) else {
+            return Ok(());
+        };
+        let (former, file) = (working.join(NODE_DIR), dir.join(FILE));
+        let is_older = |text: String| text.starts_with(FIRST_LINE) && !text.contains(SECOND_LINE);
+        let (place, otherwise) = if is_of_node(&former) {
+            let otherwise =
+                "If these are the data of another member, start in another working directory";
+            (former.display().to_string(), otherwise.to_owned())
+        } else if fs::read_to_string(&file).is_ok_and(is_older) {
+            let otherwise = format!("If the member has no data, delete {}", file.display());
+            (format!("`{NODE_DIR}` in its working directory"), otherwise)
+        } else {
+            return Ok(());
+        };
+        let own = own.display();
+        let error = format!(
+            "the member has no data in {own}, but an older program may have put them into {place}"
+        );
+        Err(Failure::usage(error).hint(format!("move that directory to {own}. {otherwise}")))
+    }
+
     /// Writes the cluster file of the running member `id` again, with the present members.
     pub fn update_cluster_file(&self, cluster: &ClusterMembers, id: NodeId) -> Result<(), Failure> {
         let member = StoredMember::of(cluster, id);
@@ -89,7 +117,8 @@ impl Flags {
         refuse_foreign_file(&dir)?;
         let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
         let security = self.auth_section()? + &self.tls_section()?;
-        let text = [FIRST_LINE, &self.nodes(member, names)?, &settings, &security].concat();
+        let nodes = self.nodes(member, names)?;
+        let text = [FIRST_LINE, SECOND_LINE, &nodes, &settings, &security].concat();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
         created.map_err(|error| self.unwritable(&error))?;
         Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))

@@ -65,6 +65,6 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
 }
 
 /// Whether a node has its data in this directory, or will have it after a restoration.
-fn is_of_node(dir: &Path) -> bool {
+pub(super) fn is_of_node(dir: &Path) -> bool {
     ["IDENTITY", "recovery-unfinished"].iter().any(|name| dir.join(name).exists())
 }

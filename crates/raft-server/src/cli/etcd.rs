@@ -63,6 +63,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
     }
+    flags.refuse_misplaced_data()?;
     for (path, hosts) in flags.automatic_certificates() {
         let failed = |error| Failure::usage(format!("could not write {}: {error}", path.display()));
         write_self_signed(&path, hosts).map_err(failed)?;

@@ -167,6 +167,17 @@ pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
     check_memory(config)
 }
 
+/// Refuses a node that would start empty, although an older program has kept its data in the working directory.
+pub(super) fn check_former_data_dir(
+    config: &ClusterSpec,
+    node: &NodeConfig,
+) -> Result<(), ServerError> {
+    config.check_former_data_dir(node).map_err(|error| ServerError::Settings {
+        reason: error.reason().to_owned(),
+        hint: error.hint().unwrap_or_default().to_owned(),
+    })
+}
+
 /// Refuses settings of the section `auth` that cannot protect the cluster.
 pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(), ServerError> {
     let Some(file) = &config.auth.root_password_file else { return token_key(config).map(drop) };

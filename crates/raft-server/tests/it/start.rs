@@ -1,6 +1,8 @@
 //! Errors that prevent the start of a node. Each is reported in one line, with a hint and exit code
 //! 2.
 
+mod shared_memory;
+
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
