@@ -25,6 +25,7 @@ use std::any::TypeId;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use raft_api::cluster::ClusterSpec;
@@ -102,6 +103,11 @@ impl ServiceContext {
     /// is unknown.
     pub(crate) fn client_address(&self, id: Option<NodeId>) -> String {
         id.map(|id| self.node.address_book.client_address(id)).unwrap_or_default()
+    }
+
+    /// The shortest election timeout. The services take it for at least three round trips between the members.
+    pub(crate) fn election_timeout(&self) -> Duration {
+        self.node.config.raft.election_timeout.min()
     }
 
     /// Looks up the rights of the process at the other end of a connection.

@@ -6,7 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::select_ok;
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Shared, select_ok};
 use parking_lot::Mutex;
 use raft_api::pb;
 use raft_core::NodeId;
@@ -51,8 +52,8 @@ const LEVEL_OF_PEER_PORT: u32 = 4;
 
 const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/GetLeader");
 
-/// The time limit for connecting to the leader and checking its identity.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The least time limit for connecting to the leader and checking its identity.
+const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// After this time, the node also tries the leader's other addresses, and the IP address from which it
 /// has connected.
@@ -67,15 +68,23 @@ const IDENTITY_BYTES_MAX: usize = 1 << 20;
 /// Holds at most one connection: to the current leader, or to the last known leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderChannel {
-    open: Mutex<Option<Arc<LeaderConnection>>>,
-    /// Locked while a connection is being opened.
-    opening: tokio::sync::Mutex<()>,
+    current: Mutex<Option<(Target, Connecting)>>,
 }
+
+/// A node, and the port at which it accepts forwarded requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Target {
+    PeerPort(NodeId),
+    ClientPort(NodeId),
+}
+
+/// An attempt to connect, and then its result. All requests share it, and any of them continues it. So it
+/// also succeeds if it takes longer than each request may wait.
+type Connecting = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String>>>;
 
 /// A connection to a node whose identity has been checked.
 #[derive(Debug)]
 pub(super) struct LeaderConnection {
-    leader: NodeId,
     pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
     /// The streams for small and for medium writes. The leader may delay a medium write, and a stream keeps its order.
@@ -101,44 +110,56 @@ impl LeaderChannel {
     ) -> Result<Arc<LeaderConnection>, String> {
         let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
         // After an upgrade, the port for clients may need a password.
-        let fits =
-            |it: &&Arc<LeaderConnection>| it.leader == leader && (is_old || it.writes.is_some());
-        let current = || self.open.lock().as_ref().filter(fits).cloned();
-        if let Some(open) = current() {
-            return Ok(open);
-        }
-        let _opening = self.opening.lock().await;
-        if let Some(open) = current() {
-            return Ok(open);
-        }
-        let (paths, addresses) = if is_old && !context.node.security.separates_ports() {
-            (&AT_CLIENT_PORT, vec![context.client_address(Some(leader))])
+        let target = if is_old && !context.node.security.separates_ports() {
+            Target::ClientPort(leader)
         } else {
-            (&AT_PEER_PORT, context.node.address_book.peer_addresses(leader))
+            Target::PeerPort(leader)
         };
-        let connecting =
-            timeout(CONNECT_TIMEOUT, Box::pin(reach(context, leader, &addresses, paths)));
-        let channel = connecting.await.unwrap_or_else(|_| Err("timeout".to_owned()));
-        let channel =
-            channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;
-        let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
-        let writes = paths.stream.clone().map(|path| [path.clone(), path].map(stream));
-        let opened = Arc::new(LeaderConnection { leader, paths, channel, writes });
-        *self.open.lock() = Some(Arc::clone(&opened));
-        Ok(opened)
+        let connecting = {
+            let mut current = self.current.lock();
+            let usable = current.as_ref().filter(|(connected, _)| *connected == target);
+            match usable.map(|(_, connecting)| (connecting, connecting.peek())) {
+                Some((_, Some(Ok(open)))) => return Ok(Arc::clone(open)),
+                Some((connecting, None)) => connecting.clone(),
+                Some((_, Some(Err(_)))) | None => {
+                    let connecting =
+                        open(context.clone(), target, message_bytes_max).boxed().shared();
+                    *current = Some((target, connecting.clone()));
+                    connecting
+                }
+            }
+        };
+        connecting.await
     }
 
     /// Closes a broken connection. The next request opens a new connection.
     pub(super) fn discard(&self, broken: &Arc<LeaderConnection>) {
-        self.open.lock().take_if(|open| Arc::ptr_eq(open, broken));
+        self.current.lock().take_if(|(_, connecting)| {
+            matches!(connecting.peek(), Some(Ok(open)) if Arc::ptr_eq(open, broken))
+        });
     }
+}
+
+async fn open(
+    context: ServiceContext,
+    target: Target,
+    message_bytes_max: usize,
+) -> Result<Arc<LeaderConnection>, String> {
+    let (leader, paths, addresses) = match target {
+        Target::PeerPort(id) => (id, &AT_PEER_PORT, context.node.address_book.peer_addresses(id)),
+        Target::ClientPort(id) => (id, &AT_CLIENT_PORT, vec![context.client_address(Some(id))]),
+    };
+    let channel = Box::pin(reach(&context, leader, &addresses, paths)).await;
+    let channel = channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;
+    let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
+    let writes = paths.stream.clone().map(|path| [path.clone(), path].map(stream));
+    Ok(Arc::new(LeaderConnection { paths, channel, writes }))
 }
 
 /// Opens a separate connection to the leader's port for peers.
 pub(super) async fn at_peer_port(context: &ServiceContext, leader: NodeId) -> Option<Channel> {
     let addresses = context.node.address_book.peer_addresses(leader);
-    let connecting = Box::pin(reach(context, leader, &addresses, &AT_PEER_PORT));
-    timeout(CONNECT_TIMEOUT, connecting).await.ok()?.ok()
+    Box::pin(reach(context, leader, &addresses, &AT_PEER_PORT)).await.ok()
 }
 
 /// Connects to the leader at one of its addresses, even if DNS does not know its present IP address.
@@ -164,7 +185,10 @@ async fn reach(
     if attempts.is_empty() {
         return Err("the address is unknown".to_owned());
     }
-    select_ok(attempts).await.map(|(channel, _slower)| channel)
+    // TCP, TLS and the check take up to four round trips.
+    let limit = CONNECT_TIMEOUT_MIN.max(2 * context.election_timeout());
+    let first = timeout(limit, select_ok(attempts)).await.or(Err("timeout"))?;
+    first.map(|(channel, _slower)| channel)
 }
 
 async fn connect(

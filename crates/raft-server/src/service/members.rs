@@ -8,6 +8,7 @@ mod plan;
 #[cfg(test)]
 mod tests;
 
+use std::future::poll_fn;
 use std::time::Duration;
 
 use prost::Message as _;
@@ -26,7 +27,7 @@ pub(crate) use self::plan::published;
 use super::{ServiceContext, Services, leader_channel, peer};
 use crate::handle::{OperationKind, Rejection, SharedInspection};
 
-/// The time limit for a change that no client waits for, or that another node has passed on.
+/// The time limit for a change that no client waits for. The node then tries again.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The pause before a refused change is tried again, and between two looks at the followers.
@@ -126,17 +127,20 @@ async fn forward(
     answer.changed.ok_or(error)
 }
 
-/// Serves a change that another member passes on.
+/// Serves a change that another member passes on. That member ends the call at the deadline of its client.
 pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream) {
+    let message = stream.message().await.and_then(Result::ok);
     let attempt = async {
-        let message = stream.message().await.and_then(Result::ok);
         let change = message.and_then(|message| MemberChange::decode(message).ok());
         let change = change.ok_or(MemberError::InvalidUrls)?;
         plan::check(&change)?;
         at_leader(&context, &change).await
     };
-    let ended = timeout(CHANGE_TIMEOUT, Box::pin(attempt)).await;
-    stream.put(&match ended.unwrap_or(Err(MemberError::TimedOut)) {
+    let ended = tokio::select! {
+        ended = Box::pin(attempt) => ended,
+        () = poll_fn(|task| stream.poll_reset(task)) => return,
+    };
+    stream.put(&match ended {
         Ok(changed) => ChangeAnswer { changed: Some(changed), ..ChangeAnswer::default() },
         Err(error) => ChangeAnswer { changed: None, error: error.into() },
     });
@@ -186,7 +190,7 @@ async fn await_voters(
     promoted: Option<NodeId>,
     commit: Index,
 ) -> Result<(), MemberError> {
-    let (began, limit) = (Instant::now(), context.node.config.raft.election_timeout.min());
+    let (began, limit) = (Instant::now(), context.election_timeout());
     let silence = |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
     loop {
         let waited = began.elapsed();

@@ -3,12 +3,10 @@
 //! The calls of `raft.v1.Forward` for writes have the messages of the calls with the same names on the port for
 //! clients. Their paths differ, so that a client at the wrong port still gets an explanation.
 
-use std::time::Duration;
-
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
 use raft_api::pb;
-use raft_etcd::{Backend, LeaderQuery};
+use raft_etcd::{Backend, LeaderQuery, time_limit};
 use raft_replica::{Outcome, Owner};
 use raft_rpc::StreamHandler;
 use raft_rpc::server::{Handler, Responder, UnaryHandler};
@@ -35,9 +33,8 @@ pub(super) const CHANGE_MEMBERS: &str = "/raft.v1.Forward/ChangeMembers";
 pub(super) const LIST_MEMBERS: &str = "/raft.v1.Forward/ListMembers";
 pub(super) const ASK_LEADER: &str = "/raft.v1.Forward/AskLeader";
 
-/// The limits for a call of [`ASK_LEADER`]: the size of its messages, and the time for its answer.
+/// The maximum size of the messages of [`ASK_LEADER`].
 pub(super) const QUERY_BYTES_MAX: usize = 1 << 10;
-const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The services for one connection of a peer.
 #[derive(Clone, Debug)]
@@ -98,12 +95,13 @@ impl Handler for PeerService {
         })
     }
 
-    fn unary_handler(&self, path: &str, _headers: &HeaderMap) -> Option<UnaryHandler> {
+    fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
         let etcd = self.etcd.as_ref().filter(|_| path == ASK_LEADER)?.clone();
+        let until = Instant::now() + time_limit(headers);
         Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
             let query =
                 LeaderQuery::decode(message).map_err(|it| Status::internal(it.to_string()))?;
-            let answer = etcd.answer_as_leader(query, Instant::now() + QUERY_TIMEOUT).await?;
+            let answer = etcd.answer_as_leader(query, until).await?;
             let mut out = BytesMut::new();
             raft_rpc::put(&answer, &mut out);
             Ok(out.freeze())

@@ -135,7 +135,7 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
         let others: BTreeSet<_> = known.filter(|&id| id != node.id).collect();
         let addresses: Vec<_> =
             others.into_iter().flat_map(|id| node.address_book.peer_addresses(id)).collect();
-        if members::ask(&node.security, &addresses).await.is_ok_and(excludes_node) {
+        if members::ask(&node.config, &node.security, &addresses).await.is_ok_and(excludes_node) {
             tracing::warn!(
                 node = %node.id,
                 "this member was removed from the cluster: stopping. It can join again only with an empty data directory"

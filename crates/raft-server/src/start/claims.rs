@@ -54,7 +54,8 @@ pub(super) async fn exit_when_claimed(context: ServiceContext, own: String, has_
             sleep(PAUSE).await;
         }
         let address = claimant.borrow_and_update().clone();
-        let answer = members::ask(&node.security, std::slice::from_ref(&address)).await;
+        let answer =
+            members::ask(&node.config, &node.security, std::slice::from_ref(&address)).await;
         let Some(status) = context.handle.status().await else { return };
         let is_unused = status.items == 0 && status.sessions == 0 && status.applied == status.last;
         if let Ok(other) = answer

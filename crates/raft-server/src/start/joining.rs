@@ -45,7 +45,7 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
         }
         let give_up = Instant::now() + JOIN_TIMEOUT;
         loop {
-            let answer = members::ask(&security, &addresses).await;
+            let answer = members::ask(&draft, &security, &addresses).await;
             let is_late = give_up < Instant::now() && !flags.is_restored();
             if !waits || answer.as_ref().is_ok_and(|it| it.is_current) || is_late {
                 return Ok(answer);
@@ -62,7 +62,7 @@ pub(crate) fn ask_members(
     addresses: &[String],
 ) -> Result<Option<ClusterMembers>, ServerError> {
     let security = preflight::security(config, config.nodes[0].id)?;
-    Ok(block_on(members::ask(&security, addresses))?.ok())
+    Ok(block_on(members::ask(config, &security, addresses))?.ok())
 }
 
 fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
@@ -94,7 +94,7 @@ async fn ask_callers(
             && timeout_at(until, claimant.changed()).await.is_ok()
         {
             let address = claimant.borrow_and_update().clone();
-            answer = members::ask(&me.security, &[address]).await;
+            answer = members::ask(draft, &me.security, &[address]).await;
         }
     };
     tokio::select! {

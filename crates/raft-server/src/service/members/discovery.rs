@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
+use raft_api::cluster::ClusterSpec;
 use raft_api::contact::MemberRecord;
 use raft_core::{LogId, Membership, NodeId};
 use raft_etcd::{ClusterMember, ClusterMembers};
@@ -16,10 +17,10 @@ use crate::service::{ServiceContext, peer};
 use crate::transport::greeting;
 use crate::transport::security::Security;
 
-/// How long a node waits for the request, and then for its leader.
+/// How long a node waits for the request, and then for its leader, unless the election timeout is longer.
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The time limit of [`ask`].
+/// The time limit of [`ask`], unless two election timeouts are longer. A call takes up to six round trips.
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Describes a configuration that may be outdated.
@@ -39,10 +40,11 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
 
 /// Answers the call. A node without a leader answers at once, so that it delays no initial member.
 pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: BidiStream) {
-    drop(timeout(SERVE_TIMEOUT, stream.message()).await);
+    let limit = SERVE_TIMEOUT.max(context.election_timeout());
+    drop(timeout(limit, stream.message()).await);
     let mut status = None;
     if context.handle.view().leader.is_some() {
-        status = timeout(SERVE_TIMEOUT, settled(&context)).await.ok().flatten();
+        status = timeout(limit, settled(&context)).await.ok().flatten();
     }
     let is_current = status.is_some();
     if !is_current {
@@ -56,13 +58,15 @@ pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: 
 /// Asks the nodes at these addresses for the members. Returns a current list if a node has one, and
 /// otherwise any list. The error says why no node has answered.
 pub(crate) async fn ask(
+    config: &ClusterSpec,
     security: &Security,
     addresses: &[String],
 ) -> Result<ClusterMembers, String> {
+    let limit = ASK_TIMEOUT.max(2 * config.raft.election_timeout.min());
     let mut calls = FuturesUnordered::new();
     for address in addresses {
         calls.push(async move {
-            let answer = timeout(ASK_TIMEOUT, ask_at(security, address)).await;
+            let answer = timeout(limit, ask_at(security, address)).await;
             let answer = answer.unwrap_or_else(|_elapsed| Err("timeout".to_owned()));
             answer.map_err(|why| format!("{address}: {why}"))
         });
