@@ -2786,7 +2786,7 @@ pub mod kv_client {
     /// The included key-value store with typed methods, for any gRPC client.
     ///
     /// Every node serves every method. A follower forwards writes to the leader, and repeats them until the
-    /// outcome is known or the call's deadline is near (10 s without a deadline). These repetitions never apply a
+    /// outcome is known or the call's deadline is near (30 s without a deadline). These repetitions never apply a
     /// write twice. Reads are linearizable unless the request says otherwise.
     ///
     /// A request that was not served ends with a gRPC error, never with a response. The trailing metadata
@@ -3054,7 +3054,7 @@ pub mod kv_server {
     /// The included key-value store with typed methods, for any gRPC client.
     ///
     /// Every node serves every method. A follower forwards writes to the leader, and repeats them until the
-    /// outcome is known or the call's deadline is near (10 s without a deadline). These repetitions never apply a
+    /// outcome is known or the call's deadline is near (30 s without a deadline). These repetitions never apply a
     /// write twice. Reads are linearizable unless the request says otherwise.
     ///
     /// A request that was not served ends with a gRPC error, never with a response. The trailing metadata

@@ -8,8 +8,9 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::HeaderMap;
 
-/// How long a node tries a request without a timeout.
-pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(10);
+/// How long a node tries a request without a timeout. This outlasts a stall of the disks and the election after it. Without
+/// any limit, the client of a member that is cut off would never ask another. etcd waits 5 s and two election timeouts.
+pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// The maximum time for a request with a longer timeout.
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
